@@ -15,8 +15,8 @@ from preflight_tui.console.feed.source import RunSource
 from preflight_tui.console.home.log_viewer import LogViewer
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
 from screenshots.home_scenes import HOME_SCENES, FixedHome
 from screenshots.large_grid import large_grid
 from tests.support.waiting import eventually

@@ -13,7 +13,7 @@ from pathlib import Path
 from preflight.errors import ConfigError
 from preflight_tui.command.parser import Parser, build_parser
 from preflight_tui.command.registry import resolve_command
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 _SCRIPTS = Path(__file__).parent / "completion_scripts"
 _SHELLS = ("bash", "zsh", "fish", "powershell")

@@ -21,7 +21,7 @@ from preflight_tui.command.shared.flags import add_output_flags, add_targets_arg
 from preflight_tui.command.shared.printing import print_error, print_json, print_warning
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.text.sanitize import one_line, plain
 
 
 def add_arguments(parser: ArgumentParser) -> None:

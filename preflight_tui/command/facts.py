@@ -46,7 +46,7 @@ from preflight_tui.command.shared.prompts import make_prompter, notify_launcher
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.spreadsheet import print_csv
 from preflight_tui.command.shared.sudo_queries import with_sudo_questions
-from preflight_tui.views.sanitize import one_line
+from preflight_tui.views.text.sanitize import one_line
 
 _OVERVIEW = {
     "hostname": ["hostname"],

@@ -35,7 +35,7 @@ from preflight_tui.command.shared.secret_vars import sources
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.sudo_prompt import TerminalPrompt
 from preflight_tui.command.shared.sudo_queries import with_sudo_questions
-from preflight_tui.views.wording import FETCH_AS_ROOT, pluralize
+from preflight_tui.views.text.wording import FETCH_AS_ROOT, pluralize
 
 _REFRESH_S = 0.25
 _LOG_INTERVAL_S = 10.0

@@ -18,7 +18,7 @@ from preflight_tui.command.schema import editor_schema
 from preflight_tui.command.shared.manual import manual_folder
 from preflight_tui.command.shared.new_file import create_file
 from preflight_tui.demo.playbook import plugin_folder
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 _MUSEUM_PLUGIN = "preflight-plugin-pjlink"
 _LINK_TO_MANUAL = re.compile(rb"\[([^]]+)\]\(\.\./[\w/]+/([\w-]+)\.md[^)]*\)")

@@ -14,7 +14,7 @@ from preflight_tui.command.flag_groups import group_flags
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags
 from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_out
-from preflight_tui.views.wording import first_few
+from preflight_tui.views.text.wording import first_few
 
 _MAX_LISTED = 5  # commands named in an error message
 _DEFAULT_HINT = "\nWithout a command it opens the home screen of this folder's project."

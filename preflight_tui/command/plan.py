@@ -15,7 +15,7 @@ from preflight_tui.command.shared.flags import (
 )
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.printing import print_json, show_warning
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.text.sanitize import one_line, plain
 
 _MAX_MODULE_WIDTH = 40  # a longer action name does not widen the column
 

@@ -24,13 +24,13 @@ from preflight_tui.command.shared.printing import (
     print_table,
     terminal_width,
 )
-from preflight_tui.views.cells import fit_width
-from preflight_tui.views.commits import short_commit
-from preflight_tui.views.fleet import format_age
-from preflight_tui.views.parts import text_of
-from preflight_tui.views.recent_runs import run_result
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.status.fleet import format_age
+from preflight_tui.views.status.recent_runs import run_result
+from preflight_tui.views.text.cells import fit_width
+from preflight_tui.views.text.commits import short_commit
+from preflight_tui.views.text.parts import text_of
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import pluralize
 
 _MAX_PLAYBOOK_WIDTH = 16
 _WIDE_TERMINAL = 100  # has room for the columns "commit" and "user"

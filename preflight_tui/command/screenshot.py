@@ -24,7 +24,7 @@ from preflight_tui.command.shared.printing import print_json, print_table, print
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.sudo_queries import with_sudo_questions
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 
 def add_arguments(parser: ArgumentParser) -> None:

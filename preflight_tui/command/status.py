@@ -26,10 +26,10 @@ from preflight_tui.command.shared.flags import (
 from preflight_tui.command.shared.printing import print_error, print_json, print_table
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.spreadsheet import print_csv
-from preflight_tui.views import fleet
-from preflight_tui.views.command_line import typed
-from preflight_tui.views.commits import describe_last_change
-from preflight_tui.views.parts import text_of
+from preflight_tui.views.status import fleet
+from preflight_tui.views.text.command_line import typed
+from preflight_tui.views.text.commits import describe_last_change
+from preflight_tui.views.text.parts import text_of
 
 _MAX_REASONS = 2
 

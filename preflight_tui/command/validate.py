@@ -22,7 +22,7 @@ from preflight_tui.command.shared.flags import (
 )
 from preflight_tui.command.shared.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.printing import print_json, print_line, show_warning
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.text.wording import pluralize
 
 _Result: TypeAlias = tuple[dict[str, object], list[NamedWarning]]
 """The summary of a valid file, and its warnings."""

@@ -133,7 +133,7 @@ def _word(status: str) -> str:
 
 
 def _print(report: PassReport, args: Namespace) -> None:
-    from preflight_tui.views.waves import list_names  # slow import
+    from preflight_tui.views.rollout.waves import list_names  # slow import
 
     for error in report.errors:
         print_error(error)

@@ -32,9 +32,9 @@ from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.user_keys import load_user_keys
 from preflight_tui.console.launcher import REPORT_NAME
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.sanitize import plain
 
 
 def run_app(app: BaseApp, args: argparse.Namespace) -> int | None:

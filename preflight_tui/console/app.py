@@ -32,9 +32,9 @@ from preflight_tui.console.screens.dialogs import ChoiceDialog
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.console.screens.help import HelpDialog
 from preflight_tui.console.trail import Place, Trail
-from preflight_tui.views import unfinished
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.summary import exit_summary
+from preflight_tui.views.run_screens import unfinished
+from preflight_tui.views.run_screens.summary import exit_summary
+from preflight_tui.views.text.parts import Parts
 
 if TYPE_CHECKING:
     from preflight_tui.console.home.session import Session

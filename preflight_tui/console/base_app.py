@@ -23,9 +23,9 @@ from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.textual_adapter import AppAdapter
 from preflight_tui.console.theme import THEMES, save_theme, start_theme
-from preflight_tui.views.parts import text_of
-from preflight_tui.views.sanitize import plain_lines
-from preflight_tui.views.states import ascii_symbols, in_ascii
+from preflight_tui.views.tasks.states import ascii_symbols, in_ascii
+from preflight_tui.views.text.parts import text_of
+from preflight_tui.views.text.sanitize import plain_lines
 
 _EXIT_TIMEOUT_S = 2.0  # force the exit this long after a termination signal
 _TOAST_MARGIN = 8  # the cells of a line that a toast's text leaves free

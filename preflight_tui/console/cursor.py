@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from preflight_tui.views.detail import barrier_column, most_relevant_column
+from preflight_tui.views.run_screens.detail import barrier_column, most_relevant_column
+from preflight_tui.views.run_screens.target_filter import matching_rows
 from preflight_tui.views.store import Store
-from preflight_tui.views.target_filter import matching_rows
 
 
 class Position(NamedTuple):

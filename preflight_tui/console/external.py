@@ -14,7 +14,7 @@ from pathlib import Path
 
 from textual.app import App
 
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.text.wording import pluralize
 
 _TMUX_TIMEOUT_S = 2.0
 _VIEWER_START_S = 1.0

@@ -17,9 +17,9 @@ from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.feed.bridge import Bridge
 from preflight_tui.console.pictures.graphics import Graphics
 from preflight_tui.console.trail import Trail
-from preflight_tui.views.detail import Order
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.run_screens.detail import Order
 from preflight_tui.views.store import Changes, Store
+from preflight_tui.views.text.parts import Parts
 
 OnFailure = Callable[[ChildExit], None]
 """Replaces the report of a run that did not start."""

@@ -42,15 +42,15 @@ from preflight_tui.console.screens.summary import SummaryScreen
 from preflight_tui.console.screens.waves import WavesScreen
 from preflight_tui.console.screens.wire import WireScreen
 from preflight_tui.console.trail import Place, Trail
-from preflight_tui.views import diagnostics
-from preflight_tui.views.action_detail import changing_steps
-from preflight_tui.views.clock import EngineClock, parse_timestamp, time_of_day
-from preflight_tui.views.detail import ORDERS, Order, cell_title, task_diff
-from preflight_tui.views.header import window_title
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.states import in_ascii
+from preflight_tui.views.run_screens import diagnostics
+from preflight_tui.views.run_screens.action_detail import changing_steps
+from preflight_tui.views.run_screens.detail import ORDERS, Order, cell_title, task_diff
+from preflight_tui.views.run_screens.header import window_title
 from preflight_tui.views.store import Changes, Store
+from preflight_tui.views.tasks.states import in_ascii
+from preflight_tui.views.text.clock import EngineClock, parse_timestamp, time_of_day
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain
 
 CATCH_UP_BYTES = 1024 * 1024  # with this backlog, reading gets most of each tick
 _CATCH_UP_S = 0.035

@@ -41,13 +41,13 @@ from preflight.events import (
     WireFrame,
     decode,
 )
-from preflight_tui.views.cancels import Cancels
-from preflight_tui.views.clock import EngineClock, parse_timestamp
-from preflight_tui.views.console_advice import event_for_console
-from preflight_tui.views.differences import Differences
-from preflight_tui.views.grid import Grid
-from preflight_tui.views.log import LineIndex, count_rows
-from preflight_tui.views.outcomes import (
+from preflight_tui.views.changes.differences import Differences
+from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.changes.uploads import Uploads
+from preflight_tui.views.changes.variants import Comparer
+from preflight_tui.views.logs.log import LineIndex, count_rows
+from preflight_tui.views.plugins.processes import Plugins
+from preflight_tui.views.results.outcomes import (
     NOT_STARTED,
     RUNNING_NOW,
     UNKNOWN,
@@ -56,17 +56,17 @@ from preflight_tui.views.outcomes import (
     Outcome,
     Outcomes,
 )
-from preflight_tui.views.outline import Outline
-from preflight_tui.views.own_scripts import OwnScripts
-from preflight_tui.views.plugins import Plugins
-from preflight_tui.views.problems import Problems
-from preflight_tui.views.script_run import OneTask, is_script
-from preflight_tui.views.states import State
-from preflight_tui.views.uploads import Uploads
-from preflight_tui.views.variants import Comparer
-from preflight_tui.views.warnings import Warnings
-from preflight_tui.views.waves import Waves
-from preflight_tui.views.wire import Wire
+from preflight_tui.views.results.problems import Problems
+from preflight_tui.views.results.script_run import OneTask, is_script
+from preflight_tui.views.results.warnings import Warnings
+from preflight_tui.views.rollout.waves import Waves
+from preflight_tui.views.tasks.cancels import Cancels
+from preflight_tui.views.tasks.grid import Grid
+from preflight_tui.views.tasks.outline import Outline
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.clock import EngineClock, parse_timestamp
+from preflight_tui.views.text.console_advice import event_for_console
+from preflight_tui.views.wire.frames import Wire
 
 Key = tuple[str, str]
 

@@ -21,9 +21,9 @@ from preflight_tui.console.interface import Options
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.demo.scene import Scene
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.log import LineIndex
+from preflight_tui.views.logs.log import LineIndex
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
 from tests.bench import console_terminal
 from tests.bench.console_engine import BATCH, TARGET, TASK, TS, flood
 

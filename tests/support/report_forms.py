@@ -13,10 +13,10 @@ from preflight.events import (
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
 from preflight_tui.command.shared.review import markdown_sink
-from preflight_tui.views import review_text
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.parts import text_of
+from preflight_tui.views.review import review_text
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.parts import text_of
 
 
 def address_of(number):

@@ -9,7 +9,7 @@ from preflight.engine.preparation import prepare
 from preflight.events import PlanRefused, TaskFinished
 from preflight.plan.review import Review
 from preflight.request import Request
-from preflight_tui.views.differences import Differences
+from preflight_tui.views.changes.differences import Differences
 
 
 class Run:

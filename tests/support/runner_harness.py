@@ -34,8 +34,8 @@ from preflight.run.context import RunContext
 from preflight.run.runner import Runner, RunOptions
 from preflight.targets.local.target import LocalTarget
 from preflight.templating.template import Scope
-from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
 from tests.support.events import Recorder
 from tests.support.waiting import default_timeout
 

@@ -16,8 +16,8 @@ from preflight_tui.console.feed.source import RunSource
 from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
 from tests.support.waiting import default_timeout
 from tests.tui.pilot import DeterministicPilot
 

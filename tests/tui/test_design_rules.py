@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from preflight_tui.views.plugins import SYMBOLS
-from preflight_tui.views.states import APPEARANCES
+from preflight_tui.views.plugins.processes import SYMBOLS
+from preflight_tui.views.tasks.states import APPEARANCES
 
 ROOT = Path(__file__).parents[2]
-VIEWS = sorted((ROOT / "preflight_tui" / "views").glob("*.py"))
+VIEWS = sorted((ROOT / "preflight_tui" / "views").rglob("*.py"))
 PANES = sorted((ROOT / "preflight_tui" / "console" / "panes").glob("*.py"))
 SCREENS = sorted((ROOT / "preflight_tui" / "console" / "screens").glob("*.py"))
 
@@ -38,7 +38,9 @@ def test_no_pane_and_no_screen_talks_to_the_engine(path: Path) -> None:
 
 def test_the_views_load_neither_textual_nor_rich() -> None:
     names = ",".join(
-        f"preflight_tui.views.{path.stem}" for path in VIEWS if path.stem != "__init__"
+        ".".join(path.relative_to(ROOT).with_suffix("").parts)
+        for path in VIEWS
+        if path.stem != "__init__"
     )
     code = f"import sys,{names};print([m for m in sys.modules if m in ('textual','rich')])"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)

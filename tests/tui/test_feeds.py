@@ -20,8 +20,8 @@ from preflight_tui.console.feed.feeds import (
     MemoryFeed,
     PacedFeed,
 )
-from preflight_tui.views.clock import EngineClock
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
 from tests.support.waiting import default_timeout, eventually, yield_to_loop
 from tests.tui.harness import scene_lines
 

@@ -13,12 +13,12 @@ from preflight.events import (
     TaskFinished,
     encode,
 )
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.parts import text_of
+from preflight_tui.views.run_screens.summary import find_problems
+from preflight_tui.views.run_screens.target_filter import matching_rows
+from preflight_tui.views.run_screens.unfinished import by_row
 from preflight_tui.views.store import Store
-from preflight_tui.views.summary import find_problems
-from preflight_tui.views.target_filter import matching_rows
-from preflight_tui.views.unfinished import by_row
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.parts import text_of
 
 TASK = PlannedTask(key="page", name="Page", module="file")
 CHECK = PlannedTask(key="health:screen", name="Screen", module="screen")

@@ -18,8 +18,8 @@ from preflight_tui.console.interface import Options
 from preflight_tui.console.screens.dialogs import ChoiceDialog, Prompt, TextDialog
 from preflight_tui.console.screens.form import Field, Form
 from preflight_tui.console.screens.picker import Picker
-from preflight_tui.views.cells import cell_width
-from preflight_tui.views.parts import text_of
+from preflight_tui.views.text.cells import cell_width
+from preflight_tui.views.text.parts import text_of
 from screenshots.home_scenes import FixedHome
 from tests.tui.harness import open_app
 from tests.tui.terminal import PYTHON

@@ -12,11 +12,11 @@ from preflight.project.actions import builtin_actions
 from preflight.records.run_folders import RECORD_NAME
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.demo.playbook import plugin_folder
-from preflight_tui.views.action_text import snippet
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.parts import text_of
-from preflight_tui.views.plugin_text import plugin_line
+from preflight_tui.views.plugins.plugin_text import plugin_line
 from preflight_tui.views.store import Store
+from preflight_tui.views.tasks.action_text import snippet
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.parts import text_of
 from tests.support.command import preflight
 from tests.support.probe_plugin import probe, run, write
 from tests.tui.harness import open_app

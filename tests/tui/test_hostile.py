@@ -12,10 +12,10 @@ import pytest
 from preflight.events import decode
 from preflight.records.run_folders import RECORD_NAME
 from preflight_tui.command.shared.event_text import TextView
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.header import window_title
+from preflight_tui.views.run_screens.header import window_title
+from preflight_tui.views.run_screens.summary import exit_summary
 from preflight_tui.views.store import Store
-from preflight_tui.views.summary import exit_summary
+from preflight_tui.views.text.clock import EngineClock
 from tests.tui.harness import Opener
 from tests.tui.hostile_run import RAW, harmful, hostile_run
 from tests.tui.terminal import PYTHON, ROOT, on_pty

@@ -18,7 +18,7 @@ from preflight_tui.console.keys.user_keys import load_user_keys
 from preflight_tui.console.screens.dialogs import ChoiceDialog, TextDialog
 from preflight_tui.console.screens.plugins import PluginsScreen
 from preflight_tui.console.textual_adapter import InputParser
-from preflight_tui.views.states import legend
+from preflight_tui.views.tasks.states import legend
 from screenshots.home_scenes import FixedHome
 from tests.support.waiting import yield_to_loop
 from tests.tui.harness import Opener, open_app, scene_lines

@@ -18,7 +18,7 @@ from preflight.errors import ConfigError
 from preflight_tui.console.interface import Options
 from preflight_tui.console.screens.sudo import SudoDialog
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views.sudo_question import QuestionText
+from preflight_tui.views.run_screens.sudo_question import QuestionText
 from screenshots.home_scenes import FixedHome
 from tests.support.waiting import yield_to_loop
 from tests.tui.harness import open_app, open_console

@@ -14,7 +14,7 @@ from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.interface import Options
 from preflight_tui.console.screens.dialogs import ChoiceDialog
 from preflight_tui.demo.scene import Scene
-from preflight_tui.views.parts import text_of
+from preflight_tui.views.text.parts import text_of
 from screenshots.home_scenes import FixedHome
 from tests.tui.harness import open_app, scene_lines
 

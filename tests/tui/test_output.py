@@ -11,7 +11,7 @@ from preflight.events import Change, ItemFinished, Line, TaskOutput, TaskProgres
 from preflight_tui.console.interface import Options
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.demo.scene import Scene
-from preflight_tui.views.search import Filter
+from preflight_tui.views.logs.search import Filter
 from tests.tui.harness import Console, Opener, scene_lines
 
 

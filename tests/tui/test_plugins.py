@@ -7,7 +7,7 @@ import pytest
 from preflight.events import Capabilities, PluginReady, PluginStopped, encode
 from preflight.plugins.protocol import DEVICE, FOLDERS, HOST_CAPABILITIES
 from preflight_tui.demo.scene import Scene
-from preflight_tui.views.capability_meanings import MEANINGS
+from preflight_tui.views.plugins.capability_meanings import MEANINGS
 from tests.tui.harness import Opener, scene_lines
 
 

@@ -15,11 +15,11 @@ from preflight_tui.console.screens.dialogs import ChoiceDialog, TextDialog
 from preflight_tui.console.screens.summary import SummaryScreen
 from preflight_tui.demo.scene import Scene
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.states import State
+from preflight_tui.views.run_screens.summary import exit_summary
+from preflight_tui.views.run_screens.unfinished import by_row
 from preflight_tui.views.store import Store
-from preflight_tui.views.summary import exit_summary
-from preflight_tui.views.unfinished import by_row
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.clock import EngineClock
 from tests.tui.harness import Opener, scene_lines
 
 

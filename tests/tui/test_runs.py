@@ -24,7 +24,7 @@ from preflight_tui.console.feed.history import with_liveness
 from preflight_tui.console.interface import Options
 from preflight_tui.console.screens import runs
 from preflight_tui.console.screens.dialogs import ChoiceDialog
-from preflight_tui.views.parts import text_of
+from preflight_tui.views.text.parts import text_of
 from tests.tui.harness import Opener, scene_lines
 
 

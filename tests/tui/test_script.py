@@ -17,7 +17,7 @@ from preflight.templating.scope import Scope
 from preflight.templating.template import render
 from preflight_tui.console.actions.script import playbook
 from preflight_tui.console.interface import Options
-from preflight_tui.views.grid import Row
+from preflight_tui.views.tasks.grid import Row
 from tests.support.wsman.server import PASSWORD, USER, wsman
 from tests.tui.harness import Opener, scene_lines
 

@@ -16,7 +16,7 @@ from preflight_tui.console.actions.store_sudo import SudoStore
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.health import check_health
 from preflight_tui.console.screens.sudo import SudoDialog
-from preflight_tui.views.sudo_question import describe
+from preflight_tui.views.run_screens.sudo_question import describe
 from tests.support.command import environment, preflight
 from tests.support.ssh_fixtures import servers as servers
 from tests.support.sshd import PASSWORD

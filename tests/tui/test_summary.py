@@ -7,7 +7,7 @@ import pytest
 from preflight.events import Diagnostic
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.scene import Scene
-from preflight_tui.views.summary import find_problems
+from preflight_tui.views.run_screens.summary import find_problems
 from tests.tui.harness import Opener
 from tests.unit.preflight_tui.views.test_store import store_from
 

@@ -18,7 +18,7 @@ from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home import live
 from preflight_tui.console.interface import Options
-from preflight_tui.views.verdict import verdict_of, with_age
+from preflight_tui.views.status.verdict import verdict_of, with_age
 from screenshots.fleet_scenes import NOW, ago, fleet
 from screenshots.home_scenes import FixedHome
 from tests.e2e.rollouts import test_browser_health as browser

@@ -7,7 +7,7 @@ import pytest
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.wire import WireScreen
 from preflight_tui.demo.scenes import SCENES, frame
-from preflight_tui.views.clock import EngineClock
+from preflight_tui.views.text.clock import EngineClock
 from tests.tui.harness import Console, Opener, scene_lines
 
 

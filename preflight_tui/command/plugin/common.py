@@ -22,7 +22,7 @@ from preflight.project.root import project_folder
 from preflight_tui.command.shared.preparation import plugin_search
 from preflight_tui.command.shared.printing import print_error, print_json
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 
 def is_path(argument: str) -> bool:

@@ -16,8 +16,8 @@ from preflight_tui.command.plugin.common import (
 )
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
 from preflight_tui.command.shared.printing import print_table
-from preflight_tui.views.sanitize import plain, plain_output
-from preflight_tui.views.schema_fields import allows_extra_params, fields_of
+from preflight_tui.views.plugins.schema_fields import allows_extra_params, fields_of
+from preflight_tui.views.text.sanitize import plain, plain_output
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -19,7 +19,7 @@ from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flag
 from preflight_tui.command.shared.preparation import plugin_search
 from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 
 def add_arguments(parser: ArgumentParser) -> None:

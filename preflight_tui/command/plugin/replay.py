@@ -14,7 +14,7 @@ from preflight_tui.command.plugin.common import install_dependencies, resolve_pl
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
 from preflight_tui.command.shared.printing import print_json, print_line
 from preflight_tui.command.shared.signals import interrupt_on_termination
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -46,7 +46,7 @@ from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flag
 from preflight_tui.command.shared.printing import print_error, print_json
 from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import interrupt_on_termination
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 
 def add_arguments(parser: ArgumentParser) -> None:

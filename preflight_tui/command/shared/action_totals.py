@@ -8,7 +8,7 @@ import msgspec
 
 from preflight.errors import Reason
 from preflight.events import TargetStarted, TaskFinished
-from preflight_tui.views.task_keys import enclosing_actions
+from preflight_tui.views.tasks.task_keys import enclosing_actions
 
 
 class ActionTotal(msgspec.Struct):

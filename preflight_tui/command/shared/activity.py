@@ -23,8 +23,8 @@ from preflight.events import (
     TransferProgress,
     WaveChanged,
 )
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import first_few
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import first_few
 
 QUEUED = "waiting for a turn"
 _CONNECTING = "connecting"

@@ -22,7 +22,7 @@ from preflight.system.atomic import atomic_open
 from preflight.system.terminal import stdin_is_terminal
 from preflight_tui.command.shared.printing import print_error
 from preflight_tui.command.shared.prompts import make_prompter
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 
 def prepare_bundle_run(request: Request, args: Namespace) -> Prepared:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.text.parts import Parts
 
 _CODES = {
     "bold": "1",

@@ -33,7 +33,7 @@ def report_problems(
 
         print(error_report(problems), end="")
     elif output == "markdown":
-        from preflight_tui.views.markdown import not_checked_report
+        from preflight_tui.views.review.markdown import not_checked_report
 
         print(not_checked_report([str(problem) for problem in problems]))
     for problem in problems:

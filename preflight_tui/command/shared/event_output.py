@@ -23,7 +23,7 @@ from preflight_tui.command.shared.printing import print_error
 from preflight_tui.command.shared.secret_vars import hiding_plain_secrets
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal_text import TerminalView
-from preflight_tui.views.command_line import Invocation
+from preflight_tui.views.text.command_line import Invocation
 
 _HEARTBEAT_S = 30.0  # silence after which a "still running" line is printed
 

@@ -57,10 +57,8 @@ from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines, without_causes
 from preflight_tui.command.shared.task_names import TaskNames
-from preflight_tui.views.clock import format_duration, time_of_day
-from preflight_tui.views.command_line import Invocation
-from preflight_tui.views.differences import is_conditional
-from preflight_tui.views.outlook import (
+from preflight_tui.views.changes.differences import is_conditional
+from preflight_tui.views.changes.outlook import (
     NameOf,
     deletion_count,
     detail_lines,
@@ -68,14 +66,16 @@ from preflight_tui.views.outlook import (
     is_waiting,
     outlook_lines,
 )
-from preflight_tui.views.own_scripts import OwnScripts
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
-from preflight_tui.views.script_listing import ScriptListing
-from preflight_tui.views.script_run import OneTask, is_script
-from preflight_tui.views.warnings import RunWarning, Warnings, folded
-from preflight_tui.views.waves import is_not_set_up, list_names
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.changes.script_listing import ScriptListing
+from preflight_tui.views.results.script_run import OneTask, is_script
+from preflight_tui.views.results.warnings import RunWarning, Warnings, folded
+from preflight_tui.views.rollout.waves import is_not_set_up, list_names
+from preflight_tui.views.text.clock import format_duration, time_of_day
+from preflight_tui.views.text.command_line import Invocation
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
+from preflight_tui.views.text.wording import pluralize
 
 _MAX_FAILURES = 10
 _MAX_DIFF_LINES = 20  # of one task or item
@@ -496,7 +496,7 @@ class TextView:
                 | TargetOpCancelled()
                 | CancelFinished()
             ):
-                from preflight_tui.views.cancels import describe_step  # slow import
+                from preflight_tui.views.tasks.cancels import describe_step  # slow import
 
                 self._write_event(event, describe_step(event))
             case Diagnostic():

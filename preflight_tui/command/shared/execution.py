@@ -34,7 +34,7 @@ from preflight_tui.command.shared.stdout import NonBlockingWriter
 from preflight_tui.command.shared.streams import silence
 from preflight_tui.command.shared.sudo_prompt import TerminalPrompt, has_terminal
 from preflight_tui.command.shared.terminal_text import TerminalView
-from preflight_tui.views.command_line import Invocation, typed
+from preflight_tui.views.text.command_line import Invocation, typed
 
 _CANCEL_DRAIN_S = 2.0  # time for stdout's reader to catch up after a cancel
 

@@ -13,7 +13,7 @@ from preflight.project.actions import Remotes
 from preflight.project.actions.lock import Kind
 from preflight_tui.command.shared.prompts import launcher_channel
 from preflight_tui.command.shared.signals import interrupt_on_termination
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.sanitize import plain
 
 _CLEAR = "\r\x1b[K"
 _WIDTH = 79

@@ -36,15 +36,15 @@ from preflight.events.warning_gate import was_left_alone
 from preflight.text import escape_controls
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.task_names import TaskNames
-from preflight_tui.views.differences import is_conditional
-from preflight_tui.views.outcomes import LEFT_ALONE, NO_LOGIN
-from preflight_tui.views.outlook import headline, is_waiting
-from preflight_tui.views.own_scripts import OwnScripts
-from preflight_tui.views.problems import NOTICES
-from preflight_tui.views.problems import Problem as RunProblem
-from preflight_tui.views.sanitize import plain, plain_lines, plain_output
-from preflight_tui.views.warnings import Warnings
-from preflight_tui.views.wording import join_names
+from preflight_tui.views.changes.differences import is_conditional
+from preflight_tui.views.changes.outlook import headline, is_waiting
+from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.results.outcomes import LEFT_ALONE, NO_LOGIN
+from preflight_tui.views.results.problems import NOTICES
+from preflight_tui.views.results.problems import Problem as RunProblem
+from preflight_tui.views.results.warnings import Warnings
+from preflight_tui.views.text.sanitize import plain, plain_lines, plain_output
+from preflight_tui.views.text.wording import join_names
 
 _ITEM_TAIL_LINES = 20
 _MAX_NAMES = 8

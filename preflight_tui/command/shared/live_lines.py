@@ -22,8 +22,8 @@ from typing import TextIO
 from preflight.system.terminal import before_suspend, is_foreground
 from preflight_tui.command.shared.colours import paint
 from preflight_tui.command.shared.stdout import NonBlockingWriter
-from preflight_tui.views.cells import cell_width, fit_width
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.text.cells import cell_width, fit_width
+from preflight_tui.views.text.parts import Parts
 
 _FRAME_S = 0.15
 _ERASE = (

@@ -16,8 +16,8 @@ from preflight.errors import Problem
 from preflight.events import to_json
 from preflight.text import escape_controls
 from preflight.warnings import NamedWarning, WarningPolicy
-from preflight_tui.views.cells import abbreviate, cell_width, fit_width, padded
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.text.cells import abbreviate, cell_width, fit_width, padded
+from preflight_tui.views.text.sanitize import one_line, plain
 
 _TIME_COLUMNS = ("started", "at")
 """The columns that hold timestamps such as ``2026-12-22 08:34:48``."""

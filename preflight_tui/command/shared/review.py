@@ -20,10 +20,10 @@ from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.rollout_markdown import rollout_markdown
 from preflight_tui.command.shared.report.text import totals_text
 from preflight_tui.command.shared.task_names import TaskNames
-from preflight_tui.views.differences import Differences
-from preflight_tui.views.markdown import markdown
-from preflight_tui.views.own_scripts import OwnScripts
-from preflight_tui.views.warnings import Warnings
+from preflight_tui.views.changes.differences import Differences
+from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.results.warnings import Warnings
+from preflight_tui.views.review.markdown import markdown
 
 if TYPE_CHECKING:
     from preflight.engine import Engine

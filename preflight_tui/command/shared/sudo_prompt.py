@@ -16,7 +16,7 @@ from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
 from preflight.system import terminal
 from preflight_tui.command.shared.live_lines import paused_live_lines
-from preflight_tui.views.sudo_question import describe
+from preflight_tui.views.run_screens.sudo_question import describe
 
 _POLL_S = 0.03
 _ESCAPE_SEQUENCE = re.compile(rb"\x1b(\[[0-9;]*[@-~]|O.)")  # such as an arrow key

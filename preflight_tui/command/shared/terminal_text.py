@@ -16,16 +16,16 @@ from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import problem_lines, report_lines, warning_lines
 from preflight_tui.command.shared.task_names import TaskNames
-from preflight_tui.views.cells import aligned, cell_width, fit_width, padded
-from preflight_tui.views.clock import format_stopwatch, parse_timestamp
-from preflight_tui.views.command_line import Invocation
-from preflight_tui.views.own_scripts import OwnScripts
-from preflight_tui.views.parts import Parts, text_of
-from preflight_tui.views.problems import NOTICES
-from preflight_tui.views.sanitize import one_line, plain, plain_lines, plain_output
-from preflight_tui.views.script_run import OneTask, is_script
-from preflight_tui.views.warnings import RunWarning, Warnings
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.results.problems import NOTICES
+from preflight_tui.views.results.script_run import OneTask, is_script
+from preflight_tui.views.results.warnings import RunWarning, Warnings
+from preflight_tui.views.text.cells import aligned, cell_width, fit_width, padded
+from preflight_tui.views.text.clock import format_stopwatch, parse_timestamp
+from preflight_tui.views.text.command_line import Invocation
+from preflight_tui.views.text.parts import Parts, text_of
+from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
+from preflight_tui.views.text.wording import pluralize
 
 _MAX_ROWS = 4
 _MAX_PROBLEMS = 3

@@ -9,12 +9,12 @@ from preflight_tui.console.actions.targets import join_names, marked
 from preflight_tui.console.engine_requests import send_request
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import Answer, CancelProgress, ChoiceDialog
-from preflight_tui.views import cancel_text
-from preflight_tui.views.detail import most_relevant_column
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.states import State
-from preflight_tui.views.task_keys import enclosing_actions
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.run_screens import cancel_text
+from preflight_tui.views.run_screens.detail import most_relevant_column
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.tasks.task_keys import enclosing_actions
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.wording import pluralize
 
 
 def ask(app: Console) -> None:

@@ -21,11 +21,11 @@ from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.interface import Console, display_path
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
-from preflight_tui.views.diff import diff_lines
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain, plain_lines
-from preflight_tui.views.task_params import own_source_of
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.changes.diff import diff_lines
+from preflight_tui.views.run_screens.task_params import own_source_of
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain, plain_lines
+from preflight_tui.views.text.wording import pluralize
 
 _DIALOG_LINES = 12  # what the frame, the notes and the answers need
 _PLACE = re.compile(r"^(?:error: )?(.+?\.ya?ml):(\d+)", re.MULTILINE)

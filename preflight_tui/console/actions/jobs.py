@@ -15,10 +15,10 @@ from preflight_tui.console.actions.sudo import SudoAnswers
 from preflight_tui.console.engine_process import Child, ChildExit
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import Prompt, TextDialog
-from preflight_tui.views.cells import abbreviate
-from preflight_tui.views.console_advice import for_console
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain, plain_output
+from preflight_tui.views.text.cells import abbreviate
+from preflight_tui.views.text.console_advice import for_console
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain, plain_output
 
 if TYPE_CHECKING:
     from preflight_tui.console.actions.store_sudo import SudoStore

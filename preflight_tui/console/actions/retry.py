@@ -13,10 +13,10 @@ from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.interface import Console, OnFailure
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
-from preflight_tui.views import unfinished
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.states import State
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.run_screens import unfinished
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.wording import pluralize
 
 _NEW_REVIEW = "This run was reviewed, so you first review what the retry would change."
 _NOT_RESUMABLE = "A retry would leave out tasks that are needed, so the whole playbook has to run."

@@ -14,12 +14,12 @@ from preflight_tui.console.feed.source import request_error
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
-from preflight_tui.views import review_text
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line
-from preflight_tui.views.states import State
-from preflight_tui.views.waves import describe_plan
-from preflight_tui.views.wording import first_few, pluralize
+from preflight_tui.views.review import review_text
+from preflight_tui.views.rollout.waves import describe_plan
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line
+from preflight_tui.views.text.wording import first_few, pluralize
 
 REVIEWED_NAME = "reviewed.json"
 _MAX_CONSEQUENCES = 5

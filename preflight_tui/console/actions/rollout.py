@@ -8,9 +8,9 @@ from preflight.control import RolloutCommand
 from preflight_tui.console.engine_requests import send_request
 from preflight_tui.console.interface import Console, console
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line
 from preflight_tui.views.store import Changes
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line
 
 _HALT_EFFECT = "Running machines finish, and the others stay untouched. The same apply goes on."
 

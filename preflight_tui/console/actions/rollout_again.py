@@ -14,10 +14,10 @@ from preflight.request import Request
 from preflight_tui.console.actions.variables import describe_overrides
 from preflight_tui.console.interface import Console, OnFailure
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
-from preflight_tui.views.command_line import Invocation, arguments, rollout_flags, typed
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.command_line import Invocation, arguments, rollout_flags, typed
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line
 
 EFFECT = (
     "All machines are checked against the current playbook, so a fix or a revert also reaches "

@@ -17,9 +17,9 @@ from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.command_prompt import CommandPrompt, script_lines
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
-from preflight_tui.views.grid import Row
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.tasks.grid import Row
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line, plain
 
 
 def ask(app: Console) -> None:

@@ -17,8 +17,8 @@ from preflight.system.paths import expand_user
 from preflight.templating.scope import REFERENCE
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.interface import Console
-from preflight_tui.views.sanitize import one_line
-from preflight_tui.views.sudo_question import name_machines
+from preflight_tui.views.run_screens.sudo_question import name_machines
+from preflight_tui.views.text.sanitize import one_line
 
 NEW_IDENTITY = "~/.config/preflight/key.txt"
 """The key that a project gets with its first secret."""

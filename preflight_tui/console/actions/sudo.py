@@ -19,7 +19,7 @@ from preflight.run.sudo.questions import Keyring, Question, Questions
 from preflight_tui.console.engine_process import Child
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.sudo import SudoDialog
-from preflight_tui.views.sudo_question import describe
+from preflight_tui.views.run_screens.sudo_question import describe
 
 StorePassword = Callable[[Path, str, SudoAnswer], None]
 """Stores the answer for one target in the project that has the folder."""

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import Prompt
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import first_few
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import first_few
 
 _MAX_NAMES = 8  # targets named in a dialog
 _HINT = "failed, changed, running, group:NAME, os:NAME, a machine, a task; !word excludes"

@@ -13,8 +13,8 @@ from preflight_tui.console.external import run_program, split_command
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import ParamsDialog
-from preflight_tui.views.detail import cell_title
-from preflight_tui.views.task_params import format_location, param_lines, source_of
+from preflight_tui.views.run_screens.detail import cell_title
+from preflight_tui.views.run_screens.task_params import format_location, param_lines, source_of
 
 # Editors, grouped by how they accept a line number. Others get only the file name.
 _PLUS_LINE_EDITORS = (

@@ -10,11 +10,11 @@ from preflight.errors import ConfigError
 from preflight.records.run_folders import list_runs
 from preflight.request import load_request
 from preflight_tui.console.actions.targets import join_names
-from preflight_tui.views.cells import fit_width
-from preflight_tui.views.fleet import masked_leaves
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line
-from preflight_tui.views.wording import first_few
+from preflight_tui.views.status.fleet import masked_leaves
+from preflight_tui.views.text.cells import fit_width
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line
+from preflight_tui.views.text.wording import first_few
 
 _MAX_OVERRIDE_WIDTH = 40
 

@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Callable
 
 from preflight_tui.console.feed.feeds import Feed
-from preflight_tui.views.log import LogReader, Record, StreamReader
+from preflight_tui.views.logs.log import LogReader, Record, StreamReader
 from preflight_tui.views.store import Key, Store
 
 DRAIN_S = 0.05

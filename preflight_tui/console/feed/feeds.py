@@ -15,7 +15,7 @@ from preflight.events import decode
 from preflight.records.run_folders import RECORD_NAME
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import SOCKET_NAME
-from preflight_tui.views.clock import parse_timestamp
+from preflight_tui.views.text.clock import parse_timestamp
 
 _CHUNK_BYTES = 256 * 1024
 

@@ -16,9 +16,9 @@ from preflight.system.clocks import monotonic_s
 from preflight_tui.console.feed.bridge import Bridge
 from preflight_tui.console.feed.feeds import FileFeed, FileRecord, LinkFeed, PacedFeed
 from preflight_tui.console.feed.history import partly_retried_run, typical_duration_s
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.sanitize import plain
 
 _PRELOAD_BYTES = 2 * 1024 * 1024
 

@@ -14,10 +14,10 @@ from preflight_tui.console.external import copy
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
-from preflight_tui.views.action_text import default_text, is_required, snippet, task_names
-from preflight_tui.views.cells import aligned
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.tasks.action_text import default_text, is_required, snippet, task_names
+from preflight_tui.views.text.cells import aligned
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line, plain
 
 
 def load_actions(project: Path) -> dict[str, RawAction | ConfigError]:

@@ -23,8 +23,8 @@ from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.form import Field, Form
-from preflight_tui.views.parts import Parts, label
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.sanitize import one_line, plain
 
 _FIELDS = (
     Field("address", "Address", "lobby.example.org, or 192.0.2.10:2222"),

@@ -29,8 +29,8 @@ from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_tools import TOOLS
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
 from preflight_tui.console.screens.picker import Choice, Picker
-from preflight_tui.views.apps import app_table
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.status.apps import app_table
+from preflight_tui.views.text.parts import Parts
 
 Verb: TypeAlias = Literal["restart", "stop", "start"]
 

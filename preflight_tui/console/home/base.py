@@ -18,11 +18,11 @@ from preflight_tui.console.panes.bars import Tab
 from preflight_tui.console.panes.base import fit
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.frame import BaseScreen
-from preflight_tui.views import fleet
-from preflight_tui.views.parts import Item, Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.status import fleet
 from preflight_tui.views.store import Changes
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.text.parts import Item, Parts
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import pluralize
 
 _TABS = [
     Tab("targets", "home.targets", "Machines"),

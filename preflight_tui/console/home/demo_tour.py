@@ -28,7 +28,7 @@ from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.demo import fleet
 from preflight_tui.demo.launcher import Player
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.text.parts import Parts
 
 _Step: TypeAlias = Literal["download", "restart", "health", "rollout", "done"]
 

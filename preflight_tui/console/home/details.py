@@ -11,9 +11,9 @@ from preflight_tui.console.home.menu import JOBS, open_menu
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_tools import TOOLS
 from preflight_tui.console.keys.table import key_name
-from preflight_tui.views.parts import Parts, label
-from preflight_tui.views.recent_runs import recent_commands
-from preflight_tui.views.target_facts import cause_lines, detail_lines
+from preflight_tui.views.status.recent_runs import recent_commands
+from preflight_tui.views.status.target_facts import cause_lines, detail_lines
+from preflight_tui.views.text.parts import Parts, label
 
 _LABELS = {
     "home.log": "log",

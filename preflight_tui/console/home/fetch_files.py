@@ -12,9 +12,9 @@ from preflight_tui.console.home.log_viewer import LogViewer
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt, TextDialog
 from preflight_tui.console.screens.picker import Choice, Picker
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain_output
-from preflight_tui.views.wording import FETCH_AS_ROOT
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain_output
+from preflight_tui.views.text.wording import FETCH_AS_ROOT
 
 _JOB = "fetch files"
 _MAX_QUESTION_LINES = 5  # a longer report has to scroll

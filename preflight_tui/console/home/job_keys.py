@@ -9,7 +9,7 @@ from textual import events
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import Key, by_id, key_name, keys_of
 from preflight_tui.console.screens.dialogs import TextDialog
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.text.parts import Parts
 
 Job = Callable[[Session, Sequence[str]], None]
 

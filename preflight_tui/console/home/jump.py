@@ -15,8 +15,8 @@ from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.targets import TargetsScreen
 from preflight_tui.console.keys.table import bound_actions
 from preflight_tui.console.screens.runs import format_start
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import pluralize
 
 
 async def project_commands(home: Session) -> list[Command]:

@@ -25,13 +25,13 @@ from preflight_tui.console.interface import display_path
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.picker import Choice, Picker
-from preflight_tui.views.cells import fit_width
-from preflight_tui.views.command_line import rollout_flags
-from preflight_tui.views.halts import halt_lines, noted_rollout
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.waves import describe_plan
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.rollout.halts import halt_lines, noted_rollout
+from preflight_tui.views.rollout.waves import describe_plan
+from preflight_tui.views.text.cells import fit_width
+from preflight_tui.views.text.command_line import rollout_flags
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line, plain
+from preflight_tui.views.text.wording import pluralize
 
 Verb: TypeAlias = Literal["check", "review", "apply"]
 

@@ -29,8 +29,8 @@ from preflight_tui.console.home.health import due_checks, health_command
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.wall_schedule import Rounds
 from preflight_tui.console.keys.table import key_name
-from preflight_tui.views.parts import Item
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.text.parts import Item
+from preflight_tui.views.text.wording import pluralize
 
 _JOB, _ROUNDS = "contact", "live"
 _TICK_S = 2.5

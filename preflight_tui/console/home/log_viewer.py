@@ -20,10 +20,10 @@ from preflight_tui.console.panes.bars import Bar, KeyBar
 from preflight_tui.console.panes.base import fit
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Dialog, Prompt
-from preflight_tui.views.parts import Item, Part
-from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.search import FILTER_HINT
-from preflight_tui.views.text_log import TextLog
+from preflight_tui.views.logs.search import FILTER_HINT
+from preflight_tui.views.logs.text_log import TextLog
+from preflight_tui.views.text.parts import Item, Part
+from preflight_tui.views.text.sanitize import one_line, plain
 
 _MAX_BYTES = 32 * 1024 * 1024
 _SCAN_EVERY_S, _SCAN_FOR_S = 0.05, 0.025

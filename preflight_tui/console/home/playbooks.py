@@ -18,11 +18,11 @@ from preflight_tui.console.home.validation import Report
 from preflight_tui.console.keys.table import Key, bindings
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
 from preflight_tui.console.screens.picker import Choice, Picker
-from preflight_tui.views.cells import aligned
-from preflight_tui.views.fleet import value_line
-from preflight_tui.views.parts import Part, Parts, label
-from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.status.fleet import value_line
+from preflight_tui.views.text.cells import aligned
+from preflight_tui.views.text.parts import Part, Parts, label
+from preflight_tui.views.text.sanitize import one_line, plain
+from preflight_tui.views.text.wording import pluralize
 
 
 class PlaybooksScreen(HomeScreen):

@@ -14,13 +14,13 @@ from preflight.plugins.discovery import PREFIX, DiscoveredPlugin, Discovery, Plu
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.interface import Console, display_path
 from preflight_tui.console.keys.table import bindings
-from preflight_tui.views.cells import aligned, fit_width
-from preflight_tui.views.fleet import format_age
-from preflight_tui.views.parts import Parts, label
-from preflight_tui.views.plugin_text import HINTS, capability_lines, hint_for
-from preflight_tui.views.plugins import STATE_LABELS, SYMBOLS, PluginState, cause
-from preflight_tui.views.sanitize import one_line, plain, plain_output
-from preflight_tui.views.schema_fields import fields_of
+from preflight_tui.views.plugins.plugin_text import HINTS, capability_lines, hint_for
+from preflight_tui.views.plugins.processes import STATE_LABELS, SYMBOLS, PluginState, cause
+from preflight_tui.views.plugins.schema_fields import fields_of
+from preflight_tui.views.status.fleet import format_age
+from preflight_tui.views.text.cells import aligned, fit_width
+from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
 if TYPE_CHECKING:
     from preflight_tui.console.home.session import Session

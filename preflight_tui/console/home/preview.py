@@ -17,13 +17,13 @@ from preflight_tui.console.home.session import Session
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.picture import Picture, fitted, has_colours, read_picture
-from preflight_tui.views import fleet
-from preflight_tui.views.diff import diff_lines
-from preflight_tui.views.own_scripts import describe_file
-from preflight_tui.views.parts import Parts, label
-from preflight_tui.views.recent_runs import RecentRun, recent_runs
-from preflight_tui.views.sanitize import plain, plain_output
-from preflight_tui.views.target_facts import cause_lines, fact_lines
+from preflight_tui.views.changes.diff import diff_lines
+from preflight_tui.views.changes.own_scripts import describe_file
+from preflight_tui.views.status import fleet
+from preflight_tui.views.status.recent_runs import RecentRun, recent_runs
+from preflight_tui.views.status.target_facts import cause_lines, fact_lines
+from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.sanitize import plain, plain_output
 
 if TYPE_CHECKING:
     from PIL.Image import Image

@@ -15,8 +15,8 @@ from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.home.validation import Finding, findings
 from preflight_tui.console.interface import display_path
 from preflight_tui.console.keys.table import bindings
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain
 
 _MAX_EXCERPTS = 10
 _MAX_LINE_CHARS = 200

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from preflight.status.answers import Configuration, condition_of, configuration_of
 from preflight.status.targets import TargetStatus
-from preflight_tui.views import fleet
+from preflight_tui.views.status import fleet
 
 _PASSING = (Configuration.RUNNING, Configuration.LOADING)
 

@@ -10,9 +10,9 @@ from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.screens.dialogs import Prompt
 from preflight_tui.console.screens.runs import run_table, without_follow_ups
-from preflight_tui.views import fleet
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.script_run import is_script
+from preflight_tui.views.results.script_run import is_script
+from preflight_tui.views.status import fleet
+from preflight_tui.views.text.sanitize import plain
 
 
 def _ran_on(known: KnownRun, names: set[str]) -> bool:

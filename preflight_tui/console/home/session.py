@@ -46,9 +46,9 @@ from preflight_tui.console.home.row_order import RowOrder
 from preflight_tui.console.home.validation import Report, validate
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.frame import BaseScreen
-from preflight_tui.views import fleet
-from preflight_tui.views.parts import Item
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.status import fleet
+from preflight_tui.views.text.parts import Item
+from preflight_tui.views.text.sanitize import plain
 
 _WATCH_S = 2.0
 _AGE_REFRESH_S = 30.0

@@ -12,7 +12,7 @@ from preflight.engine.queries import resolve_hosts
 from preflight.errors import ConfigError, PreflightError
 from preflight.project.inventory.loader import find_project
 from preflight.targets.ssh.interactive import Keyboard, run_shell
-from preflight_tui.views.sanitize import one_line
+from preflight_tui.views.text.sanitize import one_line
 
 
 def _say(text: str) -> None:

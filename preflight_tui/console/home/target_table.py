@@ -11,11 +11,11 @@ from preflight.records.gallery import Screenshot
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.state import State, state_of
 from preflight.status.targets import TargetStatus
-from preflight_tui.views import apps, fleet
-from preflight_tui.views.cells import aligned, cell_width, fit_width
-from preflight_tui.views.parts import Part, Parts
-from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.verdict import verdict_of
+from preflight_tui.views.status import apps, fleet
+from preflight_tui.views.status.verdict import verdict_of
+from preflight_tui.views.text.cells import aligned, cell_width, fit_width
+from preflight_tui.views.text.parts import Part, Parts
+from preflight_tui.views.text.sanitize import one_line, plain
 
 _GAP = "  "
 _PREFIX_WIDTH = 3  # the mark, the health's symbol and a space

@@ -16,8 +16,8 @@ from preflight_tui.console.home.session import Session
 from preflight_tui.console.screens.command_prompt import CommandPrompt, script_lines
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, TextDialog
 from preflight_tui.console.screens.picker import Choice, Picker
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain, plain_output
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain, plain_output
 
 _DOCTOR_INDENT = 12
 

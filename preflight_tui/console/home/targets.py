@@ -21,8 +21,8 @@ from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.console.keys.table import Key, bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
-from preflight_tui.views.parts import LazyLines, Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.parts import LazyLines, Parts
+from preflight_tui.views.text.sanitize import plain
 
 _FILTER_HINT = "offline, failed, pending, group:NAME, os:NAME, a name; !word"
 _MARGIN = 4  # the borders and the cursor

@@ -19,8 +19,8 @@ from preflight.project.rollout import RolloutOptions
 from preflight.system.spawn import module_command, run_child
 from preflight.warnings import NamedWarning
 from preflight.warnings.names import with_name
-from preflight_tui.views.console_advice import for_console
-from preflight_tui.views.fleet import masked_leaves
+from preflight_tui.views.status.fleet import masked_leaves
+from preflight_tui.views.text.console_advice import for_console
 
 
 class Finding(msgspec.Struct, frozen=True):

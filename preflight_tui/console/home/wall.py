@@ -36,10 +36,16 @@ from preflight_tui.console.panes.picture import pixels_per_cell, read_picture
 from preflight_tui.console.pictures.content import find_content
 from preflight_tui.console.pictures.support import CHOICES, VARIABLE
 from preflight_tui.console.screens.dialogs import Dialog
-from preflight_tui.views import fleet
-from preflight_tui.views.parts import Item, Parts
-from preflight_tui.views.sanitize import one_line, plain
-from preflight_tui.views.verdict import PICTURE_WORDS, Verdict, stale_since, verdict_of, with_age
+from preflight_tui.views.status import fleet
+from preflight_tui.views.status.verdict import (
+    PICTURE_WORDS,
+    Verdict,
+    stale_since,
+    verdict_of,
+    with_age,
+)
+from preflight_tui.views.text.parts import Item, Parts
+from preflight_tui.views.text.sanitize import one_line, plain
 
 _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture

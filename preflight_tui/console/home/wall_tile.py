@@ -12,11 +12,11 @@ from textual.strip import Strip
 from preflight_tui.console.interface import console
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.picture import Picture, read_picture
-from preflight_tui.views.cells import abbreviate
-from preflight_tui.views.parts import text_of
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.states import ascii_symbols
-from preflight_tui.views.verdict import Verdict
+from preflight_tui.views.status.verdict import Verdict
+from preflight_tui.views.tasks.states import ascii_symbols
+from preflight_tui.views.text.cells import abbreviate
+from preflight_tui.views.text.parts import text_of
+from preflight_tui.views.text.sanitize import plain
 
 _TITLE_MARGIN = 8  # the frame's corners and the symbol
 

@@ -6,7 +6,7 @@ from typing import ClassVar
 
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import bindings
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.text.parts import Parts
 
 _OPTIONS = {
     "demo": (

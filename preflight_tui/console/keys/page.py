@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 from preflight_tui.console.keys.table import SECTIONS, names, section
-from preflight_tui.views.states import legend
+from preflight_tui.views.tasks.states import legend
 
 PAGE = Path("docs/reference/keys.md")
 

@@ -12,8 +12,8 @@ from textual.strip import Strip
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import Key, bar_name, bound_actions
 from preflight_tui.console.panes.base import Pane, fit
-from preflight_tui.views.header import Share
-from preflight_tui.views.parts import Item, Part, Parts, text_of
+from preflight_tui.views.run_screens.header import Share
+from preflight_tui.views.text.parts import Item, Part, Parts, text_of
 
 _STEPPING_KEYS = ("screen.previous", "screen.next")
 

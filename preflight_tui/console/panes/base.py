@@ -18,10 +18,10 @@ from textual.widget import Widget
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.theme import paint_style
-from preflight_tui.views.cells import fit_width
-from preflight_tui.views.parts import Item, Part, Parts
-from preflight_tui.views.sanitize import Sgr
-from preflight_tui.views.states import ascii_symbols
+from preflight_tui.views.tasks.states import ascii_symbols
+from preflight_tui.views.text.cells import fit_width
+from preflight_tui.views.text.parts import Item, Part, Parts
+from preflight_tui.views.text.sanitize import Sgr
 
 
 class Pane(Widget):

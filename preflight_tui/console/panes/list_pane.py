@@ -12,7 +12,7 @@ from textual.strip import Strip
 
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.base import Pane, wrap
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.text.parts import Parts
 
 _CHECKBOX_COLUMNS = range(2, 5)  # after the selection marker
 

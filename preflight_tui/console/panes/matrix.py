@@ -39,9 +39,7 @@ from textual.strip import Strip
 
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.base import Pane
-from preflight_tui.views.cells import abbreviate, cell_width, fit_width
-from preflight_tui.views.clock import format_stopwatch
-from preflight_tui.views.detail import (
+from preflight_tui.views.run_screens.detail import (
     ACTIVE_STATUSES,
     Order,
     status_text,
@@ -49,11 +47,13 @@ from preflight_tui.views.detail import (
     target_elapsed_s,
     target_order,
 )
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.states import APPEARANCES, RUNNING, State
 from preflight_tui.views.store import Store
-from preflight_tui.views.wording import first_few, pluralize
+from preflight_tui.views.tasks.states import APPEARANCES, RUNNING, State
+from preflight_tui.views.text.cells import abbreviate, cell_width, fit_width
+from preflight_tui.views.text.clock import format_stopwatch
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import first_few, pluralize
 
 # Failed cells are reversed too, so the cursor fills its column or is underlined.
 _CURSOR = Style(reverse=True, bold=True)

@@ -15,10 +15,10 @@ from textual.strip import Strip
 
 from preflight_tui.console.interface import console
 from preflight_tui.console.panes.base import Pane, sgr_style
-from preflight_tui.views.clock import format_duration, parse_timestamp, time_of_day
-from preflight_tui.views.log import LogRow
-from preflight_tui.views.sanitize import PLAIN, plain_output, runs
-from preflight_tui.views.wording import format_bytes
+from preflight_tui.views.logs.log import LogRow
+from preflight_tui.views.text.clock import format_duration, parse_timestamp, time_of_day
+from preflight_tui.views.text.sanitize import PLAIN, plain_output, runs
+from preflight_tui.views.text.wording import format_bytes
 
 MAX_CELLS = 4096
 """The maximum displayed length of a line. The size of the rest is shown beside it."""

@@ -25,9 +25,9 @@ from preflight_tui.console.panes.output_line import (
     with_marked_text,
 )
 from preflight_tui.console.panes.viewport import Viewport
-from preflight_tui.views.log import Lines, LogReader
-from preflight_tui.views.sanitize import plain, plain_output
-from preflight_tui.views.search import Filter, Search
+from preflight_tui.views.logs.log import Lines, LogReader
+from preflight_tui.views.logs.search import Filter, Search
+from preflight_tui.views.text.sanitize import plain, plain_output
 
 _MAX_CACHED_LINES = 512
 _MIN_WIDTH_FOR_TIME = 48  # in a narrower pane, timestamps would leave too little for the text

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from preflight_tui.console.panes.list_pane import ListPane
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.text.parts import Parts
 
 
 class PluginList(ListPane):

@@ -21,10 +21,10 @@ from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens.exports import copy_text
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.console.screens.tabs import plugin_badge, run_tabs
-from preflight_tui.views import header, unfinished
-from preflight_tui.views.parts import Item, Parts, text_of
-from preflight_tui.views.states import State
+from preflight_tui.views.run_screens import header, unfinished
 from preflight_tui.views.store import Changes, Store
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.parts import Item, Parts, text_of
 
 _PAUSE_LABELS = {"paused": "continue", "asking": "decide"}
 

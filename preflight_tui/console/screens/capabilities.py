@@ -11,7 +11,7 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.plugins import PluginList
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.views import capabilities
+from preflight_tui.views.plugins import capabilities
 from preflight_tui.views.store import Changes
 
 _MARGINS = 4  # the border, and the padding or the selection's marker

@@ -16,8 +16,8 @@ from textual.widgets import Input
 from preflight_tui.console.feed.history import earlier_commands
 from preflight_tui.console.keys.table import Key, bindings, by_id
 from preflight_tui.console.screens.dialogs import Prompt
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain
 
 _MAX_LINES = 8  # keeps the confirmation's answers on an 80x24 screen
 

@@ -19,10 +19,10 @@ from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import Key, bindings, by_id, keys_of, names
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.textual_adapter import ScreenAdapter
-from preflight_tui.views import cancel_text
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.states import ascii_symbols
+from preflight_tui.views.run_screens import cancel_text
 from preflight_tui.views.store import Changes
+from preflight_tui.views.tasks.states import ascii_symbols
+from preflight_tui.views.text.parts import Parts
 
 _Result = TypeVar("_Result")
 _KEY_WIDTH = 3  # the least width of the column that names the keys of the answers

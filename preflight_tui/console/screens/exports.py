@@ -10,8 +10,8 @@ from pathlib import Path
 
 from preflight_tui.console.external import copy, run_program
 from preflight_tui.console.interface import Console
-from preflight_tui.views.log import Lines
-from preflight_tui.views.sanitize import plain_output
+from preflight_tui.views.logs.log import Lines
+from preflight_tui.views.text.sanitize import plain_output
 
 
 def text_lines(reader: Lines) -> Iterator[str]:

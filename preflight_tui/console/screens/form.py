@@ -13,7 +13,7 @@ from textual.widgets import Button, Input, Label
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import Key, bindings, by_id, key_name
 from preflight_tui.console.screens.dialogs import Dialog, dialog_key
-from preflight_tui.views.sanitize import one_line
+from preflight_tui.views.text.sanitize import one_line
 
 
 class Field(NamedTuple):

@@ -26,8 +26,8 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.dialogs import Dialog, TextDialog, dialog_key
 from preflight_tui.console.screens.frame import BaseScreen
-from preflight_tui.views.parts import Part, Parts, text_of
-from preflight_tui.views.states import APPEARANCES, Appearance, legend
+from preflight_tui.views.tasks.states import APPEARANCES, Appearance, legend
+from preflight_tui.views.text.parts import Part, Parts, text_of
 
 _COLUMN_WIDTH, _GAP, _MAX_COLUMNS = 50, 2, 3
 _SINGLE_COLUMN_WIDTH = 66

@@ -15,9 +15,9 @@ from preflight_tui.console.screens import exports
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.dialogs import Prompt
 from preflight_tui.console.screens.run_search import RunSearch
-from preflight_tui.views.detail import cell_title, no_output_message, state_label
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.search import FILTER_HINT, Term
+from preflight_tui.views.logs.search import FILTER_HINT, Term
+from preflight_tui.views.run_screens.detail import cell_title, no_output_message, state_label
+from preflight_tui.views.text.sanitize import plain
 
 MAX_COPY_LINES = 100_000
 _FIRST_SCAN_S = 0.03  # before the next key, which may be meant for the match

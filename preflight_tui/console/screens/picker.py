@@ -15,9 +15,9 @@ from preflight_tui.console.keys.table import Key, bindings, hints
 from preflight_tui.console.panes.bars import KeyBar
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Dialog
-from preflight_tui.views.cells import cell_width, padded
-from preflight_tui.views.parts import LazyLines, Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.text.cells import cell_width, padded
+from preflight_tui.views.text.parts import LazyLines, Parts
+from preflight_tui.views.text.sanitize import plain
 
 _MAX_ROWS = 12
 

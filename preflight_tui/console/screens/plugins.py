@@ -12,9 +12,7 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.plugins import PluginList
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.views.cells import cell_width, fit_width
-from preflight_tui.views.parts import Parts, text_of
-from preflight_tui.views.plugin_text import (
+from preflight_tui.views.plugins.plugin_text import (
     group_lines,
     none_found,
     plugin_heading,
@@ -23,6 +21,8 @@ from preflight_tui.views.plugin_text import (
     summary,
 )
 from preflight_tui.views.store import Changes
+from preflight_tui.views.text.cells import cell_width, fit_width
+from preflight_tui.views.text.parts import Parts, text_of
 
 _NOT_STARTED_HINT = "Plugins start on first use. {} starts it now."
 _MAX_GROUPS = 8  # per plugin, worst state first

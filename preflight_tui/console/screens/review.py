@@ -12,12 +12,12 @@ from textual.widget import Widget
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.views import review_text as reviewing
-from preflight_tui.views.diagnostics import FAILS_ON_WARNING, fails_on_warning
-from preflight_tui.views.differences import Difference, Differences
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.changes.differences import Difference, Differences
+from preflight_tui.views.review import review_text as reviewing
+from preflight_tui.views.run_screens.diagnostics import FAILS_ON_WARNING, fails_on_warning
 from preflight_tui.views.store import Changes
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain
 
 
 class ReviewScreen(ConsoleScreen):

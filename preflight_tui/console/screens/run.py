@@ -12,12 +12,12 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.matrix import Matrix
 from preflight_tui.console.screens.output_keys import ScreenWithOutput
 from preflight_tui.console.screens.run_layout import Needs, arrange
-from preflight_tui.views.action_detail import SUMMED_UP, action_lines
-from preflight_tui.views.detail import cell_lines, cell_title
-from preflight_tui.views.parts import Parts
+from preflight_tui.views.run_screens.action_detail import SUMMED_UP, action_lines
+from preflight_tui.views.run_screens.detail import cell_lines, cell_title
+from preflight_tui.views.run_screens.task_params import brief_lines
+from preflight_tui.views.run_screens.task_tree import task_lines
 from preflight_tui.views.store import Changes
-from preflight_tui.views.task_params import brief_lines
-from preflight_tui.views.task_tree import task_lines
+from preflight_tui.views.text.parts import Parts
 
 _BARS_HEIGHT = 4  # the title, the tabs and the keys
 _DETAIL_INDENT = 11

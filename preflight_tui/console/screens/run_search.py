@@ -11,8 +11,8 @@ from collections.abc import Callable
 
 from preflight_tui.console.interface import Console
 from preflight_tui.console.panes.output_pane import OutputPane, match_label
-from preflight_tui.views.log import LogReader
-from preflight_tui.views.search import Search
+from preflight_tui.views.logs.log import LogReader
+from preflight_tui.views.logs.search import Search
 
 
 class RunSearch:

@@ -16,12 +16,12 @@ from preflight_tui.console.feed.history import (
 )
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.views.cells import cell_width, fit_width
-from preflight_tui.views.clock import format_stopwatch, parse_timestamp
-from preflight_tui.views.parts import Parts, text_of
-from preflight_tui.views.recent_runs import is_follow_up, run_name, run_result
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.status.recent_runs import is_follow_up, run_name, run_result
 from preflight_tui.views.store import Changes
+from preflight_tui.views.text.cells import cell_width, fit_width
+from preflight_tui.views.text.clock import format_stopwatch, parse_timestamp
+from preflight_tui.views.text.parts import Parts, text_of
+from preflight_tui.views.text.sanitize import plain
 
 _FIXED_WIDTH = 19  # the frame, the marks, the mode and the gaps
 _ID_WIDTH, _MIN_NAMES_WIDTH, _MAX_PLAYBOOK_WIDTH = 22, 32, 36

@@ -22,7 +22,7 @@ from textual.widgets import Button, Input, Label
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import Key, bindings, by_id, key_name
 from preflight_tui.console.screens.dialogs import Dialog, dialog_key
-from preflight_tui.views.sudo_question import QuestionText
+from preflight_tui.views.run_screens.sudo_question import QuestionText
 
 _REACTION_S = 0.3
 _PAUSE_S = 0.6  # ends a series of keys

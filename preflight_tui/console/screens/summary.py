@@ -9,13 +9,13 @@ from textual.widget import Widget
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.views import diagnostics, summary, unfinished
-from preflight_tui.views.cancel_text import notes
-from preflight_tui.views.cells import cell_width
-from preflight_tui.views.parts import Parts, text_of
-from preflight_tui.views.sanitize import plain
+from preflight_tui.views.run_screens import diagnostics, summary, unfinished
+from preflight_tui.views.run_screens.cancel_text import notes
+from preflight_tui.views.run_screens.target_filter import query_for
 from preflight_tui.views.store import Changes
-from preflight_tui.views.target_filter import query_for
+from preflight_tui.views.text.cells import cell_width
+from preflight_tui.views.text.parts import Parts, text_of
+from preflight_tui.views.text.sanitize import plain
 
 _MIN_PROBLEMS_HEIGHT = 8  # including the border
 _MIN_LIST_HEIGHT = 6  # when notes are shown below the list

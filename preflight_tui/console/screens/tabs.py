@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from preflight_tui.console.panes.bars import Tab
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.plugins import SYMBOLS, Plugins
-from preflight_tui.views.states import State
+from preflight_tui.views.plugins.processes import SYMBOLS, Plugins
 from preflight_tui.views.store import Store
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.parts import Parts
 
 _TABS = (
     Tab("run", "screen.run", "Run"),

@@ -14,10 +14,10 @@ from preflight.events import HealthChecked
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.picture import Picture, fitted, has_colours, read_picture
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.sanitize import one_line, plain
+from preflight_tui.views.rollout.waves import VERDICT_STYLES
 from preflight_tui.views.store import Changes
-from preflight_tui.views.waves import VERDICT_STYLES
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line, plain
 
 if TYPE_CHECKING:
     from PIL.Image import Image

@@ -16,13 +16,13 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.dialogs import Prompt
-from preflight_tui.views import wire_text
-from preflight_tui.views.parts import LazyLines, Parts, text_of
-from preflight_tui.views.sanitize import plain
 from preflight_tui.views.store import Changes
-from preflight_tui.views.wire import Frame
-from preflight_tui.views.wire_text import timeline
-from preflight_tui.views.wording import format_bytes
+from preflight_tui.views.text.parts import LazyLines, Parts, text_of
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import format_bytes
+from preflight_tui.views.wire import wire_text
+from preflight_tui.views.wire.frames import Frame
+from preflight_tui.views.wire.wire_text import timeline
 
 _NO_FRAMES_YET = "No frames yet. They appear when a task starts its plugin."
 _NO_FRAMES = "The record of this run has no frames."

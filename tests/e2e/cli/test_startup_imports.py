@@ -23,7 +23,7 @@ UNUSED_MODULES = (
     "preflight.project.inventory.ansible_file",
     "preflight.project.inventory.csv_hosts",
     "preflight.run.rollout.driver",
-    "preflight_tui.views.grid",
+    "preflight_tui.views.tasks.grid",
 )
 REPORT_IMPORTS = f"""
 import sys

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight_tui.views.schema_fields import fields_of
+from preflight_tui.views.plugins.schema_fields import fields_of
 from tests.support.command import preflight
 
 ROOT = Path(__file__).parents[3]

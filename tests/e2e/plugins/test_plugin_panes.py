@@ -7,13 +7,14 @@ from datetime import UTC
 import pytest
 
 from preflight_tui.console.screens.tabs import plugin_badge
-from preflight_tui.views import capabilities, plugin_text, wire_text
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.parts import text_of
-from preflight_tui.views.states import State
+from preflight_tui.views.plugins import capabilities, plugin_text
+from preflight_tui.views.run_screens.target_filter import matching_rows
 from preflight_tui.views.store import Store
-from preflight_tui.views.target_filter import matching_rows
-from preflight_tui.views.wire import MAX_FRAMES
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.parts import text_of
+from preflight_tui.views.wire import wire_text
+from preflight_tui.views.wire.frames import MAX_FRAMES
 from tests.support.command import RunningCommand, preflight
 from tests.support.probe_plugin import events, probe, run, write
 

@@ -6,7 +6,7 @@ from preflight.engine import Engine
 from preflight.engine.preparation import prepare
 from preflight.events import PlanRefused, TaskFinished
 from preflight.request import Request
-from preflight_tui.views.differences import Differences
+from preflight_tui.views.changes.differences import Differences
 
 PLAYBOOK = """
 tasks:

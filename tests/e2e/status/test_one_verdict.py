@@ -16,11 +16,11 @@ from preflight.status.assessment import assess
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.console.home.model import load_overview
 from preflight_tui.console.home.target_table import TargetTable
-from preflight_tui.views.fleet import totals
-from preflight_tui.views.parts import text_of
-from preflight_tui.views.recent_runs import recent_runs, run_result
-from preflight_tui.views.summary import find_problems
-from preflight_tui.views.verdict import verdict_of
+from preflight_tui.views.run_screens.summary import find_problems
+from preflight_tui.views.status.fleet import totals
+from preflight_tui.views.status.recent_runs import recent_runs, run_result
+from preflight_tui.views.status.verdict import verdict_of
+from preflight_tui.views.text.parts import text_of
 from screenshots.fleet_scenes import fleet
 from tests.support.command import preflight
 from tests.support.site import Site, sh

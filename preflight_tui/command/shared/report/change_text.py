@@ -11,22 +11,27 @@ from preflight.events import Change
 from preflight.plan.review import LEFT_OUT, NOT_CHECKED_YET
 from preflight.text import format_bytes
 from preflight_tui.command.shared.report.layout import INDENT, Layout
-from preflight_tui.views.diff import around_difference, count_changes, diff_lines
-from preflight_tui.views.differences import Difference, Differences, UserTask
-from preflight_tui.views.outlook import (
+from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
+from preflight_tui.views.changes.differences import Difference, Differences, UserTask
+from preflight_tui.views.changes.outlook import (
     deleted_paths,
     detail_lines,
     headline,
     outlook_lines,
     preview_lines,
 )
-from preflight_tui.views.parts import Parts, text_of
-from preflight_tui.views.problems import without_condition
-from preflight_tui.views.sanitize import one_line, plain, plain_lines
-from preflight_tui.views.script_listing import ScriptListing
-from preflight_tui.views.variant_text import Room, deletion_total, exception_lines, sample_note
-from preflight_tui.views.variants import Comparer
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.changes.script_listing import ScriptListing
+from preflight_tui.views.changes.variant_text import (
+    Room,
+    deletion_total,
+    exception_lines,
+    sample_note,
+)
+from preflight_tui.views.changes.variants import Comparer
+from preflight_tui.views.results.problems import without_condition
+from preflight_tui.views.text.parts import Parts, text_of
+from preflight_tui.views.text.sanitize import one_line, plain, plain_lines
+from preflight_tui.views.text.wording import pluralize
 
 _MANY_MACHINES = 50
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files

@@ -7,10 +7,10 @@ import re
 import textwrap
 from collections.abc import Sequence
 
-from preflight_tui.views.cells import cell_width
-from preflight_tui.views.parts import Parts, text_of
-from preflight_tui.views.sanitize import plain
-from preflight_tui.views.wording import first_few, most_of
+from preflight_tui.views.text.cells import cell_width
+from preflight_tui.views.text.parts import Parts, text_of
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import first_few, most_of
 
 INDENT = "    "
 _MORE_LINES = re.compile(r" *and (\d{1,9}) more lines")

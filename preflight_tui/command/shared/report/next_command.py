@@ -15,7 +15,10 @@ from preflight.events import RunFinished
 from preflight.events.masking import MASK
 from preflight.warnings import Warn
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.views.command_line import (
+from preflight_tui.views.results.problems import NOTICES, Kind
+from preflight_tui.views.results.script_run import is_script
+from preflight_tui.views.rollout.halts import ONE_FIRST
+from preflight_tui.views.text.command_line import (
     Invocation,
     arguments,
     flag,
@@ -23,9 +26,6 @@ from preflight_tui.views.command_line import (
     rollout_flags,
     typed,
 )
-from preflight_tui.views.halts import ONE_FIRST
-from preflight_tui.views.problems import NOTICES, Kind
-from preflight_tui.views.script_run import is_script
 
 _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instead of retry."
 _HELD = "Fix or revert the held change first, unless the halt had another cause."

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from preflight.errors import Reason
 from preflight.events import CancelRequested, Event, RunStarted, TaskFinished
-from preflight_tui.views.differences import Differences
-from preflight_tui.views.outcomes import Outcomes, Shortfall
-from preflight_tui.views.problems import Problems
-from preflight_tui.views.uploads import Uploads
-from preflight_tui.views.warnings import LooseErrors
-from preflight_tui.views.waves import Waves
+from preflight_tui.views.changes.differences import Differences
+from preflight_tui.views.changes.uploads import Uploads
+from preflight_tui.views.results.outcomes import Outcomes, Shortfall
+from preflight_tui.views.results.problems import Problems
+from preflight_tui.views.results.warnings import LooseErrors
+from preflight_tui.views.rollout.waves import Waves
 
 
 class Results:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from preflight.events import RunFinished
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.views.command_line import rollout_flags
-from preflight_tui.views.halts import OPEN_HALT_HEADING
-from preflight_tui.views.markdown import escape
-from preflight_tui.views.waves import list_names
+from preflight_tui.views.review.markdown import escape
+from preflight_tui.views.rollout.halts import OPEN_HALT_HEADING
+from preflight_tui.views.rollout.waves import list_names
+from preflight_tui.views.text.command_line import rollout_flags
 
 _MAX_REASON_CHARS = 2000  # the comment has to fit, whatever a health check has printed
 

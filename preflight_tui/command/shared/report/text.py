@@ -10,15 +10,15 @@ from preflight_tui.command.shared.report.change_text import ChangeText
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.views.clock import format_duration
-from preflight_tui.views.command_line import Invocation, typed
-from preflight_tui.views.halts import OPEN_HALT_HEADING
-from preflight_tui.views.outcomes import UP_TO_DATE
-from preflight_tui.views.parts import Parts
-from preflight_tui.views.problems import NOTICES, Cause, Kind, Problem
-from preflight_tui.views.sanitize import plain, plain_lines, plain_output
-from preflight_tui.views.warnings import RunWarning, folded
-from preflight_tui.views.wording import pluralize
+from preflight_tui.views.results.outcomes import UP_TO_DATE
+from preflight_tui.views.results.problems import NOTICES, Cause, Kind, Problem
+from preflight_tui.views.results.warnings import RunWarning, folded
+from preflight_tui.views.rollout.halts import OPEN_HALT_HEADING
+from preflight_tui.views.text.clock import format_duration
+from preflight_tui.views.text.command_line import Invocation, typed
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain, plain_lines, plain_output
+from preflight_tui.views.text.wording import pluralize
 
 _MAX_CAUSES = 4  # of one problem
 _MAX_CAUSE_LINES = 24

@@ -16,7 +16,7 @@ from preflight.request import Request
 from preflight.status.assessment import assess
 from preflight.status.state import state_of
 from preflight.status.targets import fleet_status
-from preflight_tui.views.fleet import reason_for
+from preflight_tui.views.status.fleet import reason_for
 from tests.support.site import Site, sh
 
 NOTE = {"name": "Note", "file": {"dest": "note", "content": "{{ vars.text }}"}}

@@ -22,22 +22,16 @@ from preflight.events import (
 from preflight_tui.demo.scene import Scene
 from preflight_tui.demo.scenes import SCENES as ALL_SCENES
 from preflight_tui.demo.scenes import review
-from preflight_tui.views import (
-    cancel_text,
-    capabilities,
-    detail,
-    header,
-    plugin_text,
-    summary,
-    wire_text,
-)
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.parts import text_of
-from preflight_tui.views.states import APPEARANCES, State, in_ascii
+from preflight_tui.views.plugins import capabilities, plugin_text
+from preflight_tui.views.run_screens import cancel_text, detail, header, summary
+from preflight_tui.views.run_screens.summary import exit_summary
+from preflight_tui.views.run_screens.task_tree import task_lines
 from preflight_tui.views.store import Store
-from preflight_tui.views.summary import exit_summary
-from preflight_tui.views.task_tree import task_lines
-from preflight_tui.views.wire import MAX_FRAMES, Wire
+from preflight_tui.views.tasks.states import APPEARANCES, State, in_ascii
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.parts import text_of
+from preflight_tui.views.wire import wire_text
+from preflight_tui.views.wire.frames import MAX_FRAMES, Wire
 
 # The first 43 targets of "review" cover all its changes, and "fleet" adds nothing new.
 SCENES = {**ALL_SCENES, "review": lambda: review(43)}

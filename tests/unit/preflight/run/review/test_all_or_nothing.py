@@ -17,7 +17,7 @@ from preflight.transfers.staging import Staging
 from preflight_tui.command.shared.event_output import text_sink
 from preflight_tui.command.shared.junit import junit_sink
 from preflight_tui.command.shared.review import markdown_sink
-from preflight_tui.views import review_text
+from preflight_tui.views.review import review_text
 from tests.support.reviews import ReviewedSite, Run
 
 

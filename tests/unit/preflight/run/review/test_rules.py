@@ -8,9 +8,9 @@ from preflight.events import ItemFinished, TaskFinished, TaskStarted
 from preflight.plan.review import Fingerprint
 from preflight.run.review import forecast
 from preflight.run.task import retries
-from preflight_tui.views import review_text
-from preflight_tui.views.markdown import markdown
-from preflight_tui.views.variants import Comparer
+from preflight_tui.views.changes.variants import Comparer
+from preflight_tui.views.review import review_text
+from preflight_tui.views.review.markdown import markdown
 from tests.support.reviews import ReviewedSite
 
 REFUSED, UNTICKED = "not-as-reviewed", "not-approved"

@@ -3,8 +3,8 @@
 import pytest
 
 from preflight.events import Diagnostic
-from preflight_tui.views.review_text import first_warnings
-from preflight_tui.views.warnings import Warnings
+from preflight_tui.views.results.warnings import Warnings
+from preflight_tui.views.review.review_text import first_warnings
 from tests.support.reviews import ReviewedSite
 
 

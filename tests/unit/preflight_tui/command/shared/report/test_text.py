@@ -26,12 +26,12 @@ from preflight.request import Request
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
 from preflight_tui.command.shared.review import markdown_sink
-from preflight_tui.views.clock import EngineClock
-from preflight_tui.views.command_line import Invocation
-from preflight_tui.views.markdown import MAX_CHARS, markdown
-from preflight_tui.views.parts import text_of
+from preflight_tui.views.review.markdown import MAX_CHARS, markdown
+from preflight_tui.views.run_screens.summary import exit_summary, result_lines
 from preflight_tui.views.store import Store
-from preflight_tui.views.summary import exit_summary, result_lines
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.command_line import Invocation
+from preflight_tui.views.text.parts import text_of
 
 FLEET = [f"kiosk-{number:03}" for number in range(200)]
 

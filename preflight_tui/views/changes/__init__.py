@@ -1,0 +1,1 @@
+"""What tasks change: diffs, and how they are grouped and compared across machines."""

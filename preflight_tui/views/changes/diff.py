@@ -1,0 +1,126 @@
+"""Render changes as unified diffs, with invisible characters made visible."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from difflib import unified_diff
+from itertools import pairwise
+
+from preflight.events import Change
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import plain, plain_output
+
+_STYLES = {"+": "ok", "-": "error", "@": "checking"}
+# Control characters, zero-width and bidirectional marks, the BOM, and trailing whitespace.
+_INVISIBLE = re.compile(
+    r"[\x00-\x08\x0b-\x1f\x7f-\x9f\xad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]"
+    r"|\t+$|[ \u00a0]+$"
+)
+_REST_OF_FOLDER = re.compile(r"(\d{1,20} more changes) \([0-9a-f]{32}\)")  # ends a long sync's diff
+_NO_NEWLINE = "\n"  # marks a last line that lacks the newline which the other side has
+
+
+def count_changes(changes: Sequence[Change]) -> int:
+    """Count changes, including those that the end of a long sync's diff stands for."""
+    rests = (_REST_OF_FOLDER.fullmatch(change.after or "") for change in changes)
+    return sum(int(rest[1].split()[0]) if rest else 1 for rest in rests)
+
+
+def may_omit_deletions(changes: Sequence[Change]) -> bool:
+    """Return whether a long sync's diff, which lists its deletions first, is cut among them."""
+    return any(
+        change.after is None and _REST_OF_FOLDER.fullmatch(following.after or "")
+        for change, following in pairwise(changes)
+    )
+
+
+def diff_lines(changes: Sequence[Change]) -> list[Parts]:
+    """Return the path and the unified diff of each change."""
+    lines: list[Parts] = []
+    for change in changes:
+        if change.before is None and (rest := _REST_OF_FOLDER.fullmatch(change.after or "")):
+            lines += [[(f"{rest[1]} in {plain(change.path)}", "muted")], []]
+            continue
+        lines.append([(plain(change.path), "bold"), (f"  {change_kind(change)}", "muted")])
+        before, after = _lines(change.before, change.after), _lines(change.after, change.before)
+        is_whole_text = None in (change.before, change.after) or max(len(before), len(after)) == 1
+        # Skip the two file headers, and the hunk header too if the hunk is the whole text.
+        for text in list(unified_diff(before, after, n=3, lineterm=""))[
+            3 if is_whole_text else 2 :
+        ]:
+            style = _STYLES.get(text[:1], "")
+            line = text.removesuffix(_NO_NEWLINE)
+            line = visible(line) if style in ("ok", "error") else line.removesuffix("\r")
+            lines.append([(_safe(line) or " ", style)])
+            if text.endswith(_NO_NEWLINE):
+                lines.append([("\\ No newline at end of file", "muted")])
+        lines.append([])
+    return lines
+
+
+def edited_lines(change: Change) -> list[str]:
+    """Return the removed and added lines with their signs, without context or positions."""
+    before, after = _lines(change.before, change.after), _lines(change.after, change.before)
+    return [line for line in unified_diff(before, after, n=0) if not line.startswith("@")][2:]
+
+
+def visible_edit(line: str) -> str:
+    """Make one of the ``edited_lines`` safe to show."""
+    note = " (no newline at end of file)" if line.endswith(_NO_NEWLINE) else ""
+    return _safe(visible(line.removesuffix(_NO_NEWLINE))) + note
+
+
+def around_difference(text: str, others: Iterable[str], chars: int) -> str:
+    """Cut a long text down to the place where it departs from the most similar of ``others``."""
+    if len(text) <= chars:
+        return text
+    shared = max((shared_length(text, other) for other in others), default=0)
+    start = max(0, shared - chars // 4)
+    start = start if start > len("...") else 0
+    end = start + chars - 6
+    return f"{'...' if start else ''}{text[start:end]}{'...' if text[end:] else ''}"
+
+
+def not_named_in(message: str, changes: Sequence[Change]) -> Sequence[Change]:
+    """Return the changes to list below a result: none if its message names the only one."""
+    words = re.sub(r"[:,;]? ", " ", f" {message} ")
+    return [] if len(changes) == 1 and f" {changes[0].path} " in words else changes
+
+
+def visible(text: str) -> str:
+    """Escape invisible characters and show trailing spaces as dots."""
+
+    def escape(match: re.Match[str]) -> str:
+        part = match.group()
+        return "·" * len(part) if part.isspace() and part[0] in " \u00a0" else repr(part)[1:-1]
+
+    return _INVISIBLE.sub(escape, text)
+
+
+def shared_length(one: str, other: str) -> int:
+    """Count the characters with which both texts begin."""
+    differing = (at for at, (a, b) in enumerate(zip(one, other, strict=False)) if a != b)
+    return next(differing, min(len(one), len(other)))
+
+
+def _safe(line: str) -> str:
+    return plain_output("\t".join(map(plain, line.split("\t"))))
+
+
+def _lines(text: str | None, other: str | None) -> list[str]:
+    if not text:
+        return []
+    lines = text.removesuffix("\n").split("\n")
+    if other and other.endswith("\n") and not text.endswith("\n"):
+        lines[-1] += _NO_NEWLINE
+    return lines
+
+
+def change_kind(change: Change) -> str:
+    if change.before is None:
+        return "new"
+    if change.moved_to:
+        moved = f"moved to {plain(change.moved_to)}"
+        return moved if change.after is None else f"changed, old version {moved}"
+    return "removed" if change.after is None else "changed"

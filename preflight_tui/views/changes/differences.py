@@ -1,0 +1,366 @@
+"""Group the changes of a run across targets, and track their approval.
+
+The text report, Markdown and the console's review all read these groups. Targets with exactly the
+same diff share a :class:`Difference`; ``variants`` joins those that are alike. A :class:`UserTask`
+joins the steps of a built-in action.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from functools import reduce
+from hashlib import sha256
+from itertools import zip_longest
+
+import msgspec
+
+from preflight.errors import Reason
+from preflight.events import (
+    Change,
+    Event,
+    ItemFinished,
+    Outlook,
+    PlannedAction,
+    RunStarted,
+    TargetFinished,
+    TargetStarted,
+    TargetUnreachableEvent,
+    TaskFinished,
+)
+from preflight.plan.review import Review
+from preflight.plan.review_formats import VERSION
+from preflight_tui.views.changes.diff import may_omit_deletions
+from preflight_tui.views.changes.outlook import deleted_paths, is_waiting
+from preflight_tui.views.changes.own_names import OwnNames
+from preflight_tui.views.tasks.task_keys import builtin_action_of, enclosing_actions
+
+_COMMANDS = ("would run ", "ran ")
+
+
+class Difference(msgspec.Struct, kw_only=True):
+    """One change of one task. ``targets`` maps each affected target to its fingerprint.
+
+    A task that ``is_conditional`` has nothing to do now, but an earlier task may give it work.
+    """
+
+    task: str
+    name: str
+    module: str
+    index: int
+    changes: Sequence[Change]
+    message: str
+    targets: dict[str, str]
+    outlook: Outlook = Outlook()
+    is_conditional: bool = False
+    errors: Sequence[str] = ()
+    """The errors of its check that ``ignore_errors`` has let pass."""
+    is_change: bool = True
+    """False if it is conditional, waits, or has nothing but an ignored error."""
+    waits: bool = False
+    """Whether it cannot be checked before earlier changes are made."""
+    items: Sequence[str] = ()
+    """The labels of a loop's items that change without a diff."""
+    own_name: str = ""
+    """The task's name without those of its actions."""
+    sign: str = "~"
+    """``+`` if it only adds, and ``-`` if it only removes."""
+    deletions: int = 0
+    may_delete_more: bool = False  # only a check lists all deletions
+    summary: str = ""
+    """The cached one-line summary."""
+
+    @property
+    def may_delete(self) -> bool:
+        return bool(self.deletions or self.outlook.may_delete)
+
+    @property
+    def is_command(self) -> bool:
+        """Whether its message quotes a command."""
+        return self.message.startswith(_COMMANDS)
+
+    @property
+    def is_output(self) -> bool:
+        """Whether, in an apply, its message is only what a command printed."""
+        return self.module in ("shell", "powershell") and not self.is_command
+
+    @property
+    def has_no_diff(self) -> bool:
+        """Whether the change has only a message and no diff, as for a command."""
+        return not self.changes
+
+
+class UserTask(msgspec.Struct):
+    """A task as its user wrote it. ``steps`` has its variants, or those of each of its steps."""
+
+    key: str
+    name: str
+    steps: list[list[Difference]] = []
+
+    @property
+    def is_action(self) -> bool:
+        """Whether it is a built-in action."""
+        return self.steps[0][0].task != self.key
+
+    @property
+    def groups(self) -> list[Difference]:
+        return [group for variants in self.steps for group in variants]
+
+    @property
+    def targets(self) -> list[str]:
+        return sorted({target for group in self.groups for target in group.targets})
+
+    def with_only(self, groups: Iterable[Difference]) -> UserTask:
+        return UserTask(self.key, self.name, by_task(groups))
+
+    def step_name(self, group: Difference) -> str:
+        return group.name.removeprefix(f"{self.name}: ") if self.is_action else ""
+
+
+class Differences:
+    """The changes of a run, and the operator's selection among them."""
+
+    def __init__(self) -> None:
+        self.fleet: Sequence[str] = ()
+        """All targets of the run."""
+        self.is_apply = False
+        self.own_names = OwnNames()
+        self._is_retry = False
+        self._places: dict[str, int] = {}  # of tasks in a retry
+        self._commands: dict[tuple[str, str], str] = {}
+        self._labels: dict[tuple[str, str], list[str]] = {}
+        self._planned: dict[str, str] = {}  # names of tasks
+        self._groups: dict[bytes, Difference] = {}
+        self._sorted: list[Difference] | None = None
+        self._items: dict[tuple[str, str], list[Change]] = {}
+        self._errors: dict[tuple[str, str], list[str]] = {}
+        self._unreachable: set[str] = set()
+        self._approved: dict[str, set[str]] = {}
+        self._actions: dict[str, PlannedAction] = {}
+        self._names: dict[str, str] = {}
+        self._checked_at = ""
+        self._health: dict[str, str] = {}
+        self.health_checks: dict[str, None] = {}
+        """The names of the health checks, which an apply runs too."""
+
+    def update(self, event: Event) -> None:
+        if isinstance(event, TargetFinished) and event.health_digest:
+            self._health[event.target] = event.health_digest
+            self.health_checks.update(dict.fromkeys(event.health_of_apply))
+        if isinstance(event, RunStarted):
+            self.fleet = event.targets
+            self.is_apply = event.mode == "apply"
+            self._is_retry = bool(event.retry_of)
+        elif isinstance(event, TargetStarted):
+            self.own_names.add(event.target, event.address)
+            self._actions.update((action.key, action) for action in event.actions)
+            self._planned.update((task.key, task.name) for task in event.tasks)
+            if self._is_retry:  # targets resume at different tasks, so count from the end
+                for place, task in enumerate(event.tasks, -len(event.tasks)):
+                    self._places[task.key] = min(place, self._places.get(task.key, 0))
+        elif isinstance(event, ItemFinished) and event.status == "changed":
+            self._items.setdefault((event.target, event.task), []).extend(event.changes)
+            if not event.changes:
+                label = event.label or f"item at index {event.index}"
+                self._labels.setdefault((event.target, event.task), []).append(label)
+                if event.message.startswith(_COMMANDS):
+                    self._commands.setdefault((event.target, event.task), event.message)
+        elif isinstance(event, ItemFinished) and event.error and not is_waiting(event):
+            self._errors.setdefault((event.target, event.task), []).append(event.error)
+        elif isinstance(event, TargetUnreachableEvent):
+            self._unreachable.add(event.target)
+        elif isinstance(event, TaskFinished):
+            self._finish_task(event)
+
+    def groups(self) -> list[Difference]:
+        """Return the groups in playbook order, then by target count and name; conditional last.
+
+        The same list object is returned until a change is added.
+        """
+        if self._sorted is None:
+            self._sorted = sorted(
+                self._groups.values(),
+                key=lambda group: (
+                    group.is_conditional,
+                    self._places.get(group.task, group.index),
+                    _rank(group),
+                ),
+            )
+        return self._sorted
+
+    def user_task(self, task: str, name: str = "") -> tuple[str, str]:
+        """Return the key and full name of a task, or of the built-in action that contains it."""
+        if built_in := builtin_action_of(task, self._actions):
+            task, name = built_in, self._actions[built_in].name
+        return task, self._qualified_name(task, name or self._planned.get(task, task))
+
+    def user_tasks(self, groups: Iterable[Difference]) -> list[UserTask]:
+        """Arrange groups by the task that their user wrote."""
+        tasks: dict[str, UserTask] = {}
+        for variants in by_task(groups):
+            own_name = reduce(_shared_name, (group.own_name for group in variants))
+            key, name = self.user_task(variants[0].task, own_name)
+            tasks.setdefault(key, UserTask(key, name)).steps.append(variants)
+        return list(tasks.values())
+
+    def changed_tasks(self) -> list[UserTask]:
+        return self.user_tasks(group for group in self.groups() if group.is_change)
+
+    def conditional_tasks(self) -> list[UserTask]:
+        return self.user_tasks(group for group in self.groups() if group.is_conditional)
+
+    def select(
+        self, groups: Iterable[Difference], *, on: bool, targets: Iterable[str] = ()
+    ) -> None:
+        """Select or deselect groups, optionally on the given ``targets`` only."""
+        only = set(targets)
+        for group in groups:
+            names = only.intersection(group.targets) if only else group.targets
+            approved = self._approved.setdefault(group.task, set())
+            (approved.update if on else approved.difference_update)(names)
+
+    def is_approved(self, group: Difference, target: str) -> bool:
+        """Return whether a group is selected on a target."""
+        return target in self._approved.get(group.task, ())
+
+    def approved_count(self, group: Difference) -> int:
+        """Count the targets on which a group is selected."""
+        approved = self._approved.get(group.task)
+        return len(approved.intersection(group.targets)) if approved else 0
+
+    def name_of(self, task: str) -> str:
+        """Return the name of a task that would change, given its key."""
+        return self._names.get(task, task)
+
+    def unselected(self, group: Difference, tasks: Iterable[str]) -> Iterator[str]:
+        """Yield those of ``tasks`` that are not selected on a target on which ``group`` is."""
+        selected_on = self._approved.get(group.task, set[str]()).intersection(group.targets)
+        for task in tasks:
+            if not selected_on <= self._approved.get(task, set[str]()):
+                yield task
+
+    def may_miss(self, group: Difference) -> bool:
+        """Return whether a conditional task is left out where a selected one may give it work."""
+        left_out = group.targets.keys() - self._approved.get(group.task, set[str]())
+        causes = group.outlook.waits_for if group.is_conditional else ()
+        return any(left_out.intersection(self._approved.get(task, ())) for task in causes)
+
+    def review(self, run_id: str) -> Review:
+        """Build a review of the selected changes. ``run_id`` identifies the check."""
+        approved: dict[str, dict[str, str]] = {}
+        seen: dict[str, list[str]] = {}
+        for group in self._groups.values():
+            for target, fingerprint in group.targets.items():
+                seen.setdefault(target, []).append(group.task)
+                if self.is_approved(group, target):
+                    approved.setdefault(target, {})[group.task] = fingerprint
+        review = Review(run_id=run_id, approved=approved, seen=seen, version=VERSION)
+        if not review.oldest_format.consequences:  # the record is from an earlier release
+            return review
+        return msgspec.structs.replace(
+            review,
+            health=dict(self._health),
+            unreachable=sorted(self._unreachable),
+            checked_at=self._checked_at,
+        )
+
+    def _qualified_name(self, task: str, name: str) -> str:
+        """Return a task's name prefixed by its enclosing actions, to make it unambiguous."""
+        actions = enclosing_actions(task, self._actions)
+        return ": ".join([*(self._actions[key].name for key in actions), name])
+
+    def _finish_task(self, event: TaskFinished) -> None:
+        self._checked_at = self._checked_at or event.ts
+        item_changes = self._items.pop((event.target, event.task), [])
+        changes = item_changes or event.changes
+        labels = self._labels.pop((event.target, event.task), [])
+        command = self._commands.pop((event.target, event.task), "")
+        if command and not item_changes and (self.is_apply or not event.error):
+            event = msgspec.structs.replace(event, message=command)  # says more than "2 changed"
+        if self.is_apply and event.status in ("failed", "cancelled") and (item_changes or labels):
+            done = msgspec.structs.replace(event, status="changed", error="")
+            self._add(done, item_changes, [], labels)  # the loop's other items
+        elif event.reason == Reason.WARNING_AS_ERROR and event.partly_applied:
+            done = msgspec.structs.replace(event, status="changed", message="done", error="")
+            self._add(done, changes, [], [])  # the error came after the change
+        errors = self._errors.pop((event.target, event.task), [])
+        if event.status == "failed" or event.reason == Reason.NOT_AS_REVIEWED:
+            return
+        if event.status in ("changed", "ignored") or is_conditional(event):
+            if event.error and not (errors or is_waiting(event)):
+                errors = [event.error]
+            self._add(event, changes, errors, labels)
+
+    def _add(
+        self, event: TaskFinished, changes: Sequence[Change], errors: list[str], labels: list[str]
+    ) -> None:
+        if self.is_apply and event.module == "directory":
+            changes = [_with_contents(change) for change in changes]
+        message = event.message or event.error
+        outlook = event.outlook or Outlook()
+        identity = msgspec.json.encode((event.task, changes or message, outlook, errors, labels))
+        key = sha256(identity).digest()
+        group = self._groups.get(key)
+        if group is None:
+            group = self._groups[key] = Difference(
+                task=event.task,
+                name=self._qualified_name(event.task, event.name),
+                own_name=event.name,
+                module=event.module,
+                index=event.index,
+                changes=changes,
+                message=message,
+                errors=errors,
+                targets={},
+                outlook=outlook,
+                is_change=event.status == "changed",
+                waits=event.status == "ignored" and is_waiting(event),
+                items=labels,
+                sign=_sign(changes),
+                deletions=len(deleted_paths(changes, outlook)),
+                may_delete_more=self.is_apply and may_omit_deletions(changes),
+                is_conditional=is_conditional(event),
+            )
+            self._names.setdefault(event.task, group.name)
+        group.own_name = _shared_name(group.own_name, event.name)
+        group.targets[event.target] = event.difference
+        self._sorted = None
+
+
+def by_task(groups: Iterable[Difference]) -> list[list[Difference]]:
+    """Return the variants of each task, the one with the most targets first."""
+    tasks: dict[str, list[Difference]] = {}
+    for group in groups:
+        tasks.setdefault(group.task, []).append(group)
+    return [sorted(variants, key=_rank) for variants in tasks.values()]
+
+
+def _with_contents(change: Change) -> Change:
+    """Say that a removed directory took its contents along, which only a check lists."""
+    if (change.before, change.after) != ("a directory", None):
+        return change
+    return msgspec.structs.replace(change, before="a directory, with everything in it")
+
+
+def _shared_name(one: str, other: str) -> str:
+    """Leave out the words of a templated name that differ by target, unless all do."""
+    if one == other:
+        return one
+    words = [a if a == b else "…" for a, b in zip_longest(one.split(" "), other.split(" "))]
+    return one if set(words) == {"…"} else " ".join(words)
+
+
+def _rank(group: Difference) -> tuple[int, str]:
+    return -len(group.targets), min(group.targets)
+
+
+def _sign(changes: Sequence[Change]) -> str:
+    if changes and all(change.after is None for change in changes):
+        return "-"
+    return "+" if changes and all(change.before is None for change in changes) else "~"
+
+
+def is_conditional(event: TaskFinished) -> bool:
+    """Return whether a task has nothing to do now, but may have after earlier tasks."""
+    if event.status not in ("ok", "skipped") or event.outlook is None:
+        return False
+    return bool(event.outlook.waits_for or event.outlook.builds_on)

@@ -1,0 +1,1 @@
+"""The lines of task output and of log files, and the search in them."""

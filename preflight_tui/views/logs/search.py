@@ -1,0 +1,251 @@
+"""Filter and search task output incrementally, without holding it in memory."""
+
+from __future__ import annotations
+
+import re
+import warnings
+from array import array
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable
+from contextlib import suppress
+from functools import lru_cache
+from typing import NamedTuple
+
+from preflight_tui.views.logs.log import CACHED_EVENTS, Lines, LogReader, LogRow
+from preflight_tui.views.text.sanitize import plain_output
+
+MAX_HITS = 100_000
+"""The number of match positions stored, at 4 bytes each. Further matches are only counted."""
+
+FILTER_HINT = "words or a regular expression; !word excludes"
+
+_SPECIAL = re.compile(r"[.^$*+?{\[\\|(]")
+_TAG = re.compile(r"\[\w+\]:?")
+_ESCAPE = re.compile(r"\\.")
+
+
+class Term(NamedTuple):
+    """A required or excluded search term. It is case-sensitive only if it contains capitals."""
+
+    text: str
+    negated: bool = False
+
+    @property
+    def ignores_case(self) -> bool:
+        """Whether matching is case-insensitive."""
+        return self.text == self.text.lower()
+
+    def allows(self, text: str) -> bool:
+        """Return whether ``text`` satisfies this term."""
+        return (self.text in (text.lower() if self.ignores_case else text)) != self.negated
+
+    def is_absent(self, lines: Lines, event: int) -> bool:
+        """Return whether an event's raw bytes rule out a match, so that it need not be decoded."""
+        if not (self.text.isascii() and self.text.isalnum()):  # JSON might escape it
+            return False
+        return lines.cannot_contain(event, self.text.encode(), ignore_case=self.ignores_case)
+
+
+def parse_query(text: str) -> list[Term]:
+    """Split a query into terms. A leading ``!`` negates a term."""
+    return [
+        Term(term[1:], negated=True) if term.startswith("!") and len(term) > 1 else Term(term)
+        for term in text.split()
+    ]
+
+
+def matches_all(terms: list[Term], text: str) -> bool:
+    """Return whether ``text`` satisfies all terms."""
+    return all(term.allows(text) for term in terms)
+
+
+class Query:
+    """A filter's words. Each matches as plain text, and also as a regular expression if it is one.
+
+    Together they are tried as one expression too, so that ``timed out|no route`` works.
+    """
+
+    def __init__(self, text: str) -> None:
+        self.terms = parse_query(text)
+        self._required = [(term, _pattern(term.text)) for term in self.terms if not term.negated]
+        self._excluded = [
+            (Term(term.text), _pattern(term.text)) for term in self.terms if term.negated
+        ]
+        words = [term.text for term, _ in self._required]
+        self.phrase = _pattern(" ".join(words)) if len(words) > 1 else None
+
+    def allows(self, text: str) -> bool:
+        """Return whether a line passes."""
+
+        def has(term: Term, pattern: re.Pattern[str] | None) -> bool:
+            return term.allows(text) or bool(pattern and pattern.search(text))
+
+        if any(has(*word) for word in self._excluded):
+            return False
+        return all(has(*word) for word in self._required) or bool(
+            self.phrase and self.phrase.search(text)
+        )
+
+
+def _pattern(text: str) -> re.Pattern[str] | None:
+    """Compile text that is a useful expression. ``[error]`` and ``|`` would match any line."""
+    if not _SPECIAL.search(text) or _TAG.fullmatch(text):
+        return None
+    letters = _ESCAPE.sub("", text)
+    with suppress(re.error, OverflowError, RecursionError), warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # Python warns of "[[", on the console's screen
+        pattern = re.compile(text, re.IGNORECASE if letters == letters.lower() else 0)
+        return None if pattern.search("") else pattern
+    return None
+
+
+class Filter:
+    """A renumbered view of the lines that match a query.
+
+    It uses 4 bytes per event, regardless of the line count. The record is scanned in slices,
+    including events that arrive later.
+    """
+
+    def __init__(self, reader: LogReader, text: str) -> None:
+        self.text = text
+        self._query = Query(text)
+        self._reader = reader
+        self._ends = array("I")
+        self._lines = lru_cache(CACHED_EVENTS)(self._matching_lines)
+
+    def __len__(self) -> int:
+        return self._ends[-1] if self._ends else 0
+
+    @property
+    def events(self) -> int:
+        """The number of events scanned."""
+        return len(self._ends)
+
+    @property
+    def scanned_lines(self) -> int:
+        return self._reader.first(self.events)
+
+    @property
+    def done(self) -> bool:
+        """Whether every line has been scanned."""
+        return self.events == self._reader.events
+
+    def step(self, has_time: Callable[[], bool]) -> None:
+        """Scan events, oldest first, while ``has_time()`` is true."""
+        while not self.done and has_time():
+            self._ends.append(len(self) + self._count(self.events))
+
+    def row(self, line: int) -> LogRow:
+        """Return a line by its filtered number."""
+        return self._reader.row(self.origin(line))
+
+    def rows(self, event: int) -> tuple[int, list[LogRow]]:
+        """Return an event's first line number and its matching lines."""
+        first, rows = self._reader.rows(event)
+        matches = self._lines(event)
+        return self._first(event), [
+            rows[line - first] for line in matches if line - first < len(rows)
+        ]
+
+    def cannot_contain(self, event: int, needle: bytes, *, ignore_case: bool) -> bool:
+        """Return whether an event's raw bytes rule out a match for ``needle``."""
+        return self._reader.cannot_contain(event, needle, ignore_case=ignore_case)
+
+    def origin(self, line: int) -> int:
+        """Map a filtered line number to the unfiltered one."""
+        event = bisect_right(self._ends, line)
+        return self._lines(event)[line - self._first(event)]
+
+    def nearest(self, origin: int) -> int:
+        """Return the first match at or after unfiltered line ``origin``, or else the last."""
+        event = self._reader.event_of(origin)
+        if event >= self.events:
+            return max(0, len(self) - 1)
+        line = self._first(event) + bisect_left(self._lines(event), origin)
+        return max(0, min(line, len(self) - 1))
+
+    def _first(self, event: int) -> int:
+        return self._ends[event - 1] if event else 0
+
+    def _count(self, event: int) -> int:
+        """Count an event's matching lines, without decoding it if possible."""
+        terms = self._query.terms
+        required = [term for term in terms if not term.negated]
+        if not self._query.phrase and any(term.is_absent(self._reader, event) for term in required):
+            return 0
+        if not required and all(term.is_absent(self._reader, event) for term in terms):
+            return self._reader.first(event + 1) - self._reader.first(event)
+        return len(self._lines(event))
+
+    def _matching_lines(self, event: int) -> array[int]:
+        first, rows = self._reader.rows(event)
+        texts = enumerate((plain_output(row.text) for row in rows), first)
+        return array("I", (line for line, text in texts if self._query.allows(text)))
+
+
+class Search:
+    """A search for ``needle``, case-sensitive only if it contains capitals.
+
+    It scans from the newest event backwards, because errors tend to be at the end. Events that
+    arrive later are scanned too.
+    """
+
+    def __init__(self, reader: Lines, needle: str) -> None:
+        self.needle = needle
+        self.count = 0
+        self._term = Term(needle)
+        self._reader = reader
+        self._older = self._newer = reader.events
+        self._older_hits = array("I")
+        self._newer_hits = array("I")
+
+    @property
+    def done(self) -> bool:
+        """Whether every line has been scanned."""
+        return self._older == 0 and self._newer == self._reader.events
+
+    def step(self, has_time: Callable[[], bool]) -> None:
+        """Scan events, newest first, while ``has_time()`` is true."""
+        while not self.done and has_time():
+            if self._newer < self._reader.events:
+                self._newer_hits.extend(self._scan(self._newer))
+                self._newer += 1
+            else:
+                self._older -= 1
+                self._older_hits.extend(reversed(self._scan(self._older)))
+
+    def span(self, text: str) -> list[tuple[int, int]]:
+        """Return the start and end of each match in sanitized ``text``."""
+        haystack = text.lower() if self._term.ignores_case else text
+        return [match.span() for match in re.finditer(re.escape(self.needle), haystack)]
+
+    def number(self, line: int) -> int:
+        """Return the 1-based index of the match on ``line``, or 0 if there is none."""
+        hits = self._hits()
+        index = bisect_left(hits, line)
+        return index + 1 if index < len(hits) and hits[index] == line else 0
+
+    def next_match(self, line: int, *, newer: bool) -> int | None:
+        """Return the next or previous matching line, wrapping around, or None without matches."""
+        hits = self._hits()
+        if not hits:
+            return None
+        if newer:
+            return hits[bisect_right(hits, line) % len(hits)]
+        return hits[bisect_left(hits, line) - 1]
+
+    def _hits(self) -> array[int]:
+        return self._older_hits[::-1] + self._newer_hits
+
+    def _scan(self, event: int) -> list[int]:
+        """Return the numbers of an event's matching lines."""
+        if self._term.is_absent(self._reader, event):
+            return []
+        first, rows = self._reader.rows(event)
+        hits = [
+            line
+            for line, row in enumerate(rows, first)
+            if self._term.allows(plain_output(row.text))
+        ]
+        self.count += len(hits)
+        return hits if len(self._older_hits) + len(self._newer_hits) < MAX_HITS else []

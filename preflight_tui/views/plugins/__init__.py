@@ -1,0 +1,1 @@
+"""Plugins: their processes, capabilities and params."""

@@ -1,0 +1,297 @@
+"""Track the state of each plugin process, from discovery to exit."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict, deque
+from typing import Literal, TypeAlias
+
+import msgspec
+
+from preflight.errors import Reason
+from preflight.events import (
+    Capabilities,
+    PlanRefused,
+    PluginFailed,
+    PluginPlace,
+    PluginReady,
+    PluginSpawned,
+    PluginStderr,
+    PluginStopped,
+    PluginUsage,
+    PluginWarning,
+    RunStarted,
+    TargetStarted,
+)
+from preflight.plugins.crash_cause import find_cause, headline
+from preflight_tui.views.plugins.capability_meanings import ONLY_FOR
+from preflight_tui.views.text.sanitize import one_line, plain, plain_output
+
+MAX_STDERR_LINES = 200
+"""The number of stderr lines kept per process. The record has all of them."""
+
+PluginState: TypeAlias = Literal["discovered", "initializing", "ready", "failed", "stopped"]
+
+SYMBOLS: dict[PluginState, tuple[str, str]] = {
+    "discovered": ("◌", "muted"),
+    "initializing": ("◔", "checking"),
+    "ready": ("✓", "ok"),
+    "failed": ("✗", "error"),
+    "stopped": ("◦", "muted"),
+}
+"""The symbol and style name of each state."""
+
+STATE_LABELS: dict[PluginState, str] = {
+    "discovered": "not started",
+    "initializing": "initializing",
+    "ready": "ready",
+    "failed": "failed",
+    "stopped": "stopped",
+}
+"""The display label of each state."""
+
+_WORST_FIRST: list[PluginState] = ["failed", "initializing", "ready", "stopped", "discovered"]
+
+
+def cause(error: str, path: str) -> str:
+    """Return an error without the plugin's path, which would push the reason out of sight."""
+    return error.removeprefix(f"{path} ").replace(path, "the plugin") if path else error
+
+
+class HistoryEntry(msgspec.Struct, frozen=True):
+    """A timestamped entry in the history of a plugin instance."""
+
+    ts: str
+    text: str
+
+
+class Instance(msgspec.Struct):
+    """A plugin's current or most recent process on one target."""
+
+    plugin: str
+    target: str
+    state: PluginState = "discovered"
+    pid: int = 0
+    path: str = ""
+    version: str = ""
+    protocol_version: int = 0
+    capabilities: Capabilities = Capabilities()
+    ready_ms: float = 0.0
+    reason: str = ""
+    error: str = ""
+    last_failure: str = ""  # before this run
+    earlier_crash: str = ""  # of a process that has been replaced
+    crash_stderr: list[str] = []
+    ended: str = ""
+    processes: int = 0
+    warnings: list[str] = []
+    history: list[HistoryEntry] = []
+    stderr: deque[str] = msgspec.field(default_factory=lambda: deque(maxlen=MAX_STDERR_LINES))
+    stderr_count: int = 0
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the plugin was discovered but neither planned nor started."""
+        return not self.target and self.state == "discovered"
+
+    @property
+    def usable(self) -> list[str]:
+        """The agreed capabilities. Without a target, also those that only a target can decide."""
+        offered = [] if self.target else self.capabilities.plugin
+        return [*self.capabilities.negotiated, *(name for name in offered if name in ONLY_FOR)]
+
+    @property
+    def worst_state(self) -> PluginState:
+        """Its state, except that a restart does not undo a crash."""
+        return "failed" if self.earlier_crash else self.state
+
+    @property
+    def headline(self) -> str:
+        """The line that explains its failure, or "" if it has not failed."""
+        if self.state == "discovered":
+            return self.last_failure
+        stderr = self.crash_stderr if self.reason == "plugin_crashed" else self.stderr
+        return headline(self.reason, self.error, stderr) or self.earlier_crash
+
+    @property
+    def appearance(self) -> tuple[str, str, str]:
+        """The symbol, label and style of its state."""
+        if self.state == "discovered" and self.last_failure:
+            return SYMBOLS["failed"][0], "failed before", "warning"
+        symbol, style = SYMBOLS[self.worst_state]
+        is_restarted = self.state != self.worst_state
+        return symbol, "crashed" if is_restarted else STATE_LABELS[self.state], style
+
+
+class Plugins:
+    """The plugin instances of a run."""
+
+    def __init__(self) -> None:
+        self.instances: dict[tuple[str, str], Instance] = {}
+        self.search_path: list[PluginPlace] = []
+        self.usage = defaultdict[str, Counter[str]](Counter)
+        """How often each plugin has used each capability, on all targets."""
+        self.changed = False
+        self._by_name: dict[str, list[Instance]] = {}
+
+    @property
+    def names(self) -> list[str]:
+        """The sorted plugin names, with unused plugins last."""
+        return sorted(self._by_name, key=lambda name: (self._is_idle(name), name))
+
+    @property
+    def used(self) -> list[str]:
+        """The names of the plugins that were planned, were started or failed."""
+        return [name for name in self.names if not self._is_idle(name)]
+
+    def _is_idle(self, plugin: str) -> bool:
+        return all(instance.is_idle for instance in self._by_name[plugin])
+
+    def of(self, plugin: str) -> list[Instance]:
+        """Return a plugin's instances, worst state first. The idle one appears only if alone."""
+        instances = self._by_name.get(plugin, [])
+        active = [instance for instance in instances if not instance.is_idle] or instances[:1]
+        return sorted(
+            active,
+            key=lambda instance: (not instance.target, _WORST_FIRST.index(instance.worst_state)),
+        )
+
+    def handshakes(self, plugin: str) -> list[Instance]:
+        """Return the instances that completed a handshake, preferring those with a target."""
+        ready = [instance for instance in self.of(plugin) if instance.protocol_version]
+        return [instance for instance in ready if instance.target] or ready
+
+    def grouped(self, plugin: str) -> list[list[Instance]]:
+        """Return a plugin's instances, with those together that have the same state and cause."""
+        groups: dict[tuple[str, ...], list[Instance]] = {}
+        for instance in self.of(plugin):
+            own_words = (instance.target, str(instance.pid))
+            words = [
+                word for word in re.findall(r"[\w.-]+", instance.headline) if word not in own_words
+            ]
+            key = instance.state, instance.reason, instance.ended, str(instance.processes), *words
+            groups.setdefault(key, []).append(instance)
+        return list(groups.values())
+
+    def get(self, plugin: str, target: str) -> Instance:
+        """Return a plugin's instance on a target, creating it if necessary."""
+        key = (plain(plugin), target)
+        self.changed = True
+        if key not in self.instances:
+            self.instances[key] = Instance(key[0], target)
+            self._by_name.setdefault(key[0], []).append(self.instances[key])
+        return self.instances[key]
+
+    def discovered(self, event: RunStarted) -> None:
+        """Record the search path and every plugin file on it."""
+        self.search_path = event.plugin_places
+        for directory in event.plugin_places:
+            for file in directory.files:
+                instance = self.get(file.name, "")
+                instance.path = instance.path or plain(file.path)
+                instance.last_failure = plain(cause(file.last_failure, file.path))
+                if file.problem:
+                    instance.state, instance.reason = "failed", "not usable"
+                    instance.error = plain(cause(file.problem, file.path))
+
+    def planned(self, event: TargetStarted, builtins: frozenset[str]) -> None:
+        """Add an instance for each plugin in a target's plan."""
+        for task in event.tasks:
+            if task.module not in builtins:
+                instance = self.get(task.module, event.target)
+                if file := self.instances.get((instance.plugin, "")):
+                    instance.last_failure = file.last_failure
+
+    def refused(self, event: PlanRefused) -> None:
+        """Mark the plugins that caused a plan to be refused as failed."""
+        for violation in event.violations:
+            instance = self.instances.get((plain(violation.module), event.target))
+            if instance is not None and violation.reason != Reason.NOT_AS_REVIEWED:
+                instance.state, instance.reason = "failed", plain(violation.reason)
+                instance.error = plain(violation.message)
+                self.changed = True
+
+    def spawned(self, event: PluginSpawned) -> None:
+        """Record a new process and clear the previous one's outcome."""
+        instance = self.get(event.plugin, event.target)
+        if instance.reason == "plugin_crashed":
+            instance.earlier_crash = instance.headline
+        instance.state, instance.pid, instance.path = "initializing", event.pid, plain(event.path)
+        instance.processes += 1
+        instance.error = instance.ended = instance.reason = ""
+        instance.history.append(HistoryEntry(event.ts, f"spawned, pid {event.pid}"))
+
+    def ready(self, event: PluginReady) -> None:
+        """Record a completed handshake."""
+        instance = self.get(event.plugin, event.target)
+        instance.state, instance.version = "ready", plain(event.version)
+        instance.protocol_version = event.protocol_version
+        instance.capabilities = _sanitized(event.capabilities)
+        instance.ready_ms = event.elapsed_ms
+        instance.pid = event.pid or instance.pid
+        text = f"ready in {event.elapsed_ms:.0f} ms, protocol {event.protocol_version}"
+        instance.history.append(HistoryEntry(event.ts, text))
+
+    def count_usage(self, event: PluginUsage) -> None:
+        """Add the further uses of capabilities that a process reports."""
+        self.usage[plain(event.plugin)].update(event.used)
+        self.changed = True
+
+    def stderr(self, event: PluginStderr) -> None:
+        """Record a process's stderr lines."""
+        instance = self.get(event.plugin, event.target)
+        instance.stderr.extend(plain_output(line) for line in event.lines)
+        instance.stderr_count += len(event.lines)
+
+    def warning(self, event: PluginWarning) -> None:
+        """Record a non-fatal warning."""
+        instance = self.get(event.plugin, event.target)
+        text = f"{plain(event.kind)}: {plain(event.detail)}"
+        instance.warnings.append(text)
+        instance.history.append(HistoryEntry(event.ts, text))
+
+    def failed(self, event: PluginFailed) -> None:
+        """Record that a plugin failed to initialize."""
+        instance = self.get(event.plugin, event.target)
+        instance.state = "failed"
+        error = event.error.partition("; stderr:")[0] if event.stderr_tail else event.error
+        instance.reason, instance.error = plain(event.reason), one_line(cause(error, event.path))
+        instance.path = plain(event.path) or instance.path
+        self._add_stderr_tail(instance, event.stderr_tail)
+        instance.history.append(HistoryEntry(event.ts, "failed to start"))
+
+    def stopped(self, event: PluginStopped) -> None:
+        """Record a process's exit. An instance that had failed stays failed."""
+        instance = self.get(event.plugin, event.target)
+        code = event.signal or ("" if event.exit_code is None else f"exit {event.exit_code}")
+        instance.ended = f"{event.how} {code}".strip()
+        if event.how == "crashed":
+            instance.state, instance.reason = "failed", "plugin_crashed"
+            instance.error = f"the process exited unexpectedly, {code}"
+            instance.crash_stderr = [plain_output(line) for line in event.stderr_tail]
+        elif instance.state != "failed":
+            instance.state = "stopped"
+        self._add_stderr_tail(instance, event.stderr_tail)
+        instance.history.append(HistoryEntry(event.ts, f"process {event.pid} {instance.ended}"))
+
+    def end(self) -> None:
+        """Mark running plugins as stopped, because they exit with their engine."""
+        for instance in self.instances.values():
+            if instance.state in ("initializing", "ready"):
+                instance.state = "stopped"
+                self.changed = True
+
+    def _add_stderr_tail(self, instance: Instance, lines: list[str]) -> None:
+        if not instance.stderr:
+            instance.stderr.extend(plain_output(line) for line in lines)
+            instance.stderr_count += len(lines)
+        elif (line := plain_output(find_cause(lines))) and line not in instance.stderr:
+            instance.stderr[0] = line  # a long stack has pushed it out
+
+
+def _sanitized(capabilities: Capabilities) -> Capabilities:
+    host, plugin, negotiated = (
+        [plain(name) for name in names]
+        for names in (capabilities.host, capabilities.plugin, capabilities.negotiated)
+    )
+    return Capabilities(host=host, plugin=plugin, negotiated=negotiated)

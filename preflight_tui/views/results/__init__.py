@@ -1,0 +1,1 @@
+"""How a run went: the outcome for each machine, the problems and the warnings."""

@@ -1,0 +1,389 @@
+"""Collect what went wrong in a run, each problem once for all machines that have it."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, deque
+from collections.abc import Callable, Sequence
+from enum import Enum
+from typing import NamedTuple
+
+import msgspec
+
+from preflight.errors import Reason
+from preflight.events import (
+    CancelFinished,
+    CancelSent,
+    Diagnostic,
+    Event,
+    HealthChecked,
+    ItemFinished,
+    PlanRefused,
+    PluginCleanup,
+    PluginStopped,
+    TargetFinished,
+    TargetOpCancelled,
+    TargetReady,
+    TargetStarted,
+    TargetUnreachableEvent,
+    TaskFinished,
+    TaskOutput,
+    TaskStarted,
+)
+from preflight.events.warning_gate import was_left_alone
+from preflight.interfaces.target import UNCONFIRMED
+from preflight.warnings import Warn
+from preflight_tui.views.changes.differences import Differences
+from preflight_tui.views.changes.outlook import is_waiting
+from preflight_tui.views.changes.own_names import Pattern
+from preflight_tui.views.rollout.halts import OpenHalts
+from preflight_tui.views.text.reasons import explain
+from preflight_tui.views.text.sanitize import plain, plain_output
+from preflight_tui.views.text.wording import pluralize
+
+_MAX_ITEMS = 10
+_TAIL_LINES = 3
+# Key fingerprints, the names of temporary files, ports and line numbers.
+_INCIDENTAL = re.compile(r"SHA256:[\w+/]+|\b(?=[a-f]*[0-9])[0-9a-f]{6,}\b|:[0-9]+")
+
+
+class Kind(Enum):
+    """The headline of a problem, which its targets follow. The gravest is reported last."""
+
+    UNDECIDED = "{task} cannot be checked on"
+    NOT_APPROVED = "{task} was not approved for"
+    IGNORED = "{task} failed, which is ignored, on"
+    RESTART = "A restart is needed on"
+    CANCELLED = "{task} was cancelled on"
+    NOT_CLEANED_UP = "Clean-up did not finish on"
+    SURVIVED = "A command may still be running on"
+    OFFLINE = "Offline:"
+    NO_LOGIN = "Cannot log in to"
+    HEALTH_UNKNOWN = "Health unknown:"
+    UNHEALTHY = "Unhealthy:"
+    LEFT_ALONE = "Left alone:"
+    NOT_AS_REVIEWED = "{task} differs from the review on"
+    REFUSED = "{task} cannot run on"
+    FAILED = "{task} failed on"
+
+
+NOTICES = (Kind.UNDECIDED, Kind.NOT_APPROVED, Kind.IGNORED, Kind.RESTART, Kind.CANCELLED)
+"""The kinds that are no failures."""
+LEFTOVERS = (Kind.NOT_CLEANED_UP, Kind.SURVIVED)
+"""The kinds that leave a stopped machine in an unknown state."""
+
+
+class Cause(msgspec.Struct):
+    """Why a problem arose, by target. The texts differ only in own names and incidentals."""
+
+    texts: dict[str, str] = {}
+    outputs: dict[tuple[str, ...], list[str]] = {}
+    """The last lines that the task printed, and on which targets."""
+
+    @property
+    def note(self) -> str:
+        """Say whose text the first one is, unless all are equal."""
+        is_exact = len(set(self.texts.values())) == 1
+        return "" if is_exact else f"on {plain(min(self.texts))}; the rest alike"
+
+    @property
+    def shared_text(self) -> str:
+        """The text in a form that is true for all targets."""
+        return self.texts[min(self.texts)] + (f" ({note})" if (note := self.note) else "")
+
+
+class _Report(NamedTuple):
+    target: str
+    text: str
+    output: tuple[str, ...]
+
+
+class Problem(msgspec.Struct):
+    """What went wrong in one of the user's tasks, or outside any if the key ``task`` is empty."""
+
+    kind: Kind
+    task: str
+    headline: str
+    reports: list[_Report] = []
+    causes: dict[Pattern, Cause] = {}
+    """The reports in groups. ``Problems.all`` fills it."""
+
+    @property
+    def subject(self) -> str:
+        """The headline as it reads after its targets."""
+        return re.sub(r"( on| to|:)$", "", self.headline).replace("not cover", "not cover it")
+
+    def saying(self, text: str) -> str:
+        """Return the problem with one cause, as in "Copy failed: disk full"."""
+        subject = plain(self.subject)  # a line feed in a task's name must not begin a line
+        return f"{subject}: {text}" if text else subject
+
+    @property
+    def targets(self) -> list[str]:
+        return sorted({report.target for report in self.reports})
+
+
+class Problems:
+    """An event sink. ``differences`` names the tasks, and must get the same events first.
+
+    ``fail_lines`` is the value of ``--max-fail-lines``.
+    """
+
+    def __init__(self, differences: Differences, fail_lines: int | None = None) -> None:
+        self._differences = differences
+        self._fail_lines = fail_lines
+        self._problems: dict[tuple[Kind, str], Problem] = {}
+        self._cancelling: dict[str, dict[str, str]] = {}  # plugins, by target and task
+        self._running: dict[tuple[str, str], _Progress] = {}  # by target and task
+        self._kinds: dict[str, set[Kind]] = {}
+        self.left_out: dict[str, dict[str, str]] = {}
+        """The names of the tasks that a failure or a cancel left out, by target and key."""
+        self._last_begun: dict[str, str] = {}  # the task that failed or was cancelled, by target
+        self.on_report: Callable[[Problem, str], None] | None = None
+        """Called with each problem that the current event adds to its target, and the cause."""
+        self.hides_output = False
+        self.needs_apply = False  # a retry was refused, or may have no task to run
+        self.halts = OpenHalts()
+        self.is_checkout_stale = False
+        self.lacks_own_commit = False  # one that was applied from this very checkout
+
+    def all(self) -> list[Problem]:
+        found = [each for each in self._problems.values() if each.reports]
+        for problem in found:
+            problem.causes = problem.causes or self._causes(problem.reports)
+        return [each for kind in Kind for each in found if each.kind is kind]
+
+    def _causes(self, reports: Sequence[_Report]) -> dict[Pattern, Cause]:
+        causes: dict[Pattern, Cause] = {}
+        texts = [(report.target, [report.text]) for report in reports]
+        patterns = self._differences.own_names.patterns(texts, _INCIDENTAL)
+        for (pattern,), (target, text, output) in zip(patterns, reports, strict=True):
+            cause = causes.setdefault(pattern, Cause())
+            cause.texts[target] = text
+            if output:
+                cause.outputs.setdefault(output, []).append(target)
+        return causes
+
+    def left_out_groups(self) -> list[tuple[tuple[str, ...], list[str]]]:
+        """Pair each distinct list of left-out tasks with its targets."""
+        groups: dict[tuple[str, ...], list[str]] = {}
+        for target in sorted(self.left_out):
+            groups.setdefault(tuple(self.left_out[target].values()), []).append(target)
+        return list(groups.items())
+
+    def leftovers(self, target: str) -> list[str]:
+        """Say what a cancel or a timeout may have left behind on a target."""
+        found = (self._problems[kind, ""] for kind in LEFTOVERS if kind in self.kinds_of(target))
+        return [
+            problem.saying(report.text)
+            for problem in found
+            for report in problem.reports
+            if report.target == target
+        ]
+
+    def lose(self, target: str) -> None:
+        """Note that the events have ended while a task was running on a target."""
+        self._add(Kind.SURVIVED, Event(target=target), "the engine exited during a task")
+
+    def kinds_of(self, target: str) -> set[Kind]:
+        return self._kinds.get(target, set())
+
+    def __call__(self, event: Event) -> None:
+        self.halts(event)
+        match event:
+            case TaskStarted():
+                self._progress(event)
+            case TaskOutput() if self._fail_lines is not None:
+                self._progress(event).output.extend(line.text for line in event.lines)
+            case TaskOutput() if event.item:
+                tail = self._progress(event).item_tails.setdefault(event.item, [])
+                tail[:] = [*tail, *(line.text for line in event.lines)][-2 * _TAIL_LINES :]
+            case ItemFinished():
+                self._progress(event).add_item(event)
+            case TaskFinished():
+                self._task_finished(event)
+            case TargetStarted() | TargetReady() | TargetFinished(status="ok"):
+                pass  # these are many, so spare them the cases below
+            case TargetUnreachableEvent():
+                self._add(
+                    Kind.NO_LOGIN if event.login_failed else Kind.OFFLINE, event, event.reason
+                )
+            case PlanRefused():
+                for each in event.violations:
+                    self.needs_apply |= each.reason == Reason.NOT_RESUMABLE
+                    self.is_checkout_stale |= each.reason == Reason.STALE_RETRY
+                    is_review = each.reason == Reason.NOT_AS_REVIEWED
+                    kind = Kind.NOT_AS_REVIEWED if is_review else Kind.REFUSED
+                    is_retry = each.reason in (Reason.NOT_RESUMABLE, Reason.STALE_RETRY)
+                    task = ("", "The retry") if is_retry else self._differences.user_task(each.task)
+                    self._add(kind, event, each.message, task)
+            case Diagnostic(is_own_commit=True):
+                self.lacks_own_commit = True
+            case Diagnostic(code=Warn.NEWER_COMMIT):
+                self.is_checkout_stale = True
+            case HealthChecked() if event.phase != "before":
+                self._health_checked(event)
+            case TargetOpCancelled() if event.how == UNCONFIRMED:
+                self._add(Kind.SURVIVED, event, "the machine did not confirm that it has stopped")
+            case TargetOpCancelled() if event.survivors:
+                self._add(Kind.SURVIVED, event, f"pid {', '.join(map(str, event.survivors))}")
+            case CancelSent() | PluginCleanup() | PluginStopped() | CancelFinished():
+                self._follow_cleanup(event)
+            case TargetFinished() if was_left_alone(event):
+                self.needs_apply = True
+                self._add(Kind.LEFT_ALONE, event, event.message)
+            case TargetFinished(status="failed" | "refused" | "unreachable"):
+                self.needs_apply |= event.reason == Reason.WARNING_AS_ERROR
+                if self.kinds_of(event.target).issubset(NOTICES):
+                    is_review = event.reason == Reason.NOT_AS_REVIEWED
+                    kind = Kind.NOT_AS_REVIEWED if is_review else Kind.FAILED
+                    self._add(kind, event, event.message or explain(event.reason))
+            case _:
+                pass
+
+    def _follow_cleanup(self, event: Event) -> None:
+        """Notice a plugin that could not tidy up after a cancel, and so may have left a lock."""
+        cancelling = self._cancelling.get(event.target, {})
+        match event:
+            case CancelSent():
+                self._cancelling.setdefault(event.target, {})[event.task] = event.plugin
+            case PluginCleanup() if event.error:
+                text = f"plugin {event.plugin}: {event.subject} ({event.error})"
+                self._add(Kind.NOT_CLEANED_UP, event, text)
+            case PluginStopped() if event.plugin in cancelling.values():
+                self._not_cleaned_up(event, event.plugin, is_killed=event.how == "killed")
+            case CancelFinished(outcome="killed" | "lost"):
+                for target, plugins in self._cancelling.items():
+                    for task, plugin in plugins.items():
+                        if event.path == f"{target}/{task}":
+                            own = msgspec.structs.replace(event, target=target)
+                            self._not_cleaned_up(own, plugin, is_killed=event.outcome == "killed")
+            case _:
+                pass
+
+    def _not_cleaned_up(self, event: Event, plugin: str, *, is_killed: bool) -> None:
+        end = "was killed" if is_killed else "exited"
+        text = f"plugin {plugin} {end} during the cancel, and may have left locks or other files"
+        self._add(Kind.NOT_CLEANED_UP, event, text)
+
+    def _progress(self, event: Event) -> _Progress:
+        key = event.target, event.task
+        if key not in self._running:
+            self._running[key] = _Progress(deque(maxlen=self._fail_lines or None))
+        return self._running[key]
+
+    def _task_finished(self, event: TaskFinished) -> None:
+        progress = self._running.pop((event.target, event.task), None)
+        if event.target in self._cancelling:
+            self._cancelling[event.target].pop(event.task, None)
+        if event.needs_restart:
+            self._add(Kind.RESTART, event, "")
+        is_plain_change = event.status == "changed" and not (event.error or event.reason)
+        if event.status == "ok" or is_plain_change:
+            return
+        task = self._differences.user_task(event.task, event.name)
+        cause = (progress and progress.item_errors()) or event.error or event.message
+        if task[0] != event.task and event.reason == Reason.ASSERTION_FAILED:
+            cause = without_condition(cause)
+        if event.reason == Reason.NOT_AS_REVIEWED:
+            self._add(Kind.NOT_AS_REVIEWED, event, cause, task)
+        elif event.status == "failed":
+            step = f"\nin its step: {plain(event.name)}" if task[0] != event.task else ""
+            cause = (cause or explain(event.reason) or "no reason given").rstrip() + step
+            self._add(Kind.FAILED, event, cause, task, self._output(event, progress))
+            self._last_begun[event.target] = task[0]
+        elif event.status == "cancelled" and progress is not None:
+            self._add(Kind.CANCELLED, event, "", task)
+            self._last_begun[event.target] = task[0]
+        elif event.reason == Reason.NOT_APPROVED:
+            self._add(Kind.NOT_APPROVED, event, "", task)
+        elif event.reason == Reason.CANNOT_TELL:
+            self._add(Kind.UNDECIDED, event, cause, task)
+        elif event.reason == Reason.DEPENDENCY_FAILED or event.status == "cancelled":
+            if self._last_begun.get(event.target, task[0]) != task[0]:
+                self.left_out.setdefault(event.target, {})[task[0]] = task[1]
+        elif event.error and event.status != "skipped" and not is_waiting(event):
+            self._add(Kind.IGNORED, event, cause, task, self._output(event, progress))
+
+    def _output(self, event: TaskFinished, progress: _Progress | None) -> list[str]:
+        """Return a failed task's last lines, except for the one that its error quotes."""
+        if self._fail_lines is not None:
+            return list(progress.output) if progress else []
+        if progress and progress.errors:  # the last item may be one that succeeded
+            self.hides_output |= bool(event.output_tail)
+            return []
+        quoted = event.error.partition("\n")[0].rpartition(" (")[0]
+        lines = [line for line in event.output_tail if line.strip() not in ("", quoted)]
+        self.hides_output |= len(lines) > _TAIL_LINES
+        return lines[-_TAIL_LINES:]
+
+    def _health_checked(self, event: HealthChecked) -> None:
+        if self.kinds_of(event.target) & {Kind.OFFLINE, Kind.NO_LOGIN}:
+            return
+        self._forget(Kind.HEALTH_UNKNOWN, event.target)  # a soak asks again
+        if event.verdict == "unhealthy":
+            self._forget(Kind.UNHEALTHY, event.target)
+            self._add(Kind.UNHEALTHY, event, event.reason)
+        elif event.verdict == "unknown":
+            self._add(Kind.HEALTH_UNKNOWN, event, event.reason)
+        for check in event.checks:
+            if check.ignored and event.phase == "after":
+                self._add(Kind.IGNORED, event, check.message, (check.key, check.name))
+
+    def _forget(self, kind: Kind, target: str) -> None:
+        if kind in self.kinds_of(target):
+            self._kinds[target].remove(kind)
+            problem = self._problems[kind, ""]
+            problem.reports = [each for each in problem.reports if each.target != target]
+            problem.causes = {}
+
+    def _add(
+        self,
+        kind: Kind,
+        event: Event,
+        text: str,
+        task: tuple[str, str] = ("", ""),
+        output: Sequence[str] = (),
+    ) -> None:
+        key, name = task
+        headline = kind.value.format(task=name or "The playbook")
+        if kind is Kind.NOT_AS_REVIEWED and not name:
+            headline = "The review does not cover"
+        problem = self._problems.setdefault((kind, key), Problem(kind, key, headline))
+        problem.reports.append(_Report(event.target, text, tuple(output)))
+        problem.causes = {}
+        self._kinds.setdefault(event.target, set()).add(kind)
+        if self.on_report is not None:
+            self.on_report(problem, text)
+
+
+def without_condition(error: str) -> str:
+    """Reduce a failed ``assert`` of a built-in action to its advice."""
+    return error.partition(" is false: ")[2] or error
+
+
+class _Progress(msgspec.Struct):
+    """What a running task has reported so far."""
+
+    output: deque[str]
+    errors: list[str] = []
+    item_tails: dict[str, list[str]] = {}  # of the running items
+    failed_tail: list[str] = []  # of the first item that failed
+    items: Counter[str] = msgspec.field(default_factory=Counter[str])
+
+    def add_item(self, event: ItemFinished) -> None:
+        has_failed = bool(event.error) and not is_waiting(event)
+        self.items["failed" if has_failed else event.status] += 1
+        tail = self.item_tails.pop(str(event.index), [])
+        if has_failed and not self.errors:
+            self.failed_tail = [line for line in tail if not event.error.startswith(line.strip())]
+        if has_failed and len(self.errors) < _MAX_ITEMS:
+            label = plain(event.label) or f"item at index {event.index}"
+            self.errors.append(f"{label}: {event.error}")
+
+    def item_errors(self) -> str:
+        if not self.errors:
+            return ""
+        output = [f"| {plain_output(line)}" for line in self.failed_tail[-_TAIL_LINES:]]
+        count = f"{self.items['failed']} of {pluralize(self.items.total(), 'item')} failed"
+        return "\n".join([self.errors[0], *output, *self.errors[1:], count])

@@ -1,0 +1,277 @@
+"""Text of the review screen: the changes found by a check, with checkboxes."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from preflight_tui.views.changes.diff import diff_lines
+from preflight_tui.views.changes.differences import Difference, Differences, by_task
+from preflight_tui.views.changes.outlook import NameOf, headline, outlook_lines, task_list
+from preflight_tui.views.changes.variant_text import (
+    Room,
+    departure_lines,
+    exception_lines,
+    own_values_note,
+    sample_note,
+    who_differs,
+)
+from preflight_tui.views.changes.variants import Comparer, Comparison, Variant
+from preflight_tui.views.results.outcomes import Shortfall
+from preflight_tui.views.results.warnings import RunWarning
+from preflight_tui.views.text.cells import abbreviate, cell_width, fit_width
+from preflight_tui.views.text.parts import LazyLines, Parts, text_of
+from preflight_tui.views.text.sanitize import one_line, plain
+from preflight_tui.views.text.wording import first_few, most_of, pluralize
+
+_MAX_NAME_WIDTH = 32  # cells
+_MAX_VARIANTS = 6  # lines below a task
+_MAX_DIFFS = 20  # of an entry with several tasks
+_MAX_NAMES = 3
+_ROOM = Room(variants=8, facts=8, names=8, chars=1000)
+_ONE_LINE = Room(variants=1, facts=1, names=1, chars=60)
+
+
+class ReviewLine(NamedTuple):
+    """A review line and the changes that it selects. ``nested`` nests it under a task's line."""
+
+    groups: Sequence[Difference]
+    nested: bool = False
+    title: str = ""  # replaces the task's name if the groups belong to several tasks
+    comparison: Comparison | None = None  # of the task, unless there are several
+    variant: Variant | None = None  # of a nested line
+
+
+def entries(comparer: Comparer) -> list[ReviewLine]:
+    """Return one entry per task and, if its machines differ, one below it for each variant.
+
+    Of many variants, only the most alarming get an entry. The conditional tasks come last, under
+    one entry that selects them all. Among them, the steps of a built-in action share one entry.
+    """
+    differences = comparer.differences
+    groups = differences.groups()
+    result: list[ReviewLine] = []
+    for own in by_task([group for group in groups if not group.is_conditional]):
+        comparison = comparer.compare(own)
+        result.append(ReviewLine(own, comparison=comparison))
+        others = comparison.exceptions
+        if len(others) >= _MAX_VARIANTS:
+            others = [each for each in others if each.is_notable][: _MAX_VARIANTS - 1]
+        if others:
+            result += [
+                ReviewLine(each.groups, nested=True, comparison=comparison, variant=each)
+                for each in (comparison.usual, *others)
+            ]
+    if conditional := [group for group in groups if group.is_conditional]:
+        result.append(ReviewLine(conditional, title="Only if needed"))
+        for task in differences.conditional_tasks():
+            title = task.name if len(task.steps) > 1 else ""
+            comparison = None if title else comparer.compare(task.groups)
+            result.append(ReviewLine(task.groups, nested=True, title=title, comparison=comparison))
+    return result
+
+
+def lines(differences: Differences, entries: Sequence[ReviewLine], width: int) -> Sequence[Parts]:
+    """Return the lazily built lines for ``entries``."""
+    names = {_label(entry) for entry in entries}
+    longest = max((cell_width(plain(name)) for name in names), default=0)
+    available = min(longest, _MAX_NAME_WIDTH, max(8, width // 3))
+    return LazyLines(len(entries), lambda index: _line(differences, entries[index], available))
+
+
+def first_warnings(warnings: Iterable[RunWarning], width: int) -> list[Parts]:
+    """Return the warnings that the operator must read before approving anything."""
+    texts = (f"warning: {plain(each.describe())}" for each in warnings if each.comes_first)
+    return [
+        [(line, "warning")]
+        for text in texts
+        for line in textwrap.wrap(text, max(1, width), break_on_hyphens=False)
+    ]
+
+
+def heading(differences: Differences) -> str:
+    """Count the selected changes. A task that runs only if needed is not one."""
+    groups = [group for group in differences.groups() if not group.is_conditional]
+    count = sum(len(group.targets) for group in groups)
+    return f"{sum(map(differences.approved_count, groups))} of {count} changes selected"
+
+
+def detail(entry: ReviewLine, comparer: Comparer, only: str = "") -> list[Parts]:
+    """Return how an entry's machines differ and their usual diff, or the diff on ``only``."""
+    name_of = comparer.differences.name_of
+    lines: list[Parts] = []
+    if only:
+        groups = [group for group in entry.groups if only in group.targets]
+        return _diffs(groups[:_MAX_DIFFS], name_of, with_names=bool(entry.title))
+    if entry.comparison and entry.variant:
+        if entry.variant is not entry.comparison.usual:
+            lines += exception_lines(entry.comparison._replace(others=[entry.variant]), _ROOM)
+            lines.append([])
+        return lines + _diffs(entry.variant.sample, name_of, with_names=False)
+    tasks = by_task(entry.groups)
+    for groups in tasks[:_MAX_DIFFS]:
+        comparison = comparer.compare(groups)
+        if comparison.exceptions:
+            lines += [*exception_lines(comparison, _ROOM), []]
+        if note := sample_note(comparison):
+            lines.append([(f"{note}:", "muted")])
+        lines += _diffs(comparison.usual.sample, name_of, with_names=bool(entry.title))
+    if (more := len(tasks) - _MAX_DIFFS) > 0:
+        lines.append([(f"and {more} more tasks: select one to see it", "muted")])
+    return lines
+
+
+def _diffs(groups: Sequence[Difference], name_of: NameOf, *, with_names: bool) -> list[Parts]:
+    lines: list[Parts] = []
+    for group in groups:
+        if with_names:
+            lines.append([(plain(group.name), "bold")])
+        if group.has_no_diff and not group.outlook.intent:
+            lines.append(_instead_of_diff(group))
+        lines += outlook_lines(group.changes, group.outlook, name_of)
+        lines += [[]] if lines and lines[-1] else []
+    return lines
+
+
+def _instead_of_diff(group: Difference) -> Parts:
+    if group.outlook.details and group.message.startswith("would run "):
+        return [("would run:", "muted")]  # the whole command follows, with its line breaks
+    return [(one_line(group.message), "")] if group.message else [("no preview available", "muted")]
+
+
+def consequence(differences: Differences, group: Difference) -> str:
+    """Say what follows for a selected change from the earlier ones that are not selected."""
+    outlook = group.outlook
+    if group.is_conditional:
+        return ""
+    if missing := list(differences.unselected(group, outlook.needs)):
+        effect = "skipped"
+    elif missing := list(differences.unselected(group, [*outlook.builds_on, *outlook.waits_for])):
+        effect = "skipped if it cannot run" if group.has_no_diff else "applied to what is there now"
+    else:
+        return ""
+    return f"without {task_list(missing, differences.name_of)}: {effect}"
+
+
+def consequences(differences: Differences) -> list[str]:
+    """Return each distinct :func:`consequence` of the selection, with the name of its task."""
+    found = ((group.name, consequence(differences, group)) for group in differences.groups())
+    texts = list(dict.fromkeys(f"{one_line(name)}, {text}" for name, text in found if text))
+    left_out = {group.task: None for group in differences.groups() if differences.may_miss(group)}
+    if left_out:
+        names = task_list(list(left_out), differences.name_of)
+        texts.insert(0, f"Not selected, but may be needed afterwards: {names}")
+    return texts
+
+
+def target_names(entry: ReviewLine) -> list[str]:
+    """Return the sorted names of an entry's targets."""
+    return sorted({name for group in entry.groups for name in group.targets})
+
+
+def short_names(names: Sequence[str], width: int) -> list[str]:
+    """Abbreviate target names to fit beside a checkbox while keeping them distinct."""
+    return abbreviate([plain(name) for name in names], width - 4)
+
+
+def target_lines(differences: Differences, entry: ReviewLine, labels: Sequence[str]) -> list[Parts]:
+    """Return a checkbox line for each of an entry's targets, labelled from ``labels``."""
+    approvals: dict[str, list[bool]] = {}
+    for group in entry.groups:
+        for name in group.targets:
+            approvals.setdefault(name, []).append(differences.is_approved(group, name))
+    boxes = [_checkbox(sum(approved), len(approved)) for _, approved in sorted(approvals.items())]
+    return [[(box, "key"), (f" {name}", "")] for box, name in zip(boxes, labels, strict=True)]
+
+
+def failed_check_lines(shortfalls: Sequence[Shortfall], width: int) -> list[Parts]:
+    """List the checks that failed, since they do not prove that nothing would change.
+
+    Target names get at most 30% of ``width``, leaving space for the reason.
+    """
+    labels = abbreviate([_name_or_count(each.machines) for each in shortfalls], width * 3 // 10)
+    return [
+        [(f"not checked on {name}: ", "error"), (one_line(each.reason), "")]
+        for name, each in zip(labels, shortfalls, strict=True)
+    ]
+
+
+def _line(differences: Differences, entry: ReviewLine, available: int) -> Parts:
+    groups = entry.groups
+    approved = sum(map(differences.approved_count, groups))
+    total = sum(len(group.targets) for group in groups)
+    warning = next(filter(None, (consequence(differences, group) for group in groups)), "")
+    warning = warning or _departure(entry)
+    summary = warning or _entry_summary(entry, differences.name_of)
+    count = f" {total:>4} ", "bold"
+    if groups[0].is_conditional:  # not counted in the heading
+        count = f"({len(target_names(entry))})".rjust(6), "muted"
+    return [
+        (_checkbox(approved, total), "key"),
+        count,
+        (f" {fit_width(plain(_label(entry)), available)}  ", ""),
+        *_absentees(differences, entry),
+        (f"  {summary}" if entry.nested else summary, "warning" if warning else "muted"),
+    ]
+
+
+def _departure(entry: ReviewLine) -> str:
+    """Name the machines that differ on a task's line, and say how on a variant's line."""
+    comparison, variant = entry.comparison, entry.variant
+    if comparison is None or not comparison.others or variant is comparison.usual:
+        return ""
+    if variant is not None:
+        return " ".join(text_of(departure_lines(comparison, variant, _ONE_LINE)[0]).split(None, 1))
+    if comparison.most_differ:
+        return own_values_note(comparison)
+    return who_differs([name for each in comparison.others for name in each.machines], _MAX_NAMES)
+
+
+def _absentees(differences: Differences, entry: ReviewLine) -> Parts:
+    """Name the few machines that lack a change which the others have."""
+    if entry.comparison is None or entry.nested:
+        return []
+    but = most_of(target_names(entry), differences.fleet, _MAX_NAMES).partition(", ")[2]
+    return [(f"{plain(but)}  ", "warning")] if but else []
+
+
+def _label(entry: ReviewLine) -> str:
+    """Name an entry's task, or the targets of a variant that is listed under its task."""
+    group = entry.groups[0]
+    if entry.nested and not group.is_conditional:
+        first, *others = target_names(entry)
+        return f"{first} +{len(others)}" if others else first
+    return entry.title or group.name
+
+
+def _checkbox(approved: int, count: int) -> str:
+    if not approved:
+        return "[ ]"
+    return "[x]" if approved == count else "[-]"
+
+
+def _entry_summary(entry: ReviewLine, name_of: NameOf) -> str:
+    group = entry.groups[0]
+    if entry.title and entry.nested:
+        return pluralize(len({group.task for group in entry.groups}), "step")
+    if entry.title:
+        return "nothing to do, unless earlier tasks change that"
+    if entry.comparison is not None:
+        group = (entry.variant or entry.comparison.usual).sample[0]
+    if not group.summary:
+        group.summary = headline(group.outlook, name_of)
+    if not group.summary:
+        group.summary = one_line(group.message) if group.has_no_diff else _diffstat(group)
+    return group.summary
+
+
+def _diffstat(group: Difference) -> str:
+    lines = [text for parts in diff_lines(group.changes) for text, _ in parts[:1]]
+    added, removed = (sum(line.startswith(sign) for line in lines) for sign in "+-")
+    paths = first_few([change.path for change in group.changes], 1)
+    return f"+{added} −{removed}  {plain(paths)}"
+
+
+def _name_or_count(names: Sequence[str]) -> str:
+    return plain(names[0]) if len(names) == 1 else f"{len(names)} machines"

@@ -1,0 +1,1 @@
+"""The waves and halts of a rollout."""

@@ -1,0 +1,123 @@
+"""The earlier halts that a run has met, and the rollout to offer after them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from preflight.events import Diagnostic, Event, HaltNotice, RunStarted, TargetFinished
+from preflight.history.halts import describe_halt
+from preflight.project.rollout import RolloutOptions
+from preflight.warnings import Warn
+from preflight_tui.views.rollout.old_halts import OldHalts
+from preflight_tui.views.text.sanitize import one_line
+
+OPEN_HALT_HEADING = "A halt is open: an earlier rollout stopped at"
+ONE_FIRST = RolloutOptions(waves="1,rest")
+"""Stands in for the waves of a halt whose note does not have them."""
+_RELEVANCE = ("held", "edited", "broken", "unproven")
+
+
+def noted_rollout(halts: Sequence[HaltNotice]) -> RolloutOptions | None:
+    """Return the flags of the rollout that halted, if known. That of a held change comes first."""
+    for halt in _by_relevance(reversed(halts)):
+        if halt.flags is not None:
+            value = dict(zip(halt.flags[::2], halt.flags[1::2], strict=False)).get
+            return RolloutOptions(
+                waves=value("--waves"), soak=value("--soak"), max_failed=value("--max-failed")
+            )
+    return None
+
+
+def halt_lines(halts: Iterable[HaltNotice]) -> list[str]:
+    """Describe each halt once, with the tasks that it concerns on any machine."""
+    merged: dict[tuple[str, str], HaltNotice] = {}
+    for halt in _by_relevance(halts):
+        key = _key(halt)
+        first = merged.setdefault(key, halt)
+        if first.kind == halt.kind:
+            merged[key] = replace(first, tasks=first.tasks | halt.tasks)
+    return [*dict.fromkeys(one_line(describe_halt(halt)) for halt in merged.values())]
+
+
+def _key(halt: HaltNotice) -> tuple[str, str]:
+    return halt.broke, halt.applied.run_id
+
+
+def _by_relevance(halts: Iterable[HaltNotice]) -> list[HaltNotice]:
+    return sorted(halts, key=lambda halt: _RELEVANCE.index(halt.kind))
+
+
+class OpenHalts:
+    """An event sink. A rollout's own halt is not among them."""
+
+    def __init__(self) -> None:
+        self._by_target: dict[str, list[HaltNotice]] = {}
+        self._has_waves = self._is_apply = self._is_rollout = False
+        self._has_warned = False
+        self.has_refused = False
+        """Whether a plain apply was refused a held change, as its retry would be."""
+        self._stopped_at: set[str] = set()
+        self._offline: set[str] = set()
+        self._old = OldHalts()
+
+    def __call__(self, event: Event) -> None:
+        self._old(event)
+        if isinstance(event, RunStarted):
+            self._has_waves = bool(event.rollout or event.rollout_of_apply)
+            self._is_apply = event.mode == "apply"
+            self._is_rollout = event.rollout is not None
+        elif isinstance(event, TargetFinished):
+            if event.halts:
+                self._by_target[event.target] = event.halts
+            if event.status == "unreachable":
+                self._offline.add(event.target)
+            # A rollout may have repaired the machine since the others were checked.
+            still_open = (h for h in event.halts if h.kind == "broken" or not self._is_rollout)
+            self._stopped_at.update(halt.broke for halt in still_open)
+        elif isinstance(event, Diagnostic) and event.code == Warn.ROLLOUT_STOPPED:
+            self._has_warned = not self._has_waves
+            self.has_refused |= self._is_apply and self._has_warned and event.level == "error"
+
+    @property
+    def stopped_at(self) -> list[str]:
+        """An edited change keeps no halt open: its entry outlasts the repair."""
+        if notices := self.notices:
+            return sorted({halt.broke for halt in notices if halt.kind != "edited"})
+        return self._old.stopped_at
+
+    @property
+    def notices(self) -> list[HaltNotice]:
+        halts = (halt for target in sorted(self._by_target) for halt in self._by_target[target])
+        unrepaired = self._stopped_at | self._offline
+        return [halt for halt in halts if halt.broke in unrepaired]
+
+    @property
+    def broken_by_held_change(self) -> set[str]:
+        """Empty in a rollout, whose own halt says how to go on."""
+        if self._is_rollout:
+            return set()
+        return {halt.broke for halt in self.notices if halt.kind == "held"}
+
+    def lines(self) -> list[str]:
+        """Say "not held" only of a change whose machine is still broken, and if nothing is held."""
+        notices = self.notices
+        may_hold = self._is_rollout or any(halt.kind == "held" for halt in notices)
+        broken = {_key(halt) for halt in notices if halt.kind == "broken"}
+        return halt_lines(
+            halt
+            for halt in notices
+            if halt.kind != "edited" or (_key(halt) in broken and not may_hold)
+        )
+
+    def rollout(self, recorded: RolloutOptions | None = None) -> RolloutOptions:
+        """Return the flags for the next apply. Those ``recorded`` here count if none are noted."""
+        if self._is_rollout:  # it is repeated with its own flags
+            return RolloutOptions()
+        if (noted := noted_rollout(self.notices)) is not None:
+            return noted
+        has_halt = self.notices or self.stopped_at or self._has_warned
+        if recorded and recorded != RolloutOptions() and has_halt:
+            return recorded
+        return ONE_FIRST if self._has_warned else RolloutOptions()

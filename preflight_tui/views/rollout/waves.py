@@ -1,0 +1,314 @@
+"""The state of a rollout in waves, and its text."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+import msgspec
+
+from preflight.errors import Reason
+from preflight.events import (
+    Event,
+    HealthChecked,
+    PlannedWave,
+    RolloutChanged,
+    RolloutPlan,
+    RolloutPlanned,
+    RunStarted,
+    TargetFinished,
+    TargetJudged,
+    TaskFinished,
+    WaveChanged,
+)
+from preflight.run.rollout.outcome import RolloutOutcome
+from preflight_tui.views.text.clock import format_duration, format_stopwatch, parse_timestamp
+from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.sanitize import one_line, plain
+from preflight_tui.views.text.wording import join_names, pluralize
+
+_MAX_NAMES = 8
+_JUDGEMENTS = {
+    "proving": ("✓", "ok"),
+    "inconclusive": ("-", "muted"),
+    "failed": ("✗", "error"),
+    "unknown": ("?", "warning"),
+}
+VERDICT_STYLES = {"healthy": "ok", "unhealthy": "error", "unknown": "warning"}
+
+
+class Wave(msgspec.Struct):
+    """A wave: its entry in ``--waves``, and the state that its latest event reported."""
+
+    name: str
+    state: str = "waiting"
+
+
+class Waves:
+    """The waves of a run, built from its events. ``plan`` is ``None`` for a run without them."""
+
+    def __init__(self) -> None:
+        self.plan: RolloutPlan | None = None
+        self.planned: RolloutPlanned | None = None  # records of 0.4.0 have none
+        self.waves: list[Wave] = []
+        self.wave_of: dict[str, int] = {}  # in the order in which the targets joined
+        self.passed_earlier: set[str] = set()  # a retry does not check their tasks
+        self._held_back: set[str] = set()  # not up to date, although they may need no wave
+        self.current = 0
+        self.status = RolloutChanged(state="running", wave=1)
+        self.judgements: dict[str, TargetJudged] = {}
+        self.before: dict[str, HealthChecked] = {}
+        self.after: dict[str, HealthChecked] = {}
+        self.untouched: dict[str, None] = {}
+        self.has_stopped_tasks = False  # the halt kept a change from a target that had begun
+        self.outcome = RolloutOutcome()
+        self.changed = False
+        self._soak_ends_at = 0.0
+        self._broken: set[str] = set()  # by an earlier rollout, as their notes say
+
+    def update(self, event: Event) -> None:
+        """Apply one event."""
+        if isinstance(event, RunStarted) and event.rollout is not None:
+            self.plan = event.rollout
+            self.passed_earlier = {name for wave in self.plan.waves for name in wave.passed}
+            self._set_waves(self.plan.waves)
+        if self.plan is None:
+            return
+        self.outcome.update(event)
+        if isinstance(event, TargetFinished):
+            self._broken.update(halt.broke for halt in event.halts if halt.kind == "broken")
+        match event:
+            case RolloutPlanned():
+                self.planned = event
+                self._set_waves(event.waves)
+            case WaveChanged():
+                self.current = event.wave - 1
+                while len(self.waves) < event.wave:
+                    self.waves.append(Wave(event.name))
+                self.waves[self.current] = Wave(event.name, event.state)
+                if event.state == "running":
+                    for target in event.targets:
+                        self.wave_of.pop(target, None)
+                        self.judgements.pop(target, None)
+                        self.wave_of[target] = self.current
+                if event.state == "soaking":
+                    self._soak_ends_at = parse_timestamp(event.ts) + self.plan.soak_ms / 1000
+            case TargetJudged():
+                self.judgements[event.target] = event
+            case RolloutChanged():
+                self.status = event
+            case HealthChecked():
+                verdicts = self.before if event.phase == "before" else self.after
+                earlier = verdicts.get(event.target)
+                if not (earlier and earlier.verdict == event.verdict == "healthy"):  # no picture
+                    verdicts[event.target] = event
+            case TaskFinished() if event.reason == Reason.HALTED:
+                self.has_stopped_tasks = True
+            case TaskFinished() if event.held_back:
+                self._held_back.add(event.target)
+            case TargetFinished() if event.reason == Reason.HALTED:
+                self.untouched[event.target] = None
+            case _:
+                return
+        self.changed = True
+
+    def _set_waves(self, waves: Sequence[PlannedWave]) -> None:
+        self.waves = [Wave(wave.name) for wave in waves]
+        self.wave_of = {name: index for index, wave in enumerate(waves) for name in wave.targets}
+
+    @property
+    def is_looking(self) -> bool:
+        """Whether the waves are not formed yet."""
+        return self.planned is None and all(wave.state == "waiting" for wave in self.waves)
+
+    def describe(self) -> str:
+        """Return the plan, as far as it is known."""
+        if self.plan is None or self.is_looking:
+            return f"checking {pluralize(len(self.wave_of), 'target')}"
+        if (planned := self.planned) is None:
+            return describe_plan(self.plan)
+        count = sum(len(wave.targets) for wave in planned.waves)
+        text = "nothing to change"
+        if count:
+            text = f"{count} to change in {pluralize(len(planned.waves), 'wave')}"
+        in_order = set(planned.in_order) - self.passed_earlier - self._held_back
+        verdicts = [self.after[name].verdict for name in in_order if name in self.after]
+        unwell = verdicts.count("unhealthy") + verdicts.count("unknown")
+        others = {
+            "up to date": len(in_order) - unwell,
+            "left as they are": len(planned.in_order) - len(in_order),
+            "with no change but a failing health check": unwell,
+            "offline": len(planned.offline),
+            "left out": len(self._left_out(planned)),
+        }
+        text += "".join(f", {number} {word}" for word, number in others.items() if number)
+        return f"{text}; {_describe_rules(self.plan)}" if count else text
+
+    @property
+    def is_halted(self) -> bool:
+        """Whether no further target will start."""
+        return self.status.state == "halted"
+
+    def earlier_troubles(self) -> dict[str, list[str]]:
+        """Return the targets whose trouble is older than this run, by the words that say so."""
+        first_waves = (each.waves[:1] for each in (self.plan, self.planned) if each is not None)
+        resumed = (wave for waves in first_waves for wave in waves if wave.kind == "resumed")
+        changed_earlier = {name for wave in resumed for name in wave.targets} | self._broken
+        unhealthy = self._still_unhealthy()
+        troubles = {
+            "Still unhealthy since an earlier rollout:": [
+                name for name in unhealthy if name in changed_earlier
+            ],
+            "A health check already failed at the start on": [
+                name for name in unhealthy if name not in changed_earlier
+            ],
+        }
+        return {words: names for words, names in troubles.items() if names}
+
+    def _still_unhealthy(self) -> list[str]:
+        """Return the targets that were unhealthy at the first check, and have not recovered."""
+        latest = self.before | self.after
+        return sorted(
+            name
+            for name, before in self.before.items()
+            if before.verdict == latest[name].verdict == "unhealthy" and not is_not_set_up(before)
+        )
+
+    def needs_soak(self, target: str) -> bool:
+        """Return whether a retry has to watch the target, even if all its tasks are done."""
+        return target in self.outcome.unproven and target in self.before
+
+    def label(self, now: float) -> Parts:
+        """Return the title bar's text about a rollout in progress."""
+        if not self.waves:
+            return []
+        text = "first check" if self.is_looking else f"wave {self.current + 1}/{len(self.waves)}"
+        words = {"paused": "PAUSED", "asking": "YOUR DECISION", "halted": "HALTING"}
+        if word := words.get(self.status.state):
+            return [(word, "changed"), (f" in {text}", "muted")]
+        if self.waves[self.current].state == "soaking":
+            remaining = self._soak_ends_at - now
+            text += f" soaking {format_stopwatch(remaining)}" if remaining >= 1 else " soaking"
+        return [(text, "checking")]
+
+    @property
+    def halt_place(self) -> str:
+        has_begun = any(wave.state != "waiting" for wave in self.waves)
+        return f"in wave {self.status.wave}" if has_begun else "before the first wave"
+
+    def halt_lines(self) -> list[str]:
+        """Return why the rollout halted and what it left out, or nothing if it did not halt."""
+        if not self.is_halted:
+            return []
+        lines = [f"{self.halt_place}: {one_line(self.status.reason)}"]
+        left = [name for name in self.wave_of | self.untouched if name in self.untouched]
+        if earlier := [name for name in left if name in self.outcome.changed]:
+            lines.append(f"left as an earlier run changed them: {list_names(earlier)}")
+        if untouched := [name for name in left if name not in self.outcome.changed]:
+            lines.append(f"untouched: {list_names(untouched)}")
+        return lines
+
+    def status_lines(self) -> list[Parts]:
+        """Return what keeps the rollout from going on, if anything."""
+        if self.is_halted:
+            first, *more = self.halt_lines()
+            return [
+                [("HALTED", "failed"), (f" {first}", "")],
+                *([(text, "muted")] for text in more),
+            ]
+        if self.status.state == "asking":
+            return [[("Waiting for you: ", "warning"), (one_line(self.status.reason), "")]]
+        is_paused = self.status.state == "paused"
+        return [[("Paused: no further machine begins.", "warning")]] if is_paused else []
+
+    @property
+    def target_to_show(self) -> str:
+        """The first target in trouble, or else the one judged last."""
+        judged = self.judgements.items()
+        troubled = (name for name, event in judged if event.judgement in ("failed", "unknown"))
+        return next(troubled, "") or next(reversed(self.judgements), "")
+
+    def rows(self, *, is_over: bool) -> list[tuple[str, Parts]]:
+        """Return a heading for each wave, with an empty target, and a line for each member."""
+        rows: list[tuple[str, Parts]] = []
+        width = min(24, max(map(len, [*self.wave_of, *self.judgements]), default=0))
+        if self.is_looking:
+            return self._section("First check", list(self.wave_of), width)
+        by_wave: defaultdict[int, list[str]] = defaultdict(list)
+        for target, index in self.wave_of.items():
+            by_wave[index].append(target)
+        for index, wave in enumerate(self.waves):
+            members, state = by_wave[index], wave.state
+            if state != "passed" and (self.is_halted or is_over):
+                stopped = "halted" if self.is_halted else "interrupted"
+                state = "not started" if state == "waiting" else stopped
+            style = {
+                "passed": "ok",
+                "halted": "error",
+                "running": "applying",
+                "soaking": "checking",
+            }
+            heading = [(f"Wave {index + 1}", "bold"), (f" ({plain(wave.name)})  ", "muted")]
+            if members:
+                rows.append(("", [*heading, (state, style.get(state, "muted"))]))
+            rows += [(target, self._target_line(target, width)) for target in members]
+        if self.planned is not None:
+            in_order = self.planned.in_order
+            for title, names in (
+                ("Left out", self._left_out(self.planned)),
+                ("Offline", self.planned.offline),
+                ("Unchanged", [name for name in in_order if name in self._held_back]),
+                ("Up to date", [name for name in in_order if name not in self._held_back]),
+            ):
+                outside = [target for target in names if target not in self.wave_of]
+                rows += self._section(title, outside, width)
+        return rows
+
+    def _left_out(self, planned: RolloutPlanned) -> list[str]:
+        listed = {*planned.offline, *planned.in_order, *self.wave_of}
+        return [target for target in self.judgements if target not in listed]
+
+    def _section(self, title: str, targets: Sequence[str], width: int) -> list[tuple[str, Parts]]:
+        rows = [(target, self._target_line(target, width)) for target in targets]
+        return [("", [(title, "bold")]), *rows] if rows else []
+
+    def is_in_a_wave(self, target: str) -> bool:
+        return target in self.wave_of and not self.is_looking
+
+    def _target_line(self, target: str, width: int) -> Parts:
+        symbol, style, text = "·", "muted", ""
+        if target in self.untouched:
+            text = "untouched"
+        elif judged := self.judgements.get(target):
+            symbol, style = _JUDGEMENTS[judged.judgement]
+            text = one_line(judged.reason) or ("healthy" if target in self.after else "changed")
+            if judged.judgement == "inconclusive" and self.is_in_a_wave(target):
+                text += ": proves nothing"
+            elif judged.judgement == "inconclusive" and self._is_unhealthy(target):
+                style, text = "error", f"{text}, but is unhealthy"
+        return [(f" {symbol} ", style), (plain(target).ljust(width), ""), (f"  {text}", style)]
+
+    def _is_unhealthy(self, target: str) -> bool:
+        return target in self.after and self.after[target].verdict == "unhealthy"
+
+
+def describe_plan(plan: RolloutPlan) -> str:
+    """Return the sizes of the waves and the rules between them."""
+    sizes = [str(len(wave.targets) or wave.size) for wave in plan.waves]
+    return f"{pluralize(len(sizes), 'wave')} of {list_names(sizes)}; {_describe_rules(plan)}"
+
+
+def _describe_rules(plan: RolloutPlan) -> str:
+    soak = f"soak {format_duration(plan.soak_ms / 1000)}" if plan.soak_ms else "no soak"
+    limit = f"up to {plan.max_failed} may fail" if plan.max_failed else "none may fail"
+    return f"{soak}; {limit}"
+
+
+def list_names(names: Sequence[str]) -> str:
+    """Join the first few names, and count the others."""
+    return join_names([plain(name) for name in names], _MAX_NAMES)
+
+
+def is_not_set_up(health: HealthChecked) -> bool:
+    """Return whether a check lacks its command, which a first rollout has yet to bring."""
+    return any(check.is_premature and not check.ignored for check in health.checks)

@@ -1,0 +1,1 @@
+"""The text of a run's screens and dialogs in the console."""

@@ -1,0 +1,47 @@
+"""The details of a built-in action that is shown as one task: its state and what it changes."""
+
+from __future__ import annotations
+
+from preflight_tui.views.run_screens.detail import glyph, state_reason
+from preflight_tui.views.store import Store
+from preflight_tui.views.tasks.outline import Branch
+from preflight_tui.views.tasks.states import APPEARANCES, State
+from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.sanitize import plain
+
+_MAX_STEPS = 6
+_UNREMARKABLE = (State.ABSENT, State.PENDING, State.OK, State.SKIPPED)
+_CHANGES = (State.CHANGED, State.WOULD_CHANGE)
+SUMMED_UP = frozenset({*_UNREMARKABLE, *_CHANGES, State.IGNORED})
+"""In any other state, the details of the step that is running or went wrong say more."""
+
+
+def action_lines(store: Store, row: int, action: Branch, unfold_key: str) -> list[Parts]:
+    """Sum up an action on one target."""
+    grid, state = store.grid, store.outline.state(row, action.columns)
+    symbol, style = glyph(state)
+    hint = f"  {unfold_key} shows its steps"
+    lines = [
+        label("state", [(f"{symbol} {APPEARANCES[state].label}", style)]),
+        label("action", [(plain(grid.actions[action.action].uses), ""), (hint, "muted")]),
+    ]
+    if problem := grid.rows[row].health_problem:
+        lines.append(label("health", [(problem, "error")]))
+    if state is State.SKIPPED:
+        lines.append(label("reason", [(state_reason(store, row, action.columns.start), "")]))
+    ignored = [step for step in action.columns if grid.state(row, step) is State.IGNORED]
+    if state is not State.WOULD_CHANGE:  # or they may only be waiting for those changes
+        lines += [label("ignored", [(state_reason(store, row, step), "error")]) for step in ignored]
+    steps = changing_steps(store, row, action)
+    for step in steps[:_MAX_STEPS]:
+        cell = grid.detail(row, step)
+        what = plain(cell.changes[0].path) if cell.changes else cell.message
+        lines.append(label("change", [(grid.name_on(row, step), ""), (f"  {what}", "muted")]))
+    if len(steps) > _MAX_STEPS:
+        lines.append(label("", [(f"and {len(steps) - _MAX_STEPS} more", "muted")]))
+    return lines
+
+
+def changing_steps(store: Store, row: int, action: Branch) -> list[int]:
+    """Return the columns of the steps that have changed something, or would."""
+    return [step for step in action.columns if store.grid.state(row, step) in _CHANGES]

@@ -1,0 +1,247 @@
+"""Summarize a run: its result and its problems, grouped across targets."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from preflight.errors import Reason
+from preflight.text import format_bytes
+from preflight_tui.views.results.problems import NOTICES, Cause, Problem
+from preflight_tui.views.run_screens import diagnostics
+from preflight_tui.views.run_screens.detail import glyph, state_reason
+from preflight_tui.views.run_screens.header import elapsed_s, run_state, task_counts
+from preflight_tui.views.run_screens.unfinished import has_unfinished
+from preflight_tui.views.store import Store
+from preflight_tui.views.tasks.states import State
+from preflight_tui.views.text.cells import aligned, cell_width, padded
+from preflight_tui.views.text.clock import format_duration, format_stopwatch
+from preflight_tui.views.text.parts import Part, Parts, label, text_of
+from preflight_tui.views.text.sanitize import one_line, plain
+
+_MAX_NAMES = 8  # targets named on one line
+_UNLIMITED = 10_000  # cells
+_MAX_PADDING = 24  # maximum padding when names are not abbreviated
+_MAX_FAILURES = 10  # in the exit summary
+
+
+class ProblemRow(NamedTuple):
+    """The line for one cause of a problem. ``column`` is the first row's cell, or -1."""
+
+    rows: list[int]
+    column: int
+    symbol: Part
+    subject: str
+    reason: str
+    machines: str = ""
+
+    @property
+    def parts(self) -> Parts:
+        names, subject = (f" {self.machines}  ", "bold"), (f"{self.subject}  ", "")
+        return [self.symbol, names, subject, (self.reason, "error")]
+
+
+def result_lines(store: Store, *, live: bool, record: str, replay: bool = False) -> list[Parts]:
+    """Return the run's result so far. ``replay`` means that a past run is being played."""
+    grid = store.grid
+    if grid.run is None:
+        return [[("no events received yet", "muted")]]
+    in_progress = [("REPLAYING" if replay else "RUNNING", "applying")]
+    state = run_state(store, live=live or replay) or in_progress
+    lines = [label("run", [*state, (f"  {plain(grid.run.run_id)}", "muted")], 8)]
+    is_over = grid.finished is not None or not (live or replay)
+    at_once = f"  {grid.run.concurrency} at a time" if grid.run.concurrency else ""
+    lines.append(label("machines", [*_outcomes(store, is_over=is_over), (at_once, "muted")], 8))
+    tasks = task_counts(store) or [("none yet", "muted")]
+    lines.append(label("tasks", [*tasks, (f"  of {store.outline.counts().total()}", "muted")], 8))
+    if uploads := store.uploads.describe(is_check=store.is_check):
+        lines.append(label("files", [(uploads.removesuffix("."), "")], 8))
+    if store.warnings:
+        lines.append(label("warnings", [(str(len(store.warnings)), "warning")], 8))
+    lines.append(label("time", [(format_stopwatch(elapsed_s(store)), "bold"), *_slowest(store)], 8))
+    if grid.finished is not None:
+        lines.append(label("exit", [(str(grid.finished.exit_code), "bold")], 8))
+    lines += [label("halted", [(text, "error")], 8) for text in store.waves.halt_lines()[:1]]
+    lines += [label("halt", [(text, "warning")], 8) for text in store.problems.halts.lines()]
+    if grid.run.retry_of:
+        lines.append(label("origin", [(f"a retry of {plain(grid.run.retry_of)}", "")], 8))
+    if record:
+        verb = "attach" if live and grid.finished is None else "replay"
+        lines.append(label("reopen", [(f"preflight-tui {verb} {plain(grid.run.run_id)}", "")], 8))
+        size = f"  {format_bytes(store.position)}, {store.events} events"
+        lines.append(label("record", [(record, ""), (size, "muted")], 8))
+    return lines
+
+
+def find_problems(store: Store, width: int = 0) -> list[ProblemRow]:
+    """Return a line for each cause of the failures that the report lists, in the grid's order.
+
+    With a ``width``, target and task names get at most 30% each, leaving space for the reason.
+    Without one, names are not abbreviated.
+    """
+    lines = {  # two problems may be about the same cell
+        (line.rows[0], line.column, line.reason): line
+        for problem in store.problems.all()
+        if problem.kind not in NOTICES
+        for cause in problem.causes.values()
+        for line in _problem_rows(store, problem, cause)
+    }
+    found = [lines[place] for place in sorted(lines)]
+    available = width * 3 // 10 or _UNLIMITED
+    names = _align([_target_list(store, each.rows, available) for each in found], available)
+    subjects = _align([each.subject for each in found], available)
+    return [
+        each._replace(machines=machines, subject=subject)
+        for each, machines, subject in zip(found, names, subjects, strict=True)
+    ]
+
+
+def _problem_rows(store: Store, problem: Problem, cause: Cause) -> Iterator[ProblemRow]:
+    """Yield a line for each column of the grid in which a cause shows."""
+    grid, by_column = store.grid, dict[int, list[int]]()
+    for row in sorted(map(grid.row_of, cause.texts)):
+        by_column.setdefault(_cell_of(store, row, problem), []).append(row)
+    for column, rows in by_column.items():
+        row = rows[0]
+        state = grid.state(row, column) if column >= 0 else State.FAILED
+        if column < 0 or state is State.UNREACHABLE:
+            subject, reason = plain(problem.subject), one_line(cause.texts[grid.rows[row].target])
+        else:
+            subject, reason = store.outline.title(row, column), state_reason(store, row, column)
+        yield ProblemRow(rows, column, glyph(state), subject, reason)
+
+
+def _cell_of(store: Store, row: int, problem: Problem) -> int:
+    """Return the column that shows a problem, or -1. Only a cell's own failure names its task."""
+    grid = store.grid
+    for column in grid.needing_attention(row):
+        is_own = grid.state(row, column) in (State.FAILED, State.NOT_AS_APPROVED)
+        task, _ = store.differences.user_task(grid.columns[column].key)
+        if problem.task == (task if is_own else ""):
+            return column
+    return -1
+
+
+def cancelled_line(store: Store) -> Parts:
+    """Return a line naming the targets with cancelled tasks, or an empty one."""
+    grid = store.grid
+    rows = [row for row, cells in enumerate(grid.cells) if State.CANCELLED in cells]
+    if not rows:
+        return []
+    return [
+        ("⊘", "cancelled"),
+        (f" cancelled before finishing: {_target_list(store, rows, _UNLIMITED)}", ""),
+    ]
+
+
+def _align(names: list[str], available: int) -> list[str]:
+    if available < _UNLIMITED:
+        return aligned(names, available)
+    longest = max(map(cell_width, names), default=0)
+    return [padded(name, min(longest, _MAX_PADDING)) for name in names]
+
+
+def _target_list(store: Store, rows: list[int], available: int) -> str:
+    names = ", ".join(store.grid.rows[row].name for row in rows[:_MAX_NAMES])
+    if len(rows) == 1 or (len(rows) <= _MAX_NAMES and cell_width(names) <= available):
+        return names
+    return f"{len(rows)} machines"
+
+
+def _outcomes(store: Store, *, is_over: bool) -> Parts:
+    parts: Parts = []
+    for outcome, rows in store.rows_by_outcome(is_over=is_over).items():
+        parts += [(f"{len(rows)} {outcome.word}", outcome.style), (", ", "")]
+    return parts[:-1] or [("none", "muted")]
+
+
+def _slowest(store: Store) -> Parts:
+    cells = store.grid.details
+    if not cells:
+        return []
+    (row, column), cell = max(cells.items(), key=lambda item: item[1].elapsed_ms)
+    if not cell.elapsed_ms:
+        return []
+    name, task = store.grid.rows[row].name, store.outline.name(row, column)
+    return [(f"   slowest: {task} on {name}, {format_duration(cell.elapsed_ms / 1000)}", "muted")]
+
+
+def _other_results(store: Store) -> list[str]:
+    """List each change, ignored failure and unapproved change once, with its targets."""
+    grid, outline = store.grid, store.outline
+    found: dict[tuple[int, str], dict[int, int]] = {}  # by task and outcome: each row's column
+    for (row, column), cell in grid.details.items():
+        outcomes = {
+            "∆ would change" if store.is_check else "~ changed": cell.status == "changed",
+            "x ignored": grid.state(row, column) is State.IGNORED and not store.is_check,
+            "- not approved": cell.reason == Reason.NOT_APPROVED,
+        }
+        for outcome in filter(outcomes.get, outcomes):
+            found.setdefault((outline.number(column), outcome), {}).setdefault(row, column)
+    lines: list[str] = []
+    for (_, outcome), columns in sorted(found.items())[:_MAX_FAILURES]:
+        row, column = min(columns.items())
+        action = outline.builtin_at(column)
+        name = grid.action_on(row, action.action) if action else grid.name_on(row, column)
+        cause = f": {state_reason(store, row, column)}" if outcome == "x ignored" else ""
+        targets = _target_list(store, sorted(columns), _MAX_PADDING)
+        lines.append(f"  {outcome} on {targets}: {name}{cause}")
+    if len(found) > _MAX_FAILURES:
+        lines.append(f"  and {len(found) - _MAX_FAILURES} more")
+    return lines
+
+
+def exit_summary(
+    store: Store,
+    record: str,
+    run_id: str,
+    *,
+    disconnected: bool = False,
+    replay: bool = False,
+    cancelled: bool = False,
+    has_next_run: bool = False,
+    next_command: str = "",
+    partly_retried: str = "",
+) -> list[str]:
+    """Return the lines printed on exit: the result, the failures and the record's location.
+
+    ``disconnected`` means that no more events can arrive, and ``replay`` that the run was a past
+    one. ``cancelled`` means that a cancel was sent, even if not yet acknowledged.
+    ``next_command`` continues a rollout, for which no retry is offered.
+    ``partly_retried`` is the ID of an earlier run, of which this one retried only some tasks.
+    """
+    run = store.grid.run
+    if run is None or (store.grid.finished is None and not record):  # demo scene
+        return []
+    if store.grid.finished is None and disconnected:
+        return [f"{plain(run.playbook)}: the record ends at {store.last_ts}: {record}"]
+    if store.grid.finished is None and replay:
+        return [f"{plain(run.playbook)}: replay closed early: preflight-tui replay {run_id}"]
+    if store.grid.finished is None:
+        cancelled = cancelled or "" in store.cancels.requests
+        state = "is being cancelled" if cancelled else "continues"
+        return [f"{plain(run.playbook)}: the run {state}: preflight-tui attach {run_id}"]
+    state = text_of(run_state(store, live=False)).lower()
+    duration = format_stopwatch(elapsed_s(store))
+    outcomes = text_of(_outcomes(store, is_over=True))
+    lines = [f"{plain(run.playbook)}: {state} in {duration}: {outcomes}"]
+    lines += [f"  {text}" for text in (*store.waves.halt_lines(), *store.problems.halts.lines())]
+    failures = find_problems(store)
+    lines += [f"  {text_of(problem.parts)}".rstrip() for problem in failures[:_MAX_FAILURES]]
+    if len(failures) > _MAX_FAILURES:
+        lines.append(f"  and {len(failures) - _MAX_FAILURES} more")
+    lines += [] if store.script else _other_results(store)
+    lines += [f"  {text_of(parts)}" for parts in diagnostics.lines(store)]
+    if cancelled_targets := cancelled_line(store):
+        lines.append(f"  {text_of(cancelled_targets)}")
+    if uploads := store.uploads.describe(is_check=store.is_check):
+        lines.append(f"  {uploads}")
+    if record:
+        lines += [f"record  {record}", f"reopen  preflight-tui replay {run_id}"]
+        if next_command and not has_next_run:
+            lines.append(f"next    {next_command}")
+        elif has_unfinished(store) and not has_next_run and store.waves.plan is None:
+            lines.append(f"retry   preflight-tui retry {run_id}")
+    if partly_retried and not has_unfinished(store):
+        lines.append(f"note    run {partly_retried} may have unfinished tasks")
+    return lines

@@ -1,0 +1,65 @@
+"""The one mark of a machine, for the list, the wall and their order.
+
+It folds the two answers of :mod:`preflight.status.answers` and the latest screenshot into one.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
+from preflight_tui.views.status.fleet import CONDITION_LOOKS, format_age
+from preflight_tui.views.text.clock import parse_timestamp
+
+if TYPE_CHECKING:
+    from preflight.records.gallery import Screenshot
+    from preflight.status.targets import TargetStatus
+
+PICTURE_WORDS = _BLANK, _BLOCKED, _NO_PICTURE = "blank", "blocked", "no picture"
+_FRESH_S = 60
+
+
+class Verdict(NamedTuple):
+    """The lowest ``rank`` comes first on the wall."""
+
+    rank: int
+    symbol: str
+    word: str
+    style: str
+
+
+def verdict_of(status: TargetStatus, shot: Screenshot | None) -> Verdict:
+    """Return the machine's problem, or else that of its picture, or else that it works."""
+    condition, configuration = condition_of(status), configuration_of(status)
+    symbol, style = CONDITION_LOOKS[condition]
+    if condition.is_down:
+        return Verdict(0 if status.reachable else 2, symbol, condition.word, style)
+    if configuration is Configuration.FAILED:
+        return Verdict(0, "✗", configuration.word, "error")
+    if shot and shot.flat_colour:
+        return Verdict(1, "!", _BLANK, "warning")
+    if shot and shot.error:  # as on a server, so the machine keeps its symbol
+        return Verdict(3, symbol, _BLOCKED if shot.is_blocked else _NO_PICTURE, "muted")
+    if configuration in (Configuration.RUNNING, Configuration.PAUSED):
+        return Verdict(4, "◕", configuration.word, "muted")
+    return Verdict(4, symbol, condition.word, style)
+
+
+def stale_since(status: TargetStatus, now: float) -> str:
+    """Return when a machine's health was found, or nothing if it is fresh or not shown."""
+    condition = condition_of(status)
+    times = [health.at for health in status.measured_verdicts if health.verdict == condition]
+    if condition is Condition.APP_DOWN and status.apps:
+        times = [status.apps.asked_at]
+    # One playbook can prove a machine unhealthy, but it takes all to prove it healthy.
+    at = max(times, default="") if condition.is_down else min(times, default="")
+    return at if at and now - parse_timestamp(at) >= _FRESH_S else ""
+
+
+def with_age(verdict: Verdict, status: TargetStatus, now: float) -> Verdict:
+    """Add the age to a mark that rests on stale health, which then no longer looks reassuring."""
+    word, at = condition_of(status).word, stale_since(status, now)
+    if not at or verdict.word not in (word, _BLOCKED, _NO_PICTURE):
+        return verdict
+    style = "muted" if verdict.style == "ok" else verdict.style
+    return verdict._replace(word=f"{word} {format_age(at, now)}", style=style)

@@ -1,0 +1,1 @@
+"""What all views write with: styled and sanitized text, widths, times and common wording."""

@@ -1,0 +1,1 @@
+"""The frames that the engine and its plugins exchange."""

@@ -1,0 +1,154 @@
+"""Output filters: matching, renumbering and memory use."""
+
+from __future__ import annotations
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from preflight.events import Line, TaskOutput, encode
+from preflight_tui.console.feed.feeds import MemoryRecord
+from preflight_tui.views.logs.log import LogReader
+from preflight_tui.views.logs.search import CACHED_EVENTS, Filter, Search, matches_all, parse_query
+from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.sanitize import plain_output
+
+
+class Log:
+    """A record of one task to which output is added."""
+
+    def __init__(self, *batches: list[str]) -> None:
+        self.record, self.store = MemoryRecord(), Store(EngineClock())
+        self.reader = LogReader(self.record, self.store.log(("web", "t1")))
+        self.add(*batches)
+
+    def add(self, *batches: list[str]) -> None:
+        for batch in batches:
+            lines = [Line("out", text) for text in batch]
+            line = encode(TaskOutput(target="web", task="t1", lines=lines)).rstrip(b"\n")
+            self.record.add(line)
+            self.store.feed(line)
+
+
+def scanned_filter(reader: LogReader, text: str) -> Filter:
+    filtered = Filter(reader, text)
+    filtered.step(lambda: True)
+    return filtered
+
+
+def texts(filtered: Filter) -> list[str]:
+    return [filtered.row(line).text for line in range(len(filtered))]
+
+
+LINES = [["a fox", "ju\x1b[31mmp"], ["öl", "!"], ["a Fox", "zero"]]
+
+
+@pytest.mark.parametrize(
+    ("text", "lines"),
+    [
+        ("fox", [0, 4]),
+        ("Fox", [4]),
+        ("a !Fox", [0]),
+        ("!fox", [1, 2, 3, 5]),
+        ("!fox !zero", [1, 2, 3]),
+        ("jump", [1]),
+        ("ö", [2]),
+        ("!", [3]),
+        ("absent", []),
+        ("!absent", [0, 1, 2, 3, 4, 5]),
+    ],
+)
+def test_terms_are_required_and_negated_terms_excluded(text: str, lines: list[int]) -> None:
+    filtered = scanned_filter(Log(*LINES).reader, text)
+    assert [filtered.origin(line) for line in range(len(filtered))] == lines
+    assert filtered.done
+    assert filtered.scanned_lines == 6
+
+
+@given(
+    st.lists(st.lists(st.text("ab\r\b\x1bé​Z", max_size=4), max_size=4), max_size=12),
+    st.text("ab!Z ", max_size=5),
+)
+def test_filter_agrees_with_a_naive_scan(batches: list[list[str]], text: str) -> None:
+    reader = Log(*batches).reader
+    filtered = scanned_filter(reader, text)
+    all_lines = [reader.row(line).text for line in range(len(reader))]
+    expected = [
+        at
+        for at, line in enumerate(all_lines)
+        if matches_all(parse_query(text), plain_output(line))
+    ]
+    assert [filtered.origin(line) for line in range(len(filtered))] == expected
+    assert texts(filtered) == [all_lines[at] for at in expected]
+    by_event = [row.text for event in range(filtered.events) for row in filtered.rows(event)[1]]
+    assert by_event == texts(filtered)
+    for origin in range(len(all_lines)):
+        later = [at for at, match in enumerate(expected) if match >= origin]
+        assert filtered.nearest(origin) == (later[0] if later else max(0, len(expected) - 1))
+
+
+def test_scans_incrementally_including_new_lines() -> None:
+    log = Log(["x 1"], ["y"], ["x 2"])
+    filtered = Filter(log.reader, "x")
+    assert (len(filtered), filtered.done) == (0, False)
+    left = [2]
+
+    def twice() -> bool:
+        left[0] -= 1
+        return left[0] >= 0
+
+    filtered.step(twice)
+    assert (texts(filtered), filtered.scanned_lines, filtered.done) == (["x 1"], 2, False)
+    log.add(["x 3", "no"])
+    filtered.step(lambda: True)
+    assert texts(filtered) == ["x 1", "x 2", "x 3"]
+
+
+def test_search_works_on_filtered_lines() -> None:
+    filtered = scanned_filter(Log(["a 1", "b 1"], ["a 2"], ["b 2", "a 1 again"]).reader, "a")
+    find = Search(filtered, "1")
+    find.step(lambda: True)
+    assert find.count == 2
+    assert [line for line in range(len(filtered)) if find.number(line)] == [0, 2]
+
+
+def test_filter_uses_four_bytes_per_event() -> None:
+    batch = [f"line {number}" for number in range(30)]
+    log = Log(*[batch] * (CACHED_EVENTS + 50))
+    filtered = scanned_filter(log.reader, "line !absent-from-all")
+    assert len(filtered) == 30 * (CACHED_EVENTS + 50)
+    for line in range(0, len(filtered), 30):
+        assert filtered.row(line).text == "line 0"
+    ends, cache = filtered._ends, filtered._lines.cache_info()  # pyright: ignore[reportPrivateUsage]
+    assert ends.itemsize * len(ends) == 4 * (CACHED_EVENTS + 50)
+    assert cache.currsize <= CACHED_EVENTS
+
+
+def test_marks_are_sorted_and_toggle() -> None:
+    reader = Log(["a", "b", "c"]).reader
+    assert reader.mark(2)
+    assert reader.mark(0)
+    assert reader.marks == [0, 2]
+    assert not reader.mark(2)
+    assert reader.marks == [0]
+
+
+@pytest.mark.parametrize(
+    ("query", "expected"),
+    [
+        ("ERROR|WARN", ["ERROR disk", "WARN timed out"]),
+        ("error|warn !disk", ["WARN timed out", "[error] x"]),
+        ("timed out|no route", ["WARN timed out", "no route"]),
+        (r"!^\w+\s", ["[error] x", r"C:\logs\a"]),
+        ("[error", ["[error] x"]),
+        ("[error]", ["[error] x"]),
+        ("[[", []),
+        (r"C:\logs", [r"C:\logs\a"]),
+        ("|", []),
+        ("a{99999999999}", []),
+    ],
+)
+def test_a_filter_is_plain_text_and_a_regular_expression(query: str, expected: list[str]) -> None:
+    log = Log(["ERROR disk", "WARN timed out"], ["no route"], ["[error] x", r"C:\logs\a"])
+    assert texts(scanned_filter(log.reader, query)) == expected

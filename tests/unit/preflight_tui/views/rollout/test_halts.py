@@ -1,0 +1,66 @@
+"""Which rollout is offered after a halt, and how several machines' notices read together."""
+
+import pytest
+
+from preflight.events import Counts, Diagnostic, HaltNotice, LastChange, TargetFinished
+from preflight.project.rollout import RolloutOptions
+from preflight_tui.views.rollout.halts import OpenHalts, halt_lines, noted_rollout
+
+
+def notice(kind="held", **fields):
+    return HaltNotice(kind=kind, broke="a", **fields)
+
+
+@pytest.mark.parametrize(
+    ("halts", "expected"),
+    [
+        ([notice()], None),
+        ([notice(flags=[])], RolloutOptions()),
+        ([notice(flags=["--max-failed", "10%"]), notice()], RolloutOptions(max_failed="10%")),
+        ([notice(flags=[]), notice(flags=["--soak", "2m"])], RolloutOptions(soak="2m")),
+        ([notice(flags=["--soak", "2m"]), notice("broken", flags=[])], RolloutOptions(soak="2m")),
+    ],
+)
+def test_the_latest_held_change_with_known_flags_decides(halts, expected):
+    assert noted_rollout(halts) == expected
+
+
+def test_without_noted_flags_the_record_counts_and_else_one_machine_goes_first():
+    halts, recorded = OpenHalts(), RolloutOptions(waves="2", soak="1m")
+    assert halts.rollout(recorded) == RolloutOptions()
+    halts(Diagnostic(level="warning", code="rollout_stopped", summary=""))
+    assert halts.rollout(recorded) == recorded
+    assert halts.rollout(RolloutOptions()) == RolloutOptions(waves="1,rest")
+
+
+def test_one_halt_is_one_line_with_the_tasks_held_anywhere():
+    applied = LastChange(user="anna", commit="3f2a91c0ffee", has_edits=True)
+    halts = [
+        notice(kind, tasks={name: name}, applied=applied)
+        for kind, name in [("broken", "Font"), ("held", "Page"), ("held", "Player")]
+    ]
+    assert halt_lines(halts) == [
+        "held: Page, Player, which halted at a (applied by anna, commit 3f2a91c+edits)"
+    ]
+
+
+def test_a_targets_note_cannot_control_the_terminal():
+    (line,) = halt_lines([notice(applied=LastChange(user="\x1b[2J\nanna"))])
+    assert line.isprintable()
+
+
+@pytest.mark.parametrize(
+    ("met", "expected"),
+    [
+        ("edited:old", []),
+        ("edited:old broken:new", ["a rollout broke a (applied by new)"]),
+        ("edited:old edited:new broken:new", ["not held: "]),
+        ("edited:old broken:old held:new", ["held: ", "a rollout broke"]),
+    ],
+)
+def test_not_held_is_said_neither_of_a_repaired_halt_nor_beside_held(met, expected):
+    halts, pairs = OpenHalts(), (each.split(":") for each in met.split())
+    notices = [notice(kind, applied=LastChange(run_id=run, user=run)) for kind, run in pairs]
+    halts(TargetFinished(target="b", status="ok", counts=Counts(), halts=notices))
+    assert all(line.startswith(start) for line, start in zip(halts.lines(), expected, strict=True))
+    assert bool(halts.stopped_at) == bool(expected)

@@ -1,0 +1,41 @@
+"""The grid's rows during a rollout, and the lines about its halt."""
+
+from preflight.events import (
+    Counts,
+    PlannedWave,
+    RolloutChanged,
+    RolloutPlan,
+    RolloutPlanned,
+    RunStarted,
+    TargetFinished,
+)
+from preflight_tui.demo.scene import Scene
+from preflight_tui.views.rollout.waves import Waves
+from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
+
+
+def test_a_target_waits_between_the_look_and_its_wave():
+    scene, store = Scene(), Store(EngineClock())
+    scene.start(["a", "b"], [("Page", "file")])
+    scene.contact("a")
+    scene.contact("b")
+    wave = PlannedWave(name="rest", kind="rest", targets=["a", "b"])
+    scene.emit(RolloutPlanned(waves=[wave], in_order=[], offline=[]))
+    scene.contact("a")
+    store.feed_all(scene.lines)
+    assert [row.status for row in store.grid.rows] == ["running", "waiting"]
+
+
+def test_a_target_that_an_earlier_run_changed_is_not_called_untouched():
+    plan = RolloutPlan(waves=[PlannedWave(name="resumed", kind="resumed", targets=["a"])])
+    waves = Waves()
+    waves.update(
+        RunStarted(mode="apply", playbook="", path="", version="", targets=[*"ab"], rollout=plan)
+    )
+    waves.update(RolloutChanged(state="halted", wave=1))
+    for name in "ab":
+        waves.update(
+            TargetFinished(target=name, status="not_started", counts=Counts(), reason="halted")
+        )
+    assert waves.halt_lines()[1:] == ["left as an earlier run changed them: a", "untouched: b"]
