@@ -7,7 +7,6 @@ from argparse import SUPPRESS, ArgumentParser, Namespace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from preflight_tui.command.shared import in_console
 from preflight_tui.command.shared.flags import (
     add_bundle_flags,
     add_playbook_flags,
@@ -16,6 +15,7 @@ from preflight_tui.command.shared.flags import (
     add_state_flag,
     bundle_usage_error,
 )
+from preflight_tui.command.shared.running import in_console
 
 if TYPE_CHECKING:
     from preflight.request import Request
@@ -68,7 +68,7 @@ def run(args: Namespace) -> int:
     """Apply the playbook, in the console if one is available."""
     if in_console.should_open(args):
         return in_console.run(args)
-    from preflight_tui.command.shared.execution import run_request  # slow import
+    from preflight_tui.command.shared.running.execution import run_request  # slow import
 
     return run_request(_request(args), args)
 
@@ -79,7 +79,7 @@ def _request(args: Namespace) -> Request:
 
     from preflight.errors import ConfigError
     from preflight.request import read_reviewed
-    from preflight_tui.command.shared.preparation import playbook_request
+    from preflight_tui.command.shared.running.preparation import playbook_request
 
     if args.for_run is not None:
         from preflight.history.continuation import repetition

@@ -6,8 +6,8 @@ from argparse import ArgumentParser, Namespace
 
 from preflight.history.past_runs import find_run
 from preflight.run.link.protocol import is_listening
-from preflight_tui.command.shared import in_console
 from preflight_tui.command.shared.flags import RUN_OUTPUTS, add_output_flags, add_run_argument
+from preflight_tui.command.shared.running import in_console
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -22,6 +22,6 @@ def run(args: Namespace) -> int:
     past_run = find_run(args.run, priority=lambda past: is_listening(past.folder))
     if in_console.should_open(args):
         return in_console.show(past_run.folder, args)
-    from preflight_tui.command.shared.event_output import follow
+    from preflight_tui.command.shared.formats.event_output import follow
 
     return follow(past_run, args)

@@ -6,7 +6,6 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.errors import EXIT_FAILED
-from preflight_tui.command.shared import in_console
 from preflight_tui.command.shared.flags import (
     RUN_OUTPUTS,
     add_bundle_flags,
@@ -15,6 +14,7 @@ from preflight_tui.command.shared.flags import (
     add_state_flag,
     bundle_usage_error,
 )
+from preflight_tui.command.shared.running import in_console
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -40,15 +40,15 @@ def run(args: Namespace) -> int:
         return in_console.run(args)
     from msgspec import structs
 
-    from preflight_tui.command.shared.execution import run_request
-    from preflight_tui.command.shared.preparation import playbook_request
+    from preflight_tui.command.shared.running.execution import run_request
+    from preflight_tui.command.shared.running.preparation import playbook_request
 
     request = playbook_request(args, dry_run=True, pending_is_4=args.exit_code)
     request = structs.replace(request, state_file=args.state_file)
     if args.save is None:
         return run_request(request, args)
-    from preflight_tui.command.shared.printing import print_error
-    from preflight_tui.command.shared.review import ReviewWriter
+    from preflight_tui.command.shared.formats.review import ReviewWriter
+    from preflight_tui.command.shared.terminal.printing import print_error
 
     review = ReviewWriter(args.save)
     code = run_request(request, args, observer=lambda engine: review.follow(engine, request))

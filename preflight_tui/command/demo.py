@@ -6,8 +6,8 @@ from argparse import ArgumentParser, Namespace
 from typing import TYPE_CHECKING
 
 from preflight.errors import ConfigError
-from preflight_tui.command.shared import in_console
 from preflight_tui.command.shared.flags import add_run_flags
+from preflight_tui.command.shared.running import in_console
 
 if TYPE_CHECKING:
     from preflight.request import Request
@@ -61,12 +61,12 @@ def run(args: Namespace) -> int:
         lines = scenario_lines(args.scenario)
         if use_console:
             return in_console.scene(args.scenario, args)
-        from preflight_tui.command.shared.event_output import print_record
+        from preflight_tui.command.shared.formats.event_output import print_record
 
         return print_record(lines, args)
     if use_console:
         return in_console.run(args) if _has_run_flags(args) else _open_fleet(args)
-    from preflight_tui.command.shared.execution import run_request
+    from preflight_tui.command.shared.running.execution import run_request
 
     return run_request(_request(args), args)
 

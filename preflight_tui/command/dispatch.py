@@ -26,7 +26,7 @@ from preflight.errors import (
 )
 from preflight.system.accounts import user_id
 from preflight_tui.command.parser import parse, top_parser
-from preflight_tui.command.shared import in_console
+from preflight_tui.command.shared.running import in_console
 
 _log = logging.getLogger(__name__)
 
@@ -98,7 +98,7 @@ def _without_command(args: Namespace, prog: str) -> int:
 
 
 def _report(problems: Sequence[Problem], args: Namespace, warnings: Sequence[Problem] = ()) -> None:
-    from preflight_tui.command.shared.error_output import report_problems
+    from preflight_tui.command.shared.formats.error_output import report_problems
 
     # Only the frames: a parser's exception may quote a line that contains a password.
     _log.debug("raised at:\n%s", "".join(traceback.format_tb(sys.exc_info()[2])).rstrip())

@@ -17,10 +17,10 @@ from preflight.engine.queries import resolve_hosts_for_sudo
 from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
+from preflight_tui.command.shared.credentials.prompts import make_prompter
 from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument, duration
-from preflight_tui.command.shared.printing import print_error, print_json, print_warning
-from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_warning
 from preflight_tui.views.text.sanitize import one_line, plain
 
 

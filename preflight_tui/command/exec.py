@@ -18,12 +18,12 @@ from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 from preflight.system.terminal import stdin_has_data
 from preflight.warnings import Warn
+from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
     add_run_flags,
     add_secret_variable_flag,
     add_target_flag,
 )
-from preflight_tui.command.shared.secret_vars import sources
 
 if TYPE_CHECKING:
     from preflight.engine import Engine
@@ -73,7 +73,7 @@ def usage_error(args: Namespace) -> str:
 def run(args: Namespace) -> int:
     """Run the command and stream its output."""
     from preflight.request import Request
-    from preflight_tui.command.shared.execution import run_request  # slow import
+    from preflight_tui.command.shared.running.execution import run_request  # slow import
 
     project = find_project(Path.cwd())
     is_windows = {implies_windows(host.transport) for host in select(project, args.target)}

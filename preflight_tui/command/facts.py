@@ -27,6 +27,9 @@ from preflight.interfaces.target import Target
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight.records.apps import App
+from preflight_tui.command.shared.credentials.host_keys import announce_new_keys
+from preflight_tui.command.shared.credentials.prompts import make_prompter, notify_launcher
+from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
 from preflight_tui.command.shared.flags import (
     DEFAULT_CONCURRENCY,
     add_concurrency_flag,
@@ -34,18 +37,15 @@ from preflight_tui.command.shared.flags import (
     add_targets_argument,
     duration,
 )
-from preflight_tui.command.shared.host_keys import announce_new_keys
-from preflight_tui.command.shared.printing import (
+from preflight_tui.command.shared.formats.spreadsheet import print_csv
+from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.terminal.printing import (
     print_error,
     print_json,
     print_line,
     print_table,
     print_warning,
 )
-from preflight_tui.command.shared.prompts import make_prompter, notify_launcher
-from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.command.shared.spreadsheet import print_csv
-from preflight_tui.command.shared.sudo_queries import with_sudo_questions
 from preflight_tui.views.text.sanitize import one_line
 
 _OVERVIEW = {

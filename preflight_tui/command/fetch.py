@@ -21,20 +21,25 @@ from preflight.fetch.log_text import LogUpdate
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight.text import format_bytes
-from preflight_tui.command.shared.error_output import problem_json
+from preflight_tui.command.shared.credentials.host_keys import announce_new_keys
+from preflight_tui.command.shared.credentials.prompts import make_prompter, notify_launcher
+from preflight_tui.command.shared.credentials.secret_vars import sources
+from preflight_tui.command.shared.credentials.sudo_prompt import TerminalPrompt
+from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
 from preflight_tui.command.shared.flags import (
     add_concurrency_flag,
     add_output_flags,
     add_secret_variable_flag,
     add_target_flag,
 )
-from preflight_tui.command.shared.host_keys import announce_new_keys
-from preflight_tui.command.shared.printing import print_error, print_json, print_line, print_warning
-from preflight_tui.command.shared.prompts import make_prompter, notify_launcher
-from preflight_tui.command.shared.secret_vars import sources
+from preflight_tui.command.shared.formats.error_output import problem_json
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.command.shared.sudo_prompt import TerminalPrompt
-from preflight_tui.command.shared.sudo_queries import with_sudo_questions
+from preflight_tui.command.shared.terminal.printing import (
+    print_error,
+    print_json,
+    print_line,
+    print_warning,
+)
 from preflight_tui.views.text.wording import FETCH_AS_ROOT, pluralize
 
 _REFRESH_S = 0.25

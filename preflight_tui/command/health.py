@@ -29,8 +29,8 @@ def run(args: Namespace) -> int:
     """Print each target's verdict. The console is not opened, as there are no tasks to show."""
     from msgspec import structs
 
-    from preflight_tui.command.shared.execution import run_request
-    from preflight_tui.command.shared.preparation import playbook_request
+    from preflight_tui.command.shared.running.execution import run_request
+    from preflight_tui.command.shared.running.preparation import playbook_request
 
     request = structs.replace(playbook_request(args, dry_run=True), health="only")
     if not args.for_home:

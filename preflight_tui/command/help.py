@@ -10,8 +10,8 @@ from importlib.resources import files
 from preflight.warnings import Warn
 from preflight_tui.command.parser import build_parser, top_parser
 from preflight_tui.command.registry import resolve_command
-from preflight_tui.command.shared.manual import look_up, pages
-from preflight_tui.command.shared.printing import print_error, print_table
+from preflight_tui.command.shared.docs.manual import look_up, pages
+from preflight_tui.command.shared.terminal.printing import print_error, print_table
 
 _TOPICS = "a command, a module, a key, a flag, an error code, or a warning"
 _PREPARATION = "prepare-windows.ps1"

@@ -15,7 +15,7 @@ from preflight.errors import ConfigError
 from preflight.parsing.text_file import misnamed
 from preflight.project.root import CONFIG_NAME
 from preflight_tui.command.schema import editor_schema
-from preflight_tui.command.shared.manual import manual_folder
+from preflight_tui.command.shared.docs.manual import manual_folder
 from preflight_tui.command.shared.new_file import create_file
 from preflight_tui.demo.playbook import plugin_folder
 from preflight_tui.views.text.sanitize import plain

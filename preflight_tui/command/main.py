@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from preflight import __version__
-from preflight_tui.command.shared.streams import with_streams
+from preflight_tui.command.shared.terminal.streams import with_streams
 
 
 def run(argv: list[str], prog: str = "preflight-tui") -> int:

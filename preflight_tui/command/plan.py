@@ -13,8 +13,8 @@ from preflight_tui.command.shared.flags import (
     add_playbook_flags,
     add_warning_flag,
 )
-from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_json, show_warning
+from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
+from preflight_tui.command.shared.terminal.printing import print_json, show_warning
 from preflight_tui.views.text.sanitize import one_line, plain
 
 _MAX_MODULE_WIDTH = 40  # a longer action name does not widen the column

@@ -6,8 +6,8 @@ import sys
 from argparse import ArgumentParser, ArgumentTypeError, Namespace
 
 from preflight.history.past_runs import find_run
-from preflight_tui.command.shared import in_console
 from preflight_tui.command.shared.flags import RUN_OUTPUTS, add_output_flags, add_run_argument
+from preflight_tui.command.shared.running import in_console
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -23,7 +23,7 @@ def run(args: Namespace) -> int:
     past_run = find_run(args.run)
     if in_console.should_open(args):
         return in_console.show(past_run.folder, args)
-    from preflight_tui.command.shared.event_output import print_record
+    from preflight_tui.command.shared.formats.event_output import print_record
 
     with past_run.record.open("rb") as file:
         print_record(file, args, past_run)

@@ -8,7 +8,6 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from preflight.warnings import NamedWarning, Warn
-from preflight_tui.command.shared import in_console
 from preflight_tui.command.shared.flags import (
     add_plugin_flags,
     add_rollout_flags,
@@ -17,6 +16,7 @@ from preflight_tui.command.shared.flags import (
     add_target_flag,
     add_variable_flags,
 )
+from preflight_tui.command.shared.running import in_console
 
 if TYPE_CHECKING:
     from preflight.plan.completed_tasks import Retry
@@ -103,9 +103,9 @@ def run(args: Namespace) -> int:
     from preflight.history.past_runs import find_run
     from preflight.request import retry_request
     from preflight.run.link.protocol import is_listening
-    from preflight_tui.command.shared.execution import run_request
-    from preflight_tui.command.shared.preparation import plugin_search
-    from preflight_tui.command.shared.secret_vars import sources
+    from preflight_tui.command.shared.credentials.secret_vars import sources
+    from preflight_tui.command.shared.running.execution import run_request
+    from preflight_tui.command.shared.running.preparation import plugin_search
 
     past_run = find_run(args.run, priority=_priority)
     paths = [*args.only, *_chosen_targets(past_run, args.target)]

@@ -18,7 +18,7 @@ from preflight.records.last_seen import read_last_seen
 from preflight.records.run_folders import PastRun, has_unreadable_runs, list_runs
 from preflight.run.link.protocol import exited_cleanly, is_listening
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import (
+from preflight_tui.command.shared.terminal.printing import (
     print_error,
     print_records,
     print_table,

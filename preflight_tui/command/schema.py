@@ -16,9 +16,9 @@ from preflight.project.playbook.raw import BecomeFields, RawAction, RawPlaybook,
 from preflight.project.schema import schema_of
 from preflight.templating.inputs import Input
 from preflight.warnings import Warn
-from preflight_tui.command.shared.manual import key_descriptions, without_links
-from preflight_tui.command.shared.module_reference import Param, params_of, summary
-from preflight_tui.command.shared.printing import print_json
+from preflight_tui.command.shared.docs.manual import key_descriptions, without_links
+from preflight_tui.command.shared.docs.module_reference import Param, params_of, summary
+from preflight_tui.command.shared.terminal.printing import print_json
 
 _Schema = dict[str, object]
 _FILES = {

@@ -13,17 +13,17 @@ from preflight.engine.queries import resolve_hosts_for_sudo
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project
 from preflight.records.gallery import Gallery
+from preflight_tui.command.shared.credentials.host_keys import announce_new_keys
+from preflight_tui.command.shared.credentials.prompts import make_prompter
+from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
 from preflight_tui.command.shared.flags import (
     add_concurrency_flag,
     add_output_flags,
     add_targets_argument,
     duration,
 )
-from preflight_tui.command.shared.host_keys import announce_new_keys
-from preflight_tui.command.shared.printing import print_json, print_table, print_warning
-from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.command.shared.sudo_queries import with_sudo_questions
+from preflight_tui.command.shared.terminal.printing import print_json, print_table, print_warning
 from preflight_tui.views.text.sanitize import plain
 
 

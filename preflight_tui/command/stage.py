@@ -39,9 +39,14 @@ from preflight_tui.command.shared.flags import (
     add_playbook_flags,
     add_warning_flag,
 )
-from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_error, print_json, print_line, print_warning
+from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.signals import interrupt_on_termination, run_until_signal
+from preflight_tui.command.shared.terminal.printing import (
+    print_error,
+    print_json,
+    print_line,
+    print_warning,
+)
 
 _DEFAULT_OUTPUT = Path("dist/bundles")
 

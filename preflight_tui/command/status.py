@@ -23,9 +23,9 @@ from preflight_tui.command.shared.flags import (
     add_plugin_flags,
     add_targets_argument,
 )
-from preflight_tui.command.shared.printing import print_error, print_json, print_table
+from preflight_tui.command.shared.formats.spreadsheet import print_csv
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.command.shared.spreadsheet import print_csv
+from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_table
 from preflight_tui.views.status import fleet
 from preflight_tui.views.text.command_line import typed
 from preflight_tui.views.text.commits import describe_last_change

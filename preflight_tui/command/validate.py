@@ -14,14 +14,14 @@ from preflight.project.inventory.loader import find_project
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import with_name
-from preflight_tui.command.shared.error_output import annotation, problem_json
 from preflight_tui.command.shared.flags import (
     add_output_flags,
     add_playbook_flags,
     add_warning_flag,
 )
-from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_json, print_line, show_warning
+from preflight_tui.command.shared.formats.error_output import annotation, problem_json
+from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
+from preflight_tui.command.shared.terminal.printing import print_json, print_line, show_warning
 from preflight_tui.views.text.wording import pluralize
 
 _Result: TypeAlias = tuple[dict[str, object], list[NamedWarning]]

@@ -8,7 +8,7 @@ from pathlib import Path
 from preflight.project.inventory.loader import find_project, select
 from preflight.wake import DEFAULT_BROADCAST, WakeResult, parse_broadcast, wake
 from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument, checked_by
-from preflight_tui.command.shared.printing import print_json, print_table
+from preflight_tui.command.shared.terminal.printing import print_json, print_table
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -22,8 +22,8 @@ from preflight_tui.command.shared.flags import (
     duration,
     settings,
 )
-from preflight_tui.command.shared.printing import print_error, print_json, print_line
 from preflight_tui.command.shared.signals import abort, counted_signals, run_until_signal
+from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_line
 
 if TYPE_CHECKING:
     from preflight.watch.watcher import PassReport, Watcher
@@ -68,8 +68,8 @@ def add_arguments(parser: ArgumentParser) -> None:
 def run(args: Namespace) -> int:
     """Make one pass and return its exit code, or repeat until a signal arrives."""
     from preflight.watch.watcher import Watcher, WatchRequest  # slow imports
-    from preflight_tui.command.shared.preparation import plugin_search
-    from preflight_tui.command.shared.prompts import make_prompter
+    from preflight_tui.command.shared.credentials.prompts import make_prompter
+    from preflight_tui.command.shared.running.preparation import plugin_search
 
     gc.freeze()
     gc.set_threshold(700)  # imports are done, so restore the default

@@ -10,9 +10,9 @@ from preflight.events import (
     TargetFinished,
     TargetStarted,
 )
+from preflight_tui.command.shared.formats.review import markdown_sink
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
-from preflight_tui.command.shared.review import markdown_sink
 from preflight_tui.views.review import review_text
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock

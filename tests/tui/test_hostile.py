@@ -11,7 +11,7 @@ import pytest
 
 from preflight.events import decode
 from preflight.records.run_folders import RECORD_NAME
-from preflight_tui.command.shared.event_text import TextView
+from preflight_tui.command.shared.formats.event_text import TextView
 from preflight_tui.views.run_screens.header import window_title
 from preflight_tui.views.run_screens.summary import exit_summary
 from preflight_tui.views.store import Store

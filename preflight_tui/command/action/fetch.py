@@ -12,9 +12,9 @@ from preflight.modules import BUILTINS
 from preflight.project.actions import Remotes, find_action
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.root import project_folder
-from preflight_tui.command.shared.fetching import make_fetcher
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_records
+from preflight_tui.command.shared.running.fetching import make_fetcher
+from preflight_tui.command.shared.terminal.printing import print_error, print_records
 
 _PLAYBOOK_SUFFIXES = (".yml", ".yaml")
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from preflight.engine.queries import read_action
 from preflight.project.root import project_folder
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_json, print_table
+from preflight_tui.command.shared.terminal.printing import print_json, print_table
 from preflight_tui.views.tasks.action_text import default_text, snippet, task_names
 from preflight_tui.views.text.sanitize import one_line, plain
 

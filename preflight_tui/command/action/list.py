@@ -9,7 +9,7 @@ from preflight.engine.queries import find_actions, read_action
 from preflight.errors import ConfigError
 from preflight.project.root import project_folder
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_line, print_records
+from preflight_tui.command.shared.terminal.printing import print_error, print_line, print_records
 
 
 def add_arguments(parser: ArgumentParser) -> None:

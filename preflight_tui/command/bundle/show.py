@@ -8,7 +8,7 @@ from pathlib import Path
 from preflight.bundles.plan_file import FILES_DIR
 from preflight.bundles.reader import BundleReader
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_json
+from preflight_tui.command.shared.terminal.printing import print_json
 from preflight_tui.views.text.sanitize import plain
 
 

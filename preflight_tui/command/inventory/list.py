@@ -8,7 +8,7 @@ from pathlib import Path
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import Project, find_project, no_inventory_message, select
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_records, show_warning
+from preflight_tui.command.shared.terminal.printing import print_records, show_warning
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -17,7 +17,12 @@ from preflight.project.variables import Origin, explain
 from preflight.templating.scope import REFERENCE
 from preflight_tui.command.inventory.list import project_with_inventory
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_json, print_line, print_table
+from preflight_tui.command.shared.terminal.printing import (
+    print_error,
+    print_json,
+    print_line,
+    print_table,
+)
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -19,9 +19,9 @@ from preflight.plugins.launch import environment_of, with_dependencies
 from preflight.plugins.pins import command_of
 from preflight.project.inventory.loader import find_project
 from preflight.project.root import project_folder
-from preflight_tui.command.shared.preparation import plugin_search
-from preflight_tui.command.shared.printing import print_error, print_json
+from preflight_tui.command.shared.running.preparation import plugin_search
 from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.terminal.printing import print_error, print_json
 from preflight_tui.views.text.sanitize import plain
 
 

@@ -9,9 +9,9 @@ from preflight.engine.queries import find_plugins
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import find_project
 from preflight_tui.command.plugin.common import install_dependencies
-from preflight_tui.command.shared.fetching import make_fetcher
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_records
+from preflight_tui.command.shared.running.fetching import make_fetcher
+from preflight_tui.command.shared.terminal.printing import print_error, print_records
 
 
 def add_arguments(parser: ArgumentParser) -> None:

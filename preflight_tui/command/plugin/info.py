@@ -15,7 +15,7 @@ from preflight_tui.command.plugin.common import (
     status_of,
 )
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
-from preflight_tui.command.shared.printing import print_table
+from preflight_tui.command.shared.terminal.printing import print_table
 from preflight_tui.views.plugins.schema_fields import allows_extra_params, fields_of
 from preflight_tui.views.text.sanitize import plain, plain_output
 

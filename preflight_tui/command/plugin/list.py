@@ -15,8 +15,8 @@ from preflight_tui.command.plugin.common import (
     status_of,
 )
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
-from preflight_tui.command.shared.preparation import plugin_search
-from preflight_tui.command.shared.printing import print_error, print_line, print_table
+from preflight_tui.command.shared.running.preparation import plugin_search
+from preflight_tui.command.shared.terminal.printing import print_error, print_line, print_table
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -16,9 +16,9 @@ from preflight.plugins.pins import Pin, read_pins, write_pins
 from preflight.project.root import project_folder
 from preflight_tui.command.plugin.common import print_failures
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
-from preflight_tui.command.shared.preparation import plugin_search
-from preflight_tui.command.shared.printing import print_error, print_json, print_line
+from preflight_tui.command.shared.running.preparation import plugin_search
 from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_line
 from preflight_tui.views.text.sanitize import plain
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from preflight_tui.command.plugin import template
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_json, print_line
+from preflight_tui.command.shared.terminal.printing import print_json, print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -12,8 +12,8 @@ from preflight.plugins.verify.driver import kill_all
 from preflight.plugins.verify.replay import Difference, Recording, read_recordings, replay
 from preflight_tui.command.plugin.common import install_dependencies, resolve_plugin
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
-from preflight_tui.command.shared.printing import print_json, print_line
 from preflight_tui.command.shared.signals import interrupt_on_termination
+from preflight_tui.command.shared.terminal.printing import print_json, print_line
 from preflight_tui.views.text.sanitize import plain
 
 

@@ -18,14 +18,14 @@ from preflight.project.playbook.ad_hoc import BECOME, PASSWORD_VARIABLE
 from preflight.request import Request
 from preflight_tui.command.exec import save_playbook
 from preflight_tui.command.plugin.common import load_object, search_for
-from preflight_tui.command.shared.execution import run_request
+from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
     add_plugin_flags,
     add_run_flags,
     add_target_flag,
     add_variable_flags,
 )
-from preflight_tui.command.shared.secret_vars import sources
+from preflight_tui.command.shared.running.execution import run_request
 
 _DEBUGGING_S = 24 * 3600.0  # a breakpoint may come before the handshake
 _SHOW_DATA = {

@@ -6,7 +6,7 @@ from argparse import ArgumentParser, Namespace
 
 from preflight.plugins.launch import sdk_shim_directory
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_json, print_line
+from preflight_tui.command.shared.terminal.printing import print_json, print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -42,10 +42,10 @@ from preflight_tui.command.plugin.common import (
     load_object,
     resolve_plugin,
 )
+from preflight_tui.command.shared.credentials.prompts import make_prompter
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags, add_target_flag
-from preflight_tui.command.shared.printing import print_error, print_json
-from preflight_tui.command.shared.prompts import make_prompter
 from preflight_tui.command.shared.signals import interrupt_on_termination
+from preflight_tui.command.shared.terminal.printing import print_error, print_json
 from preflight_tui.views.text.sanitize import plain
 
 

@@ -14,8 +14,8 @@ from pathlib import Path
 
 from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.secrets.store import SecretStore
-from preflight_tui.command.shared.printing import print_error, print_line
-from preflight_tui.command.shared.prompts import prompt_hidden
+from preflight_tui.command.shared.credentials.prompts import prompt_hidden
+from preflight_tui.command.shared.terminal.printing import print_error, print_line
 
 # The script waits for EOF on stdin, which arrives when this process exits.
 _GUARD_SCRIPT = """

@@ -10,8 +10,8 @@ from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited, read_stream_limited
 from preflight.secrets.store import SecretStore
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
-from preflight_tui.command.shared.printing import print_line
-from preflight_tui.command.shared.prompts import prompt_hidden
+from preflight_tui.command.shared.credentials.prompts import prompt_hidden
+from preflight_tui.command.shared.terminal.printing import print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:

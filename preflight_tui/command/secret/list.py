@@ -7,7 +7,7 @@ from pathlib import Path
 
 from preflight.project.inventory.loader import find_project
 from preflight_tui.command.shared.flags import add_output_flags
-from preflight_tui.command.shared.printing import print_error, print_records
+from preflight_tui.command.shared.terminal.printing import print_error, print_records
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -8,8 +8,8 @@ from pathlib import Path
 from preflight.secrets import former
 from preflight.secrets.store import SecretStore
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
-from preflight_tui.command.shared.printing import print_error, print_line
-from preflight_tui.command.shared.prompts import prompt_hidden
+from preflight_tui.command.shared.credentials.prompts import prompt_hidden
+from preflight_tui.command.shared.terminal.printing import print_error, print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from preflight.errors import ConfigError
 from preflight.secrets.store import SecretStore
-from preflight_tui.command.shared.prompts import prompt_hidden
+from preflight_tui.command.shared.credentials.prompts import prompt_hidden
 
 
 def add_arguments(parser: ArgumentParser) -> None:

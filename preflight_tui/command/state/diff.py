@@ -19,9 +19,9 @@ from preflight_tui.command.shared.flags import (
     add_state_flag,
     duration,
 )
-from preflight_tui.command.shared.preparation import playbook_request, prepare_request
-from preflight_tui.command.shared.printing import print_error, print_records
+from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
 from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.terminal.printing import print_error, print_records
 
 
 def add_arguments(parser: ArgumentParser) -> None:

@@ -15,7 +15,7 @@ from preflight_tui.command.shared.flags import (
     add_state_flag,
     add_targets_argument,
 )
-from preflight_tui.command.shared.printing import print_error, print_json, print_records
+from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_records
 
 
 def add_arguments(parser: ArgumentParser) -> None:

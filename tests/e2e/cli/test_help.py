@@ -10,7 +10,7 @@ import pytest
 
 from preflight.errors import Reason
 from preflight.modules import BUILTINS
-from preflight_tui.command.shared.manual import look_up, pages
+from preflight_tui.command.shared.docs.manual import look_up, pages
 from tests.support.command import preflight
 from tests.support.pages import ROOT
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from preflight_tui.command.parser import parse
-from preflight_tui.command.shared import in_console
+from preflight_tui.command.shared.running import in_console
 from tests.support.command import preflight
 
 PLAY = """\

@@ -15,7 +15,7 @@ from preflight.module_support.trial import Machine
 from preflight.modules import BUILTINS, reference_text
 from preflight.project.playbook.ansible import by_name
 from preflight.request import Request
-from preflight_tui.command.shared.module_reference import (
+from preflight_tui.command.shared.docs.module_reference import (
     COMMAND,
     Param,
     generated_pages,

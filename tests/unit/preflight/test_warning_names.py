@@ -43,7 +43,7 @@ def test_every_event_that_may_be_a_warning_has_a_code():
 def test_only_one_function_prints_a_warning_outside_a_run():
     printed = re.compile(r"""print\w*\(\s*f?["'][^"']*warning: """)
     files = [name for name, text in PYTHON.items() if printed.search(text)]
-    assert files == ["preflight_tui/command/shared/printing.py"]
+    assert files == ["preflight_tui/command/shared/terminal/printing.py"]
 
 
 def test_every_warning_of_a_script_has_a_name():

@@ -11,7 +11,7 @@ import pyrage
 from preflight.errors import ConfigError
 from preflight.system.paths import expand_user, make_private_directory
 from preflight_tui.command.shared.new_file import create_file
-from preflight_tui.command.shared.printing import print_line
+from preflight_tui.command.shared.terminal.printing import print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:

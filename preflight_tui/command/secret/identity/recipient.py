@@ -8,7 +8,7 @@ from pathlib import Path
 from preflight.secrets.identities import public_keys, read_keys
 from preflight.secrets.store import SecretStore
 from preflight.system.paths import expand_user
-from preflight_tui.command.shared.prompts import prompt_hidden
+from preflight_tui.command.shared.credentials.prompts import prompt_hidden
 
 
 def add_arguments(parser: ArgumentParser) -> None:

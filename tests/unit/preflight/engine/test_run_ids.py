@@ -7,7 +7,7 @@ from preflight.errors import ConfigError
 from preflight.records.run_folders import create_run_folder
 from preflight_tui.command.exec import save_playbook
 from preflight_tui.command.parser import parse
-from preflight_tui.command.shared.preparation import playbook_request, prepare_request
+from preflight_tui.command.shared.running.preparation import playbook_request, prepare_request
 
 
 @pytest.mark.parametrize("prefix", ["", "watch-"])

@@ -4,7 +4,7 @@ import pytest
 
 from preflight.events import ItemFinished, TaskFinished, encode
 from preflight.request import Request
-from preflight_tui.command.shared.bundle_run import finish_bundle_run
+from preflight_tui.command.shared.running.bundle_run import finish_bundle_run
 
 
 @pytest.mark.parametrize("due", [True, False, None])

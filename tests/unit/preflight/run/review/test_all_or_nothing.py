@@ -14,9 +14,9 @@ from preflight.records.run_folders import list_runs
 from preflight.request import Request, read_reviewed, retry_request, write_reviewed
 from preflight.targets.local.target import LocalTarget
 from preflight.transfers.staging import Staging
-from preflight_tui.command.shared.event_output import text_sink
-from preflight_tui.command.shared.junit import junit_sink
-from preflight_tui.command.shared.review import markdown_sink
+from preflight_tui.command.shared.formats.event_output import text_sink
+from preflight_tui.command.shared.formats.junit import junit_sink
+from preflight_tui.command.shared.formats.review import markdown_sink
 from preflight_tui.views.review import review_text
 from tests.support.reviews import ReviewedSite, Run
 

@@ -18,7 +18,7 @@ from preflight.events import (
     TaskStarted,
     Violation,
 )
-from preflight_tui.command.shared.junit import junit_sink
+from preflight_tui.command.shared.formats.junit import junit_sink
 from preflight_tui.views.run_screens.summary import find_problems
 from tests.support.report_forms import (
     FORMS,

@@ -13,9 +13,9 @@ from preflight.events import (
     TargetFinished,
 )
 from preflight.warnings import Warn, WarningPolicy
-from preflight_tui.command.shared.event_text import TextView
-from preflight_tui.command.shared.junit import junit_sink
-from preflight_tui.command.shared.review import markdown_sink
+from preflight_tui.command.shared.formats.event_text import TextView
+from preflight_tui.command.shared.formats.junit import junit_sink
+from preflight_tui.command.shared.formats.review import markdown_sink
 from preflight_tui.views.results.warnings import LooseErrors, Warnings
 
 

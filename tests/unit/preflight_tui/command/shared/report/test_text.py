@@ -23,9 +23,9 @@ from preflight.events import (
 )
 from preflight.plan.review import NOT_CHECKED_YET
 from preflight.request import Request
+from preflight_tui.command.shared.formats.review import markdown_sink
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines
-from preflight_tui.command.shared.review import markdown_sink
 from preflight_tui.views.review.markdown import MAX_CHARS, markdown
 from preflight_tui.views.run_screens.summary import exit_summary, result_lines
 from preflight_tui.views.store import Store

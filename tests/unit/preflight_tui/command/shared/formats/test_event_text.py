@@ -35,7 +35,7 @@ from preflight.events import (
     Violation,
     WaveChanged,
 )
-from preflight_tui.command.shared.event_text import TextView
+from preflight_tui.command.shared.formats.event_text import TextView
 
 TS = "2026-03-04T12:03:44.011222Z"
 

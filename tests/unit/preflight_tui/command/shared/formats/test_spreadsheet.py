@@ -5,7 +5,7 @@ import csv
 
 import pytest
 
-from preflight_tui.command.shared.spreadsheet import print_csv
+from preflight_tui.command.shared.formats.spreadsheet import print_csv
 
 
 @pytest.mark.parametrize(

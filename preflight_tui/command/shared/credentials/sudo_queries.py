@@ -19,8 +19,8 @@ from preflight.engine.queries import asking_for_sudo
 from preflight.events import to_json
 from preflight.run.sudo.messages import Nobody, OnReply, Operator, SudoNeed, SudoReply, SudoResult
 from preflight.run.sudo.questions import Keyring, Questions
-from preflight_tui.command.shared.prompts import launcher_channel
-from preflight_tui.command.shared.sudo_prompt import TerminalPrompt, has_terminal
+from preflight_tui.command.shared.credentials.prompts import launcher_channel
+from preflight_tui.command.shared.credentials.sudo_prompt import TerminalPrompt, has_terminal
 
 T = TypeVar("T")
 

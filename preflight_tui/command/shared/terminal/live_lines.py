@@ -20,8 +20,8 @@ from contextlib import contextmanager, suppress
 from typing import TextIO
 
 from preflight.system.terminal import before_suspend, is_foreground
-from preflight_tui.command.shared.colours import paint
-from preflight_tui.command.shared.stdout import NonBlockingWriter
+from preflight_tui.command.shared.terminal.colours import paint
+from preflight_tui.command.shared.terminal.stdout import NonBlockingWriter
 from preflight_tui.views.text.cells import cell_width, fit_width
 from preflight_tui.views.text.parts import Parts
 

@@ -8,7 +8,7 @@ from collections.abc import Generator
 
 import pytest
 
-from preflight_tui.command.shared.stdout import MAX_BACKLOG_BYTES, NonBlockingWriter
+from preflight_tui.command.shared.terminal.stdout import MAX_BACKLOG_BYTES, NonBlockingWriter
 from tests.support.waiting import TIMEOUT_S, default_timeout
 
 

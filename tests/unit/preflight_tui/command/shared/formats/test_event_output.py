@@ -8,8 +8,8 @@ import pytest
 from msgspec import structs
 
 from preflight.events import Counts, RunFinished, RunStarted, TargetCounts, TaskStarted
-from preflight_tui.command.shared import event_output
-from preflight_tui.command.shared.event_output import json_sink, text_sink, use_colour
+from preflight_tui.command.shared.formats import event_output
+from preflight_tui.command.shared.formats.event_output import json_sink, text_sink, use_colour
 from tests.support.waiting import default_timeout, yield_to_loop
 
 STARTED = RunStarted(seq=1, mode="apply", playbook="p", path="p.yml", targets=["a"], version="1")

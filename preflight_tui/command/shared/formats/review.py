@@ -16,10 +16,10 @@ from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import WARNED_IN_SAVED_REVIEW
 from preflight.request import Request, read_reviewed, reviewed_request, write_reviewed
 from preflight.warnings import Warn
+from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.rollout_markdown import rollout_markdown
 from preflight_tui.command.shared.report.text import totals_text
-from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.changes.differences import Differences
 from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.results.warnings import Warnings

@@ -20,8 +20,8 @@ from preflight.history.past_runs import state_folder
 from preflight.request import Request
 from preflight.system.atomic import atomic_open
 from preflight.system.terminal import stdin_is_terminal
-from preflight_tui.command.shared.printing import print_error
-from preflight_tui.command.shared.prompts import make_prompter
+from preflight_tui.command.shared.credentials.prompts import make_prompter
+from preflight_tui.command.shared.terminal.printing import print_error
 from preflight_tui.views.text.sanitize import plain
 
 

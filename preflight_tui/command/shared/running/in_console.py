@@ -11,7 +11,7 @@ from argparse import Namespace
 from pathlib import Path
 
 from preflight.system.terminal import supports_fullscreen
-from preflight_tui.command.shared.secret_vars import inline_answers, without_values
+from preflight_tui.command.shared.credentials.secret_vars import inline_answers, without_values
 
 
 def should_open(args: Namespace) -> bool:

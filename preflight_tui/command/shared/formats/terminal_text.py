@@ -10,12 +10,12 @@ import time
 from typing import TextIO
 
 from preflight.events import Diagnostic, Event, PluginWarning, RunFinished, RunStarted, TaskOutput
-from preflight_tui.command.shared.activity import QUEUED, Activity, Work
-from preflight_tui.command.shared.live_lines import LiveLines, terminal_size
+from preflight_tui.command.shared.formats.activity import QUEUED, Activity, Work
+from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import problem_lines, report_lines, warning_lines
-from preflight_tui.command.shared.task_names import TaskNames
+from preflight_tui.command.shared.terminal.live_lines import LiveLines, terminal_size
 from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.results.problems import NOTICES
 from preflight_tui.views.results.script_run import OneTask, is_script

@@ -16,10 +16,10 @@ from preflight.plugins.discovery import PluginSearch
 from preflight.project.actions.remote import locate
 from preflight.request import Request, read_reviewed
 from preflight.warnings import NamedWarning, Warn
-from preflight_tui.command.shared.fetching import make_fetcher
+from preflight_tui.command.shared.credentials.prompts import make_prompter
+from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import bundle_path, rollout_options, settings
-from preflight_tui.command.shared.prompts import make_prompter
-from preflight_tui.command.shared.secret_vars import sources
+from preflight_tui.command.shared.running.fetching import make_fetcher
 
 
 def playbook_request(
@@ -59,7 +59,7 @@ def prepare_request(
     It carries the project's warnings, or those of ``find_warnings`` if the whole playbook loaded.
     """
     if request.bundle:
-        from preflight_tui.command.shared.bundle_run import prepare_bundle_run
+        from preflight_tui.command.shared.running.bundle_run import prepare_bundle_run
 
         return _with_flag_warnings(prepare_bundle_run(_with_flags(request, args), args), args)
     remotes = make_fetcher(args) if fetch else locate

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from preflight.project.actions import Remotes
 from preflight.project.actions.lock import Kind
-from preflight_tui.command.shared.prompts import launcher_channel
+from preflight_tui.command.shared.credentials.prompts import launcher_channel
 from preflight_tui.command.shared.signals import interrupt_on_termination
 from preflight_tui.views.text.sanitize import plain
 

@@ -15,7 +15,7 @@ from pathlib import Path
 from preflight.secrets.prompts import Ask, no_prompt
 from preflight.system.duplex import Endpoint, inherited
 from preflight.system.terminal import TERMINAL
-from preflight_tui.command.shared.secret_vars import inline_answers
+from preflight_tui.command.shared.credentials.secret_vars import inline_answers
 
 
 def make_prompter(args: Namespace) -> Ask:
@@ -37,7 +37,9 @@ def prompt_hidden(question: str) -> str:
         Path(TERMINAL).open("rb").close()
     except OSError:
         return no_prompt(question)
-    from preflight_tui.command.shared.live_lines import without_live_lines  # imports asyncio
+    from preflight_tui.command.shared.terminal.live_lines import (
+        without_live_lines,  # imports asyncio
+    )
 
     with without_live_lines():
         return getpass.getpass(question)

@@ -15,7 +15,7 @@ from contextlib import suppress
 from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
 from preflight.system import terminal
-from preflight_tui.command.shared.live_lines import paused_live_lines
+from preflight_tui.command.shared.terminal.live_lines import paused_live_lines
 from preflight_tui.views.run_screens.sudo_question import describe
 
 _POLL_S = 0.03

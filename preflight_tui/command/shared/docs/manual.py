@@ -153,7 +153,7 @@ def key_descriptions(name: str) -> dict[str, str]:
 def manual_folder() -> Traversable:
     """Return the manual's folder in an installed package or a source checkout."""
     installed = files("preflight_tui") / "manual"
-    return installed if installed.is_dir() else Path(__file__).parents[3] / "docs"
+    return installed if installed.is_dir() else Path(__file__).parents[4] / "docs"
 
 
 def _contents() -> list[tuple[str, str]]:

@@ -24,7 +24,7 @@ from preflight.modules import BUILTINS, reference_text
 from preflight.project.playbook.ansible import equivalents
 from preflight.templating.ansible_names import NAMES
 
-COMMAND = "python -m preflight_tui.command.shared.module_reference"
+COMMAND = "python -m preflight_tui.command.shared.docs.module_reference"
 _NOTICE = f"<!-- Generated from the module's source file by: {COMMAND} -->"
 _BLOCK = re.compile(r"<!-- generated: (\w+) -->.*?<!-- end -->", re.DOTALL)
 _TYPE_NAMES: dict[type[types.Type], str] = {
@@ -232,7 +232,7 @@ def generated_pages(docs: Path) -> dict[Path, str]:
 
 def main() -> int:
     """Update the manual of this checkout."""
-    for path, text in generated_pages(Path(__file__).parents[3] / "docs").items():
+    for path, text in generated_pages(Path(__file__).parents[4] / "docs").items():
         path.write_text(text, encoding="utf-8", newline="\n")
     return 0
 

@@ -7,8 +7,8 @@ from argparse import Namespace
 from contextlib import AbstractContextManager, suppress
 
 from preflight.targets.connect_steps import observe_new_keys
-from preflight_tui.command.shared.printing import print_error
-from preflight_tui.command.shared.prompts import launcher_channel
+from preflight_tui.command.shared.credentials.prompts import launcher_channel
+from preflight_tui.command.shared.terminal.printing import print_error
 
 
 def announce_new_keys(args: Namespace) -> AbstractContextManager[None]:

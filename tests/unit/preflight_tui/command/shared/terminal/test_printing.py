@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from rich.cells import cell_len
 
-from preflight_tui.command.shared.printing import print_table
+from preflight_tui.command.shared.terminal.printing import print_table
 
 
 def test_wide_characters_stay_aligned(

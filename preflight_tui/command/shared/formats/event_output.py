@@ -18,11 +18,11 @@ from preflight.records.run_folders import PastRun
 from preflight.request import stored_overrides
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.system.terminal import supports_fullscreen
-from preflight_tui.command.shared.event_text import TextView
-from preflight_tui.command.shared.printing import print_error
-from preflight_tui.command.shared.secret_vars import hiding_plain_secrets
+from preflight_tui.command.shared.credentials.secret_vars import hiding_plain_secrets
+from preflight_tui.command.shared.formats.event_text import TextView
+from preflight_tui.command.shared.formats.terminal_text import TerminalView
 from preflight_tui.command.shared.signals import run_until_signal
-from preflight_tui.command.shared.terminal_text import TerminalView
+from preflight_tui.command.shared.terminal.printing import print_error
 from preflight_tui.views.text.command_line import Invocation
 
 _HEARTBEAT_S = 30.0  # silence after which a "still running" line is printed
@@ -81,11 +81,11 @@ def sink_for(
     if args.output == "json":
         return json_sink(out)
     if args.output == "markdown":
-        from preflight_tui.command.shared.review import markdown_sink
+        from preflight_tui.command.shared.formats.review import markdown_sink
 
         return markdown_sink(out, in_full=args.verbose)
     if args.output == "junit":
-        from preflight_tui.command.shared.junit import junit_sink
+        from preflight_tui.command.shared.formats.junit import junit_sink
 
         return junit_sink(out)
     colour, quiet = use_colour(sys.stdout, args.color), getattr(args, "quiet", False)

@@ -34,8 +34,8 @@ from preflight.events import (
 from preflight.events.bus import Sink
 from preflight.events.warning_gate import was_left_alone
 from preflight.text import escape_controls
+from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.command.shared.task_names import TaskNames
 from preflight_tui.views.changes.differences import is_conditional
 from preflight_tui.views.changes.outlook import headline, is_waiting
 from preflight_tui.views.changes.own_scripts import OwnScripts

@@ -50,13 +50,13 @@ from preflight.events import (
     status_word,
 )
 from preflight.warnings import Warn
-from preflight_tui.command.shared.action_totals import ActionTotal, ActionTotals
-from preflight_tui.command.shared.activity import Activity
-from preflight_tui.command.shared.colours import paint
+from preflight_tui.command.shared.formats.action_totals import ActionTotal, ActionTotals
+from preflight_tui.command.shared.formats.activity import Activity
+from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import report_lines, without_causes
-from preflight_tui.command.shared.task_names import TaskNames
+from preflight_tui.command.shared.terminal.colours import paint
 from preflight_tui.views.changes.differences import is_conditional
 from preflight_tui.views.changes.outlook import (
     NameOf,

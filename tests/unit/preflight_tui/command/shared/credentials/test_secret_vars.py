@@ -6,7 +6,11 @@ import pytest
 
 from preflight.secrets.prompts import question_for
 from preflight_tui.command.parser import parse
-from preflight_tui.command.shared.secret_vars import inline_answers, sources, without_values
+from preflight_tui.command.shared.credentials.secret_vars import (
+    inline_answers,
+    sources,
+    without_values,
+)
 
 
 @pytest.mark.parametrize(

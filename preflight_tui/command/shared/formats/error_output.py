@@ -10,7 +10,7 @@ from preflight.errors import Problem
 from preflight.text import escape_controls
 from preflight.warnings import NamedWarning
 from preflight.warnings.names import with_name
-from preflight_tui.command.shared.printing import print_error, print_json, show_warning
+from preflight_tui.command.shared.terminal.printing import print_error, print_json, show_warning
 
 
 def report_problems(
@@ -29,7 +29,7 @@ def report_problems(
         for warning in labelled:
             print(annotation(warning, "warning"))
     elif output == "junit":
-        from preflight_tui.command.shared.junit import error_report
+        from preflight_tui.command.shared.formats.junit import error_report
 
         print(error_report(problems), end="")
     elif output == "markdown":

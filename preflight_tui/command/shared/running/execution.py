@@ -24,16 +24,19 @@ from preflight.request import Request
 from preflight.run.sudo.link import Consoles
 from preflight.run.sudo.questions import Keyring, Questions
 from preflight.warnings import NamedWarning
-from preflight_tui.command.shared.event_output import sink_for
-from preflight_tui.command.shared.preparation import prepare_request
-from preflight_tui.command.shared.printing import print_error, print_warning
-from preflight_tui.command.shared.prompts import launcher_channel
-from preflight_tui.command.shared.secret_vars import hiding_plain_secrets, plain_secret_warnings
+from preflight_tui.command.shared.credentials.prompts import launcher_channel
+from preflight_tui.command.shared.credentials.secret_vars import (
+    hiding_plain_secrets,
+    plain_secret_warnings,
+)
+from preflight_tui.command.shared.credentials.sudo_prompt import TerminalPrompt, has_terminal
+from preflight_tui.command.shared.formats.event_output import sink_for
+from preflight_tui.command.shared.formats.terminal_text import TerminalView
+from preflight_tui.command.shared.running.preparation import prepare_request
 from preflight_tui.command.shared.signals import abort, counted_signals
-from preflight_tui.command.shared.stdout import NonBlockingWriter
-from preflight_tui.command.shared.streams import silence
-from preflight_tui.command.shared.sudo_prompt import TerminalPrompt, has_terminal
-from preflight_tui.command.shared.terminal_text import TerminalView
+from preflight_tui.command.shared.terminal.printing import print_error, print_warning
+from preflight_tui.command.shared.terminal.stdout import NonBlockingWriter
+from preflight_tui.command.shared.terminal.streams import silence
 from preflight_tui.views.text.command_line import Invocation, typed
 
 _CANCEL_DRAIN_S = 2.0  # time for stdout's reader to catch up after a cancel
@@ -81,7 +84,7 @@ def run_request(
         return asyncio.run(_run(prepared, args, original_cwd, on_start, observer))
     finally:
         if request.bundle:
-            from preflight_tui.command.shared.bundle_run import finish_bundle_run
+            from preflight_tui.command.shared.running.bundle_run import finish_bundle_run
 
             finish_bundle_run(prepared, record)
 

@@ -1,0 +1,1 @@
+"""Ask for passwords, take secrets from flags, and report new host keys."""

@@ -1,0 +1,1 @@
+"""Search the manual, and generate its reference of the modules."""

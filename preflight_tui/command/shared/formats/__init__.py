@@ -1,0 +1,1 @@
+"""The output formats: text, JSON, JUnit, Markdown and CSV."""

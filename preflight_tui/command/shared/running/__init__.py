@@ -1,0 +1,1 @@
+"""Prepare a run from a command's arguments, and start it here or in the console."""
