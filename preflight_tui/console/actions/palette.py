@@ -10,7 +10,15 @@ from typing import ClassVar, NamedTuple, Protocol, cast
 from textual import events
 from textual.app import ComposeResult
 from textual.binding import BindingType
-from textual.command import CommandList, CommandPalette, DiscoveryHit, Hit, Hits, Provider
+from textual.command import (
+    CommandInput,
+    CommandList,
+    CommandPalette,
+    DiscoveryHit,
+    Hit,
+    Hits,
+    Provider,
+)
 from textual.content import Content
 from textual.errors import NoWidget
 
@@ -70,6 +78,9 @@ class Palette(CommandPalette, Modal[None]):  # pyright: ignore[reportIncompatibl
         """Create Textual's widgets, with a list that survives late clicks."""
         for widget in super().compose():
             yield _Entries() if isinstance(widget, CommandList) else widget
+
+    def on_screen_resume(self) -> None:
+        self.query_one(CommandInput).cursor_blink = False  # as in every other field
 
     def on_click(self, event: events.Click) -> None:
         """Ignore a click that lies outside the terminal, which has shrunk since."""
