@@ -15,6 +15,11 @@ from preflight_tui.console.panes.base import Pane, wrap
 from preflight_tui.views.text.parts import Parts
 
 _CHECKBOX_COLUMNS = range(2, 5)  # after the selection marker
+_LABEL_MARGIN = 6  # the cells of a border that its label cannot use
+
+
+def _joined(*labels: str) -> str:
+    return " · ".join(filter(None, labels))
 
 
 class ListPane(Pane, can_focus=True):
@@ -110,9 +115,12 @@ class ListPane(Pane, can_focus=True):
         title, subtitle = self._labels
         available = max(0, self.size.height - self._header_rows)
         below = self.content_height - self._header_rows - self._top - available
-        hidden = [f"{arrow} {n} more" for arrow, n in (("↑", self._top), ("↓", below)) if n > 0]
-        labels = [*hidden, subtitle] if self.size.height else [subtitle]
-        super().frame(title, " · ".join(filter(None, labels)))
+        up = f"↑ {self._top} more" if self._top > 0 and self.size.height else ""
+        down = f"↓ {below} more" if below > 0 and self.size.height else ""
+        if len(_joined(up, down, subtitle)) <= self.outer_size.width - _LABEL_MARGIN:
+            super().frame(title, _joined(up, down, subtitle))
+        else:  # the end of a subtitle often names a key
+            super().frame(_joined(title, up), _joined(down, subtitle))
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         """Return the height at ``width``, for ``height: auto``."""
