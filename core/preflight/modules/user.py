@@ -36,6 +36,8 @@ account. Then turn off the automatic sign-in of `pi`, or give it to another acco
 machine. If `pi` does not sign in automatically, `loginctl terminate-user pi` is enough to end its
 sessions. Stop any service that runs as `pi`, too.
 
+A task that becomes `pi` leaves a shell open until the run ends. So let root do the earlier tasks.
+
 ## On Windows
 
 The account is local. Write built-in groups in English, such as `Administrators`, whatever the
