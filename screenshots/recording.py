@@ -46,7 +46,7 @@ class Stop(NamedTuple):
 
 
 STOPS = (
-    Stop("", ("A new exhibit is rolling out", "lobby-1"), 1.5),
+    Stop("", ("A new exhibit is rolling out", "24 online"), 1.5),
     Stop("", ("so the rollout stopped", "unhealthy"), 2.5, "wall.png"),
     Stop("escape", ("screen check failed", "was blank", "7 not started"), 2, "waves.svg"),
     Stop("H", ("the film is missing", "dinosaurs.png is missing", "1 unhealthy"), 2.2),
