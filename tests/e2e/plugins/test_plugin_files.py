@@ -133,9 +133,9 @@ def test_source_beside_the_playbook_opens_wherever_the_run_began(tmp_path):
         )
         messages = [event["message"] for event in events(outcome, "task_finished")]
         assert messages == [full, full, f"{full} b=logo"]
-        assert [text.partition(" on the")[0] for text in warnings(outcome)] == [
-            "source a reaches the plugin as a full path"
-        ] * 2
+        namesakes = ["if the plugin opens logo b"] if start == "other" else []
+        starts = [text.partition(" on the")[0].partition(",")[0] for text in warnings(outcome)]
+        assert sorted(starts) == namesakes + ["source a reaches the plugin as a full path"] * 2
 
 
 def test_token_among_the_params_hides_only_the_diffs_that_have_it(tmp_path):
