@@ -62,6 +62,15 @@ cp -sf /usr/lib/cargo/bin/coreutils/* /usr/bin/
 """
 
 
+def test_suites_name_tests_that_exist(pytestconfig):
+    """Needs no lab, so a renamed test is noticed before the full run."""
+    for test in (test for tests in SUITES.values() for test in tests):
+        file, _, name = test.partition("::")
+        assert (f"def {name}(" if name else "def test_") in (
+            pytestconfig.rootpath / file
+        ).read_text()
+
+
 @pytest.mark.parametrize("suite", SUITES)
 def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
     if sys.base_prefix == "/usr":
