@@ -41,7 +41,8 @@ def area_of(colour, image):
 def window(command, folder):
     """Run a terminal on a display of its own, and yield that display's environment."""
     with x_server(f":{1000 + os.getpid() % 10000}", "1280x800") as env:
-        env = {name: value for name, value in env.items() if name not in ("TMUX", "STY")}
+        of_pytest = ("TMUX", "STY", "COLUMNS", "LINES")  # they describe another terminal
+        env = {name: value for name, value in env.items() if name not in of_pytest}
         with subprocess.Popen(command, cwd=folder, env=env | {"LC_ALL": "C.UTF-8"}) as terminal:
             try:
                 yield env
