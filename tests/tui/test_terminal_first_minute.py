@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from screenshots.recording import STOPS
+from tests.support.waiting import wait_until
 from tests.tui.terminal import PYTHON, tmux
 
 pytestmark = pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
@@ -35,8 +36,11 @@ def test_the_tour_leads_through_every_step(tmp_path, size, command):
             assert not re.search(r"Tour \d/3.*…", terminal.text)
             assert str(tmp_path) not in terminal.text
         terminal.keys("Escape")
-        terminal.sees("Machines (24)")
-        terminal.lacks("unhealthy")
+        terminal.sees("Machines (24)", "24 healthy")
+        # Only the list of past runs, which a wide terminal shows, may still say so.
+        wait_until(
+            lambda: not re.search("(?<!apply  )unhealthy", terminal.text), lambda: terminal.text
+        )
         terminal.keys("L")
         terminal.sees("FINISHED")
         terminal.keys("q")
