@@ -22,7 +22,7 @@ from preflight.events import (
 )
 from preflight.events.masking import Secrets, StreamMasker
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
-from preflight.events.types import timestamp
+from preflight.events.types import EventWithFacts, timestamp
 from preflight.events.warning_gate import WarningGate
 from preflight.system.clocks import monotonic_s
 
@@ -127,6 +127,8 @@ class Bus:
         return safe
 
     def _publish(self, event: Event) -> None:
+        if isinstance(event, EventWithFacts):
+            event = msgspec.structs.replace(event, has_facts=True)
         self._seq += 1
         now = timestamp(self._epoch_offset_s + self._clock())
         self._queue.append(

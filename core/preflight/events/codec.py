@@ -8,7 +8,7 @@ from typing import cast
 
 import msgspec
 
-from preflight.events.types import AnyEvent, Event
+from preflight.events.types import AnyEvent, Event, EventWithFacts
 
 _encoder = msgspec.json.Encoder()
 _C1_CONTROL = re.compile(rb"\xc2[\x80-\x9f]")  # JSON allows these raw, but terminals obey them
@@ -54,6 +54,11 @@ def decode(line: bytes) -> AnyEvent | None:
     This lets readers skip event types added by a newer engine.
     """
     try:
-        return _decoder().decode(line)
+        event = _decoder().decode(line)
     except (msgspec.DecodeError, UnicodeDecodeError):
         return None
+    if isinstance(event, EventWithFacts) and not event.has_facts:
+        from preflight.events.from_text import with_facts  # its patterns would slow every start
+
+        return with_facts(event)
+    return event

@@ -148,6 +148,7 @@ class ItemFinished(Event, frozen=True, kw_only=True, tag="item_finished"):
     changes: list[Change] = []
     needs_restart: bool | None = None
     never_started: bool = False
+    has_facts: bool = False
 
 
 class TaskProgress(Event, frozen=True, kw_only=True, tag="task_progress"):
@@ -264,6 +265,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     to_save_bytes: int = 0
     sent_bytes: int = 0
     held_back: str = ""
+    has_facts: bool = False
 
 
 def status_word(status: str, *, dry_run: bool) -> str:
@@ -869,6 +871,12 @@ class CancelFinished(Event, frozen=True, kw_only=True, tag="cancel_finished"):
     elapsed_ms: float
     detail: str = ""
 
+
+EventWithFacts: TypeAlias = ItemFinished | TaskFinished
+"""The events with fields for facts that releases up to 0.8 had only in their sentences.
+
+The bus sets ``has_facts``. For an event without it, ``from_text`` fills those fields.
+"""
 
 AnyEvent: TypeAlias = (
     RunStarted

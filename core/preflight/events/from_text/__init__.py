@@ -1,0 +1,16 @@
+"""The adapter that fills the fields of a result from its sentences.
+
+Releases up to 0.8 had some facts only in their messages, and a plugin describes its changes in
+text. This package is the only code that reads such text. Its patterns describe what those releases
+wrote, so they stay as they are when today's wording changes.
+"""
+
+from __future__ import annotations
+
+from preflight.events.from_text import changes, failures, messages
+from preflight.events.types import AnyEvent
+
+
+def with_facts(event: AnyEvent) -> AnyEvent:
+    """Return an event of an older release with the fields that today's engine would have set."""
+    return messages.fill(failures.fill(changes.fill(event)))

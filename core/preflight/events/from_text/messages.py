@@ -1,0 +1,9 @@
+"""Read what a task did or would do from its text."""
+
+from __future__ import annotations
+
+from preflight.events.types import AnyEvent
+
+
+def fill(event: AnyEvent) -> AnyEvent:
+    return event
