@@ -76,6 +76,6 @@ def without_context(change: Change) -> Change:
 
 def redact_old_text(change: Change, ctx: TaskContext) -> Change:
     """Hide free text that is replaced or removed, if it may have been written from a secret."""
-    if change.before and (ctx.run_has_secrets or has_credential(change.before)):
+    if change.before and (ctx.run.has_secrets or has_credential(change.before)):
         return Change(path=change.path, before=_OLD_VALUE, after=change.after)
     return change

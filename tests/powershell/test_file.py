@@ -6,6 +6,7 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningGate
+from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.transfers import Transfers
 from preflight.sources.sync_memory import SyncMemory
 from preflight.warnings.policy import WarningPolicy
@@ -34,7 +35,7 @@ async def test_older_version_is_held_back_by_the_note_of_a_sync(bench, machine, 
     bench.change_context(transfers=Transfers(memory=SyncMemory(tmp_path / "anna")))
     await bench.apply("sync", src="anna/films", dest=r"C:\Show")
     bench.change_context(transfers=Transfers(memory=SyncMemory(tmp_path / "bob")))
-    bench.change_context(warning_gate=gate)
+    bench.change_context(run=RunEnvironment(warning_gate=gate))
     check = await bench.check("file", src="bob/films/Intro.mp4", dest=r"C:\Show\Intro.mp4")
     assert not check.needs_change
     assert "your version is older" in check.message

@@ -133,7 +133,7 @@ class Effects(NamedTuple):
     alters_accounts: bool = False
     """Whether it can change what a process gets from its account, such as the groups."""
     task: Planned | None = None
-    """Whose effects these are. Only ``TaskContext.planned_effects`` sets it."""
+    """Whose effects these are. Only ``RunEnvironment.planned_effects`` sets it."""
 
     @property
     def changes(self) -> list[Touch]:

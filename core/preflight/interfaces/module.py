@@ -56,6 +56,7 @@ Args = Mapping[str, object]
 Emit = Callable[[Event], None]
 Output = Callable[[Stream, str], None]
 JoinBatch = Callable[[Query], Awaitable[Answer | None]]
+OnPluginResult = Callable[[int, str, dict[str, object]], None]
 
 
 class FileContent(NamedTuple):
@@ -176,58 +177,77 @@ async def _do_nothing() -> None:
     pass
 
 
+class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
+    """What a target's run offers to all of its tasks."""
+
+    machine: str = ""  # equal for all targets on one machine
+    is_first_check: bool = False  # a rollout's dry run, which is all that an unchanged target gets
+    has_secrets: bool = False
+    planned_effects: Callable[[], Sequence[Effects]] = tuple  # of all tasks; it renders them
+    warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
+    gallery: Gallery | None = None  # keeps the latest picture of each screen
+    on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
+    call_builtin: RunBuiltin = _no_builtins  # for plugins
+
+
+class PipelineHooks(msgspec.Struct, frozen=True, kw_only=True, eq=False):
+    """The calls from a module back into the pipeline of its task."""
+
+    on_source: Callable[[str, Path], None] = lambda _name, _path: None  # called before it is read
+    before_change: Callable[[], Awaitable[None]] = _do_nothing  # see Builtin.stages
+    after_upload: Callable[[], Awaitable[None]] = _do_nothing  # the same, but maybe hours later
+    on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
+    seconds_left: Callable[[], float] = lambda: float("inf")  # until the task's timeout
+    item_output: Callable[[int], Output] | None = None
+
+
+class SharedTrip(NamedTuple):
+    """The round trip that the checks of a batch share."""
+
+    join: JoinBatch
+    hashes: list[str]  # collects the small files that those checks will hash
+
+
 class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
-    """A module's access to the target and the run during one task.
+    """A module's access to the target and the run. Derive a variant with ``structs.replace``."""
 
-    It is immutable: derive a variant with ``msgspec.structs.replace``.
-    """
-
+    # From the run
     target: Target
+    emit: Emit
+    dry_run: bool = False
+    unapplied: Collection[Touch] = ()  # what earlier tasks of a dry run would change
+    mask: Callable[[str], str] = str
+    transfers: Transfers = msgspec.field(default_factory=Transfers)
+    run: RunEnvironment = msgspec.field(default_factory=RunEnvironment)
+    # From the task
     task: str
     scope: Scope
-    emit: Emit
     output: Output
     review: ReviewGate
     folder: Path  # contains the file that defines the task
     source_folders: Sequence[Path] = ()  # searched for source files, if not only ``folder``
-    dry_run: bool = False
-    is_first_check: bool = False  # a rollout's dry run, which is all that an unchanged target gets
-    unapplied: Collection[Touch] = ()  # what earlier tasks of a dry run would change
-    planned_effects: Callable[[], Sequence[Effects]] = tuple  # of all tasks; it renders them
-    render: Callable[[str], str] | None = None  # renders a template with the task's variables
     become: Become | None = None
-    machine: str = ""  # equal for all targets on one machine
-    transfers: Transfers = msgspec.field(default_factory=Transfers)
-    mask: Callable[[str], str] = str
     used_secrets: Collection[str] = ()  # names of the secrets in the task's params and templates
-    run_has_secrets: bool = False
+    ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
+    pipeline: PipelineHooks = PipelineHooks()
+    # From the loop, for each item
     item_index: int = 0
-    loop_notes: dict[str, object] = {}  # shared by all items
-    item_output: Callable[[int], Output] | None = None
+    render: Callable[[str], str] | None = None  # renders a template with the item's variables
     after_failure: bool = False  # an earlier attempt may have left partial results
     checked_state: object = None  # see CheckResult.state
-    before_change: Callable[[], Awaitable[None]] = _do_nothing  # see Builtin.stages
-    after_upload: Callable[[], Awaitable[None]] = _do_nothing  # the same, but maybe hours later
-    on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
-    on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
-    on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id
-    on_unconfirmed: Callable[[KillReport], None] | None = None  # if set, replaces their reporting
-    on_sent: Callable[[int], None] = lambda _: None  # receives the bytes of each upload
-    on_source: Callable[[str, Path], None] = lambda _name, _path: None  # called before it is read
-    seconds_left: Callable[[], float] = lambda: float("inf")  # until the task's timeout
-    gallery: Gallery | None = None  # keeps the latest picture of each screen
-    on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
-    # The next two serve plugins. This one receives an item's index, message and data.
-    on_result: Callable[[int, str, dict[str, object]], None] = lambda _index, _message, _data: None
-    run_builtin: RunBuiltin = _no_builtins
-    is_for_plugin: bool = False  # a built-in module does a part of a plugin's work
-    warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
-    ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
-    on_warning: Callable[[NamedWarning], None] | None = None  # if set, replaces their reporting
-    join_batch: JoinBatch | None = None  # set while checks share a round trip
-    batch_hashes: list[str] | None = None  # collects the small files that those checks will hash
+    loop_notes: dict[str, object] = {}  # shared by all items
+    # From the batching of checks
+    batch: SharedTrip | None = None
     next_checks: NextChecks | None = None  # they may travel with the change
     may_send: bool = True  # false for a check that is only asked what it would send
+    # From the caller of the module, which may intercept what it reports
+    is_for_plugin: bool = False  # a built-in module does a part of a plugin's work
+    on_result: OnPluginResult = lambda _index, _message, _data: None
+    on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
+    on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id
+    on_sent: Callable[[int], None] = lambda _: None  # receives the bytes of each upload
+    on_unconfirmed: Callable[[KillReport], None] | None = None  # if set, replaces their reporting
+    on_warning: Callable[[NamedWarning], None] | None = None  # likewise
 
     def __repr__(self) -> str:
         """Leave out the fields, which include a password."""
@@ -240,7 +260,8 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
 
     def for_item(self, index: int) -> TaskContext:
         """Return a context that attributes output to one loop item."""
-        output = self.item_output(index) if self.item_output else self.output
+        item_output = self.pipeline.item_output
+        output = item_output(index) if item_output else self.output
         return msgspec.structs.replace(self, item_index=index, output=output)
 
     def warn(self, warning: NamedWarning, *, stops: bool = True) -> None:
@@ -255,21 +276,23 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             return
         if self.on_warning is not None:
             self.on_warning(warning)
-        elif (decided := self.warning_gate.decide(event, self.item_index, stops=stops)) is not None:
+            return
+        decided = self.run.warning_gate.decide(event, self.item_index, stops=stops)
+        if decided is not None:
             self.emit(decided)
             if decided is event:
                 self.note(event.summary)
 
     def mention(self, remark: NamedWarning, *, stops: bool = True) -> None:
         """Report correct work in a plain line, unless the user ignores or forbids it by name."""
-        if self.warning_gate.policy.is_error(remark.name):
+        if self.run.warning_gate.policy.is_error(remark.name):
             self.warn(remark, stops=stops)
         elif not self._ignores(remark.name):
             event = warning_event(remark, self.target.name, self.task)
             self.emit(msgspec.structs.replace(event, level="info"))
 
     def _ignores(self, name: str) -> bool:
-        return name in self.ignored_warnings or self.warning_gate.policy.is_ignored(name)
+        return name in self.ignored_warnings or self.run.warning_gate.policy.is_ignored(name)
 
     def note(self, message: str) -> None:
         """Add a line about progress, such as a wait, to the task's error output."""
@@ -291,7 +314,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     def source_path(self, name: str) -> Path:
         """Resolve a param that names a file on the controller."""
         path = resolve_source(name, self.source_folders or [self.folder])
-        self.on_source(name, path)
+        self.pipeline.on_source(name, path)
         self.review.verify_source(name, path)
         return path
 
@@ -311,8 +334,8 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         See :meth:`preflight.interfaces.target.Target.exec` for ``short``. The next checks travel
         with a script that ``is_change``. One that is streamed counts as a change.
         """
-        if self.join_batch is not None and short and not (stdin or env or stream):
-            answer = await self.join_batch(script)
+        if self.batch is not None and short and not (stdin or env or stream):
+            answer = await self.batch.join(script)
             if isinstance(answer, ExecResult):
                 return answer
 
@@ -350,8 +373,8 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         if not isinstance(self.target, ScriptTarget):
             message = f"{self.target.name} is not a Windows target, so it cannot run this module"
             raise TargetError(message, Reason.UNSUPPORTED_ON_RUNTIME)
-        if self.join_batch is not None and not stream:
-            answer = await self.join_batch(Call(script, params))
+        if self.batch is not None and not stream:
+            answer = await self.batch.join(Call(script, params))
             if isinstance(answer, dict):
                 return answer
         next_checks = await self._begin_request(is_change=stream)

@@ -168,7 +168,7 @@ class StateModule(ABC, Generic[P, S]):
         check = self.check_result(params, state, diff, ctx)
         if check.to_send_bytes and ctx.transfers.estimates:
             with suppress(TimeoutError, ModuleError):  # the upper bound remains
-                async with asyncio.timeout(min(_ESTIMATE_S, ctx.seconds_left() / 2)):
+                async with asyncio.timeout(min(_ESTIMATE_S, ctx.pipeline.seconds_left() / 2)):
                     found = await self.savings(params, state, ctx)
                 if found:
                     return msgspec.structs.replace(
@@ -219,7 +219,7 @@ class StateModule(ABC, Generic[P, S]):
             await ctx.review.authorize_change(self.check_result(params, state, diff, ctx), ctx)
         applied = await self.change(params, state, diff, ctx)
         if applied.changed:
-            ctx.on_changed()
+            ctx.pipeline.on_changed()
         message = applied.message or f"changed {title}"
         if applied.needs_reboot:
             return ApplyResult(message=f"{message}; {REBOOT_NOTE}", needs_restart=True)

@@ -82,8 +82,8 @@ class Builtin(NamedTuple):
     only_waits: bool = False
     """Whether its apply only waits, up to the param ``timeout``, so it can be a health check."""
     stages: bool = False
-    """Whether its apply may begin with an upload. It then awaits ``ctx.after_upload`` before its
-    change, or else ``ctx.before_change``."""
+    """Whether its apply may begin with an upload. It then awaits ``ctx.pipeline.after_upload``
+    before its change, or else ``ctx.pipeline.before_change``."""
     expressions: tuple[str, ...] = ()
     """The params written like ``when``. The module gets a map from each expression to its value."""
     libraries: tuple[str, ...] = ()

@@ -28,7 +28,7 @@ def with_discards(check: CheckResult, result: ExecResult, ctx: TaskContext) -> C
         return check
     written = {
         touch.resource
-        for effects in ctx.planned_effects()
+        for effects in ctx.run.planned_effects()
         for touch in effects.touches
         if touch.is_change
     }

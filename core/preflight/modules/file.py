@@ -343,7 +343,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
     async def apply_loaded(self, params: DesiredFile, ctx: TaskContext) -> ApplyResult:
         """Make the change, and note the upload of a source that Git ignores."""
         if not (params.content and params.content.is_staged):
-            await ctx.before_change()
+            await ctx.pipeline.before_change()
         if not (source := await params.ignored_source(ctx)):
             return await super().apply_loaded(params, ctx)
         from preflight.modules.folders.single_files import Copy, SingleFiles
@@ -507,8 +507,8 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
 
     async def inspect_once(self, file: DesiredFile, ctx: TaskContext) -> PathState:
         """Inspect the file, hashing it on the controller if the target has no tool for that."""
-        if ctx.batch_hashes is not None and file.content and file.content.size < LARGE_BYTES:
-            ctx.batch_hashes.append(file.path)
+        if ctx.batch is not None and file.content and file.content.size < LARGE_BYTES:
+            ctx.batch.hashes.append(file.path)
         state = self.parse(file, await ctx.exec(self.inspect_script(file, ctx), short=True))
         remember_digest(file.path, state.signature, state.sha256, ctx)
         if file.cannot_run(state, ctx):
@@ -649,7 +649,7 @@ async def _compare_versions(file: DesiredFile, state: PathState, ctx: TaskContex
     if file.content is None or state.kind not in ("file", "missing") or state.unreadable:
         return state
     is_in_place = file.content.sha256 == state.sha256
-    is_apply = ctx.is_first_check or not ctx.dry_run
+    is_apply = ctx.run.is_first_check or not ctx.dry_run
     matters = is_apply if is_in_place else not ctx.transfers.has_old_review
     if not (matters and (source := await file.ignored_source(ctx))):
         return state

@@ -359,12 +359,12 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
     ) -> list[Change]:
         """Hide sensitive content, and the lines in which another task may keep a secret."""
         show_diff = params.show_diff
-        may_remove_secret = params.ensure == "absent" and ctx.run_has_secrets
+        may_remove_secret = params.ensure == "absent" and ctx.run.has_secrets
         private = state.file.private or may_remove_secret
         changes = [
             redact_content(change, ctx, private=private, show_diff=show_diff) for change in changes
         ]
-        if ctx.run_has_secrets and not show_diff:
+        if ctx.run.has_secrets and not show_diff:
             return [without_context(change) for change in changes]
         return changes
 

@@ -168,7 +168,7 @@ class ScreenModule:
                 raise ModuleError(f"the screen {problem}", Reason.UNHEALTHY)
             await take_another()
         while params.motion and not _has_moved(frames, params.frames):
-            if len(_new_pictures(frames)) > 1 and ctx.seconds_left() < next_frame_s:
+            if len(_new_pictures(frames)) > 1 and ctx.pipeline.seconds_left() < next_frame_s:
                 ctx.warn(
                     Warn.SCREEN_CHECK_TOO_SHORT.saying(
                         "the picture changed, but too seldom to rule out a freeze: "
@@ -274,8 +274,8 @@ def _measure(data: bytes, pictures: Sequence[_Picture], ctx: TaskContext) -> _Fr
     from preflight.modules.capture.images import decode_image, thumbnail
 
     image = decode_image(data)
-    if ctx.on_picture is not None:
-        ctx.on_picture(thumbnail(image))
+    if ctx.run.on_picture is not None:
+        ctx.run.on_picture(thumbnail(image))
     _keep(image, pictures, ctx)
     layout = measures.layout_of(image)
     resemblances: list[tuple[float, str]] = []
@@ -298,7 +298,7 @@ def _keep(image: Image, pictures: Sequence[_Picture], ctx: TaskContext) -> None:
     """Make a frame the target's latest picture, unless the task compares with such a picture."""
     from preflight.modules.capture.saving import save_picture
 
-    gallery = ctx.gallery
+    gallery = ctx.run.gallery
     if gallery is None or any(
         each.folder == gallery.folder.resolve() / "latest" for each in pictures
     ):

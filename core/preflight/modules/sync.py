@@ -202,7 +202,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             goal = goal._replace(kept=kept, set_aside=ignored.set_aside)
             if params.delete and _has_only_placeholder(source) and await ignored.may_be_emptied():
                 goal = goal._replace(has_excluded_placeholder=True)
-        is_apply = ctx.is_first_check or not ctx.dry_run
+        is_apply = ctx.run.is_first_check or not ctx.dry_run
         if params.src:
             identify = partial(ctx.transfers.memory.checkout_of, source.root, create=is_apply)
             goal = goal._replace(checkout=await run_in_thread(identify))

@@ -215,14 +215,14 @@ class FileRules:
         if (show_diff := self.show_diff(index)) is True:
             return change
         lines = without_context(change)
-        may_remove_secret = ctx.run_has_secrets and bool(lines.before) and not lines.after
+        may_remove_secret = ctx.run.has_secrets and bool(lines.before) and not lines.after
         names_credential = has_credential(f"{change.path}=value")
         private = file in self._private or may_remove_secret or names_credential
         # A secret among a plugin's params is often a token for a service, and in no file.
         by_content = replace(ctx, used_secrets=())
         if redact_content(change, by_content, private=private, show_diff=show_diff) is not change:
             return self._hidden(change)
-        return lines if ctx.run_has_secrets else change
+        return lines if ctx.run.has_secrets else change
 
     def _shown_setting(self, change: Change, index: int, ctx: TaskContext) -> Change:
         show_diff = self.show_diff(index)

@@ -111,11 +111,11 @@ async def write_file(params: PutFileParams, data: bytes | IO[bytes], ctx: TaskCo
     if not permissions_of(params):
         await ctx.put_file(params.path, data)
     elif isinstance(data, bytes):
-        await ctx.run_builtin("file", {**args, "content": data}, _for_builtin(ctx), True)
+        await ctx.run.call_builtin("file", {**args, "content": data}, _for_builtin(ctx), True)
     else:
         with TemporaryDirectory() as folder:
             source = await asyncio.to_thread(_saved_in, folder, data)
-            await ctx.run_builtin("file", {**args, "src": source}, _for_builtin(ctx), True)
+            await ctx.run.call_builtin("file", {**args, "src": source}, _for_builtin(ctx), True)
     if leaves_reading_open(params.mode):
         await FileRules.of(ctx).warn_if_exposed(params.path, _head(data), ctx)
 
@@ -154,7 +154,7 @@ async def copy_source(params: CopyParams, ctx: TaskContext, *, apply: bool) -> b
         raise RpcError(INVALID_PARAMS, "source is missing")
     else:
         args = {"dest": params.path, "create_only": True, **permissions_of(params)}
-        check = await ctx.run_builtin("file", args, _for_builtin(ctx), False)
+        check = await ctx.run.call_builtin("file", args, _for_builtin(ctx), False)
         changes = [change for change in check.changes if change.path != params.path]
         FileRules.of(ctx).note_implied(check.implied, ctx)
     FileRules.of(ctx).note_builtin(changes)
@@ -178,7 +178,7 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
     else:
         args["show_diff"] = rules.show_diff(ctx.item_index)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
-    check = await ctx.run_builtin(module, args, _for_builtin(ctx), apply)
+    check = await ctx.run.call_builtin(module, args, _for_builtin(ctx), apply)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
     if check.forecast and params.mode is None:
         await rules.warn_if_exposed(params.path, check.forecast.leaves.data or b"", ctx)

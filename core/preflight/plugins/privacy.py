@@ -53,7 +53,7 @@ async def _is_public_on_windows(path: str, ctx: TaskContext) -> bool:
     quiet = replace(ctx, review=NO_REVIEW, on_warning=_ignore)
     with suppress(PreflightError):
         # The module reads the permissions only of a file that differs.
-        check = await ctx.run_builtin("file", {"dest": path, "content": "\0"}, quiet, False)
+        check = await ctx.run.call_builtin("file", {"dest": path, "content": "\0"}, quiet, False)
         return not cast("_FileState", check.state).private
     return False
 

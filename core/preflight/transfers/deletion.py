@@ -86,7 +86,7 @@ def check_emptying(goal: Goal, dest: Tree, steps: Commit, ctx: TaskContext) -> N
 
 def _is_emptying_allowed(ctx: TaskContext) -> bool:
     name = Warn.FOLDER_EMPTIED
-    return name in ctx.ignored_warnings or ctx.warning_gate.policy.is_ignored(name)
+    return name in ctx.ignored_warnings or ctx.run.warning_gate.policy.is_ignored(name)
 
 
 def deletion_claims(args: Args) -> tuple[Claim, ...]:

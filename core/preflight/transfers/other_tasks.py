@@ -53,7 +53,7 @@ def named_by_others(goal: Goal, names: Sequence[str], ctx: TaskContext) -> set[s
 
 def is_named_by_others(path: str, ctx: TaskContext) -> bool:
     """Like :func:`named_by_others`, for a task that names the file itself."""
-    others = (effects for effects in ctx.planned_effects() if not _is_own(effects, ctx))
+    others = (effects for effects in ctx.run.planned_effects() if not _is_own(effects, ctx))
     return path_resource(path) in {change.resource for each in others for change in each.changes}
 
 
@@ -84,7 +84,7 @@ def set_by_others(
             if change.verb == "writes" and change.resource in names:
                 found[names[change.resource]] = replace(permissions, **unset)
 
-    planned = ctx.planned_effects()
+    planned = ctx.run.planned_effects()
     earlier = list(takewhile(lambda each: not _is_own(each, ctx), planned))
     if goal.build:
         for effects in filter(_may_change_content, earlier):
@@ -103,7 +103,7 @@ def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list
         return []
     written = {
         change.resource
-        for effects in ctx.planned_effects()
+        for effects in ctx.run.planned_effects()
         if _may_change_content(effects)
         for change in effects.changes
     }
@@ -169,7 +169,7 @@ def _changes_in(goal: Goal, ctx: TaskContext) -> list[Touch]:
     root = path_resource(goal.path)
     return [
         change
-        for effects in ctx.planned_effects()
+        for effects in ctx.run.planned_effects()
         if effects.reach == "declared"
         for change in effects.changes
         if change.path and change.verb != "deletes"

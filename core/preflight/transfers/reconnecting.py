@@ -33,6 +33,6 @@ async def reconnecting(read: Callable[[TaskContext], Awaitable[T]], ctx: TaskCon
                 if exc.reason not in CONNECTION_LOST:
                     raise
             ctx.note("the connection was lost: reconnecting")
-            ctx = replace(ctx, join_batch=None, batch_hashes=None)  # that batch has failed
+            ctx = replace(ctx, batch=None)  # that batch has failed
             await asyncio.sleep(pause_s)
         return await read(ctx)

@@ -154,7 +154,7 @@ async def upload_file(
     staged = await Staging(path, staging, {part: sha256}, ctx, remote=remote, old=old_files).fill()
     if listed:
         await expect_unwritten([listed])
-    await ctx.after_upload()
+    await ctx.pipeline.after_upload()
     if is_windows(ctx):
         await folders_of(ctx).commit_file(path, staged.root, part, mode)
     else:  # the file has just been verified, so it need not be read again

@@ -58,7 +58,7 @@ async def app_closed(name: str | None, ctx: TaskContext) -> AsyncGenerator[None]
             async with asyncio.timeout(_RELEASE_AFTER_FAILURE_S):
                 await _launcher("release", name, ctx)
         raise
-    ctx.on_changed()
+    ctx.pipeline.on_changed()
     if not _why_missing(name, held):
         expect(await _launcher("renew", name, ctx), f"cannot start the app {name}")
 

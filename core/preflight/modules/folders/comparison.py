@@ -206,7 +206,7 @@ async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Back
     edits = await now.edits_at_risk(plan.steps, ctx) if now.goal.app else []
     saved = await plan_savings(now.goal, now.dest, plan, edits, ctx)
     if edits:
-        is_stopped = ctx.dry_run or ctx.warning_gate.policy.is_error(Warn.APP_EDITS_SAVED)
+        is_stopped = ctx.dry_run or ctx.run.warning_gate.policy.is_error(Warn.APP_EDITS_SAVED)
         verb = "would move" if is_stopped else "move"
         ctx.warn(saving_warning(verb, edits, saved.root, replaces=bool(saved.older_copies)))
     return saved
@@ -346,7 +346,7 @@ def _taken_over(dropped: set[str], goal: Goal, ctx: TaskContext) -> set[str]:
     """Return those of the old build's entries that another task now writes or mirrors."""
     if not dropped:
         return set()
-    changes = [change for effects in ctx.planned_effects() for change in effects.changes]
+    changes = [change for effects in ctx.run.planned_effects() for change in effects.changes]
     written = {change.resource for change in changes if change.verb in ("writes", "replaces")}
     mirrored = {change.resource for change in changes if change.verb == "replaces"}
     mirrored -= {*containers(path_resource(goal.path)), path_resource(goal.path)}

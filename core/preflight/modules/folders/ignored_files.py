@@ -157,7 +157,7 @@ class IgnoredFiles:
             for name in surplus
             if (history := note.histories.get(self._key(name), if_unlisted))
         }
-        if ctx.warning_gate.policy.ignored_by_run >= _MIRRORING:
+        if ctx.run.warning_gate.policy.ignored_by_run >= _MIRRORING:
             self._removable = await self._versions_on_target(histories, ctx)
             return frozenset()
         self._removable = await self._applied_among(histories, ctx)

@@ -38,7 +38,7 @@ def holds_back_files(
 
 
 def is_forbidden(warning: Warn, ctx: TaskContext) -> bool:
-    return ctx.warning_gate.policy.is_error(warning) and warning not in ctx.ignored_warnings
+    return ctx.run.warning_gate.policy.is_error(warning) and warning not in ctx.ignored_warnings
 
 
 def kept_remark(names: Collection[str], folder: str, cause: str) -> NamedWarning:

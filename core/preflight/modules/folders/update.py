@@ -54,7 +54,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
     app = goal.app if found.plan.changes_content else None
     if ctx.review.is_enforced and not app and found.plan.can_lose_edits:
         found.plan.expect_unedited(await scan_dest(goal, ctx))
-    await ctx.after_upload()
+    await ctx.pipeline.after_upload()
     if app and build:
         await write_entries(found.dest, build.installed.together_with(build.wanted), ctx)
 
@@ -72,7 +72,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
                         sent_bytes = (sent_bytes or 0) + staged.sent_bytes
                 found = now
             saved = await plan_saving(now, found.plan, ctx)
-            if error := ctx.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
+            if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
                 raise error  # nothing is swapped yet, so the old build starts again with its data
         elif goal.backup or goal.set_aside:
             # Somebody may have copied a file to the name of a new one during the upload.

@@ -24,7 +24,7 @@ def unwanted_packages(ctx: TaskContext) -> set[str]:
 def _claims(ctx: TaskContext, aspect: str) -> list[tuple[str, object]]:
     return [
         (str(claim.subject[1]), claim.value)
-        for effects in ctx.planned_effects()
+        for effects in ctx.run.planned_effects()
         for claim in effects.claims or ()
         if claim.subject[0] == "package" and claim.aspect == aspect
     ]

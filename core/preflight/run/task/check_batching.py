@@ -43,6 +43,7 @@ from preflight.interfaces.module import (
     CheckResult,
     JoinBatch,
     Module,
+    SharedTrip,
     TaskContext,
 )
 from preflight.interfaces.target import (
@@ -165,7 +166,7 @@ async def check_batch(
     fails.
     """
     if known is not None and len(batch) == 1:
-        return [await _check_or_error(batch[0], known, None)]
+        return [await _check_or_error(batch[0], SharedTrip(known, []) if known else None)]
     try:
         async with asyncio.timeout(_TIMEOUT_S):
             outcomes = await _run_batch(batch, known)
@@ -180,7 +181,7 @@ async def check_batch(
 
 async def check_alone(prepared: PreparedCheck) -> Outcome:
     """Run a check in its task's turn, where only a cancel stops it."""
-    return await _check_or_error(prepared, None, None)
+    return await _check_or_error(prepared, None)
 
 
 async def request_of(batch: Sequence[PreparedCheck]) -> Query | None:
@@ -205,7 +206,7 @@ async def _run_batch(
     answers: Sequence[Answer | None] | PreflightError | None
     async with asyncio.TaskGroup() as group:
         checks = [
-            group.create_task(_check_or_error(prepared, request.submit, hashes))
+            group.create_task(_check_or_error(prepared, SharedTrip(request.submit, hashes)))
             for prepared, request in zip(batch, requests, strict=True)
         ]
         for check, request in zip(checks, requests, strict=True):
@@ -214,7 +215,7 @@ async def _run_batch(
         submitted = [pending for pending in requests if pending.query.done()]
         try:
             queries = [pending.query.result() for pending in submitted]
-            ctx = replace(batch[0].ctx, join_batch=known)
+            ctx = replace(batch[0].ctx, batch=SharedTrip(known, hashes) if known else None)
             answers = await _send(ctx, queries, sorted(hashes))
         except PreflightError as exc:
             answers = exc
@@ -229,10 +230,8 @@ async def _run_batch(
     return None if answers is None else [check.result() for check in checks]
 
 
-async def _check_or_error(
-    prepared: PreparedCheck, join: JoinBatch | None, hashes: list[str] | None
-) -> Outcome:
-    ctx = replace(prepared.ctx, join_batch=join, batch_hashes=hashes)
+async def _check_or_error(prepared: PreparedCheck, trip: SharedTrip | None) -> Outcome:
+    ctx = replace(prepared.ctx, batch=trip)
     try:
         return await prepared.module.check(prepared.args, ctx)
     except PreflightError as exc:

@@ -108,9 +108,9 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
     def _fail_for_warnings(self) -> None:
         """Raise if the task has given a warning that is set to ``error``."""
-        if error := self.ctx.warning_gate.task_error(self.ctx.target.name, self.ctx.task):
+        if error := self.ctx.run.warning_gate.task_error(self.ctx.target.name, self.ctx.task):
             if self.changed:
-                self.ctx.on_changed()
+                self.ctx.pipeline.on_changed()
             raise error
 
     def _checked(self, result: ItemResult) -> None:
@@ -128,7 +128,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
     async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
         ctx = self.scheduler.context_for(item.index)
-        async with lock_resources(ctx.machine, checked.resources, ctx.note) as had_to_wait:
+        async with lock_resources(ctx.run.machine, checked.resources, ctx.note) as had_to_wait:
             may_reuse = not had_to_wait and self.review.may_reuse_check
             state = checked.reusable_state if may_reuse else None
             second_check = None
@@ -139,7 +139,9 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                     self._applied(replace(result, changed=False))
                     return
                 state = second_check.state  # read under the lock, so it is current
-                if error := ctx.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
+                if error := ctx.run.warning_gate.item_error(
+                    ctx.target.name, ctx.task, ctx.item_index
+                ):
                     self._applied(ItemResult(index=item.index, failure=error))
                     return
             is_last = len(self.scheduler.started) == len(self.to_apply)

@@ -231,7 +231,7 @@ class CommandModule:
             if finished and spec.register:
                 results.commands[index] = finished[0]
             if finished and self._reports_change(index, finished[0]):
-                ctx.on_changed()
+                ctx.pipeline.on_changed()
         if spec.failed_when is not None and results.evaluate(spec.failed_when, index, finished[0]):
             raise ModuleError(f"{applied.message} (failed_when: {spec.failed_when})")
         if spec.changed_when is None:

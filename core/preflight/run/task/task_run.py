@@ -30,6 +30,8 @@ from preflight.interfaces.module import (
     ItemResult,
     ItemsModule,
     Module,
+    PipelineHooks,
+    RunEnvironment,
     TaskContext,
     VerificationError,
 )
@@ -328,39 +330,50 @@ class TaskRun:
         folders = self._spec.folders(context.playbook)
         return TaskContext(
             target=context.target,
+            emit=context.emit,
+            dry_run=context.dry_run or context.only_checks,
+            unapplied=self._unapplied,
+            mask=context.mask,
+            transfers=context.transfers,
+            run=self._run_environment(),
             task=self._spec.key,
             scope=cancel_scope,
-            emit=context.emit,
             output=self.report.output.add,
             review=self._review,
             folder=folders[0],
             source_folders=folders,
-            dry_run=context.dry_run or context.only_checks,
-            is_first_check=context.only_checks and not context.dry_run,
-            unapplied=self._unapplied,
-            planned_effects=partial(_planned_effects, context),
-            render=None if items.is_loop else items.renderer_for_module(0),
-            item_output=self.report.output.for_item,
             become=self._become(),
-            mask=context.mask,
-            transfers=context.transfers,
             used_secrets=items.secrets,
-            run_has_secrets=context.has_secrets,
-            machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
+            ignored_warnings=self._spec.ignored_warnings,
+            pipeline=self._pipeline_hooks(),
+            render=None if items.is_loop else items.renderer_for_module(0),
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
+            on_result=self._results.record,
+            on_lost_command=self.report.lost_commands.add,
+            on_sent=self.report.note_sent,
+        )
+
+    def _run_environment(self) -> RunEnvironment:
+        context = self._context
+        return RunEnvironment(
+            machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
+            is_first_check=context.only_checks and not context.dry_run,
+            has_secrets=context.has_secrets,
+            planned_effects=partial(_planned_effects, context),
+            warning_gate=context.warning_gate,
+            gallery=context.gallery,
+            on_picture=context.on_picture,
+            call_builtin=partial(_run_builtin, context.modules),
+        )
+
+    def _pipeline_hooks(self) -> PipelineHooks:
+        return PipelineHooks(
+            on_source=self._inputs.source_watch.note,
             before_change=self._journal.note_on_target,
             after_upload=partial(self._journal.note_on_target, is_late=True),
             on_changed=self.report.note_change,
-            on_sent=self.report.note_sent,
-            on_lost_command=self.report.lost_commands.add,
-            on_source=self._inputs.source_watch.note,
             seconds_left=self._seconds_left,
-            gallery=context.gallery,
-            on_picture=context.on_picture,
-            on_result=self._results.record,
-            run_builtin=partial(_run_builtin, context.modules),
-            warning_gate=context.warning_gate,
-            ignored_warnings=self._spec.ignored_warnings,
+            item_output=self.report.output.for_item,
         )
 
     def _item_context(self, ctx: TaskContext, index: int) -> TaskContext:
@@ -493,7 +506,7 @@ async def _run_builtin(
     module = modules.builtin(name)
     check = await module.check(args, ctx)
     if apply and check.needs_change:
-        async with lock_resources(ctx.machine, check.resources, ctx.note) as had_to_wait:
+        async with lock_resources(ctx.run.machine, check.resources, ctx.note) as had_to_wait:
             state = check.state if check.reusable and not had_to_wait else None
             await module.apply(args, replace(ctx, checked_state=state))
     return check

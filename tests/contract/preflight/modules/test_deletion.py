@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from preflight.errors import EmptySourceError, ModuleError
+from preflight.interfaces.module import RunEnvironment
 from preflight.modules import archive, file, shell, sync
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
@@ -23,7 +24,7 @@ async def test_spares_what_other_tasks_manage(bench, tmp_path):
         file.BUILTIN.effects({"dest": f"{dest}/etc/app.ini"}),
         shell.BUILTIN.effects({"creates": f"{dest}/built"}),
     ]
-    bench.change_context(planned_effects=lambda: planned)
+    bench.change_context(run=RunEnvironment(planned_effects=lambda: planned))
     await bench.converge("sync", **task)
     files = {name: data for name, data in read_tree(dest).items() if data is not None}
     assert files == {**spared, "shared/own": b""}

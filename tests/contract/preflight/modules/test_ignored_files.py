@@ -12,6 +12,7 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningGate
+from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.transfers import Transfers
 from preflight.notes.folders import (
     REMOVED,
@@ -115,7 +116,9 @@ def forbid(bench, *warnings):
     """Make the warnings errors, and return the list that collects the task's events."""
     gate, events = WarningGate(), []
     gate.policy = WarningPolicy(dict.fromkeys(warnings, "error"))
-    bench.change_context(warning_gate=gate, emit=partial(collect, bench, events))
+    bench.change_context(
+        run=RunEnvironment(warning_gate=gate), emit=partial(collect, bench, events)
+    )
     return events
 
 
@@ -193,7 +196,7 @@ def upload(sync, copy, bench, tmp_path):
         for name in players:
             events, dest = forbid(bench, "older_version"), tmp_path / name
             if on_purpose:
-                gate = bench.ctx.warning_gate
+                gate = bench.ctx.run.warning_gate
                 gate.policy = gate.policy.ignoring(["older_version"])
             if module == "sync":
                 await sync(checkout, dest=str(dest))

@@ -7,6 +7,7 @@ import pytest
 
 from preflight.errors import ModuleError, SourceError, TargetError, TargetUnreachable
 from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.transfers import Transfers
 from preflight.targets.posix.files import temporary_name
 from preflight.transfers.posix import PosixFolders
@@ -200,7 +201,9 @@ async def test_single_file_warns_if_it_cannot_become_executable(bench, script, o
         assert not (await bench.check("file", **task, **params)).needs_change
     assert not bench.lines
     if obstacle == "other task":
-        bench.change_context(planned_effects=lambda: [Effects(on_path("writes", str(script)))])
+        bench.change_context(
+            run=RunEnvironment(planned_effects=lambda: [Effects(on_path("writes", str(script)))])
+        )
     elif obstacle == "old review":
         bench.change_context(transfers=Transfers(has_old_review=True))
     else:

@@ -5,6 +5,7 @@ import subprocess
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.interfaces.module import RunEnvironment
 from preflight.modules.system_package import BUILTIN
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.rpm_archive import RpmArchive
@@ -82,7 +83,7 @@ async def test_virtual_package_and_an_upgrade_that_respects_other_tasks(bench, a
     archive.publish("pfone", "2.0", Provides="pfvirtual", Depends="pfpin")
     assert not (await bench.check("system_package", packages=["pfvirtual"])).needs_change
     other = BUILTIN.effects({"packages": ["pflib", {"name": "pfpin", "version": "1.0"}]})
-    bench.change_context(planned_effects=lambda: [other])
+    bench.change_context(run=RunEnvironment(planned_effects=lambda: [other]))
     await bench.apply("system_package", upgrade=True, autoremove=True)
     assert installed(archive) == {"pfpin": "ii 1.0", "pflib": "ii 1.0", "pfone": "ii 2.0"}
 

@@ -14,6 +14,7 @@ from preflight.errors import ModuleError, PreflightError, TargetUnreachable
 from preflight.events import TargetOpCancelled, TransferProgress
 from preflight.interfaces import transfers
 from preflight.interfaces.effects import Effects, on_path
+from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.target import UNCONFIRMED, KillReport
 from preflight.transfers import listed_files, saved_source, staging
 from preflight.transfers.posix import PosixFolders
@@ -432,7 +433,9 @@ async def test_mode_stays_if_the_source_does_not_decide_it(bench, task, program)
 @pytest.mark.parametrize("obstacle", ["other task", "old review", "setuid", "disk"])
 async def test_warns_of_a_program_that_stays_as_it_is(bench, task, program, obstacle, monkeypatch):
     if obstacle == "other task":
-        bench.change_context(planned_effects=lambda: [Effects(on_path("writes", str(program)))])
+        bench.change_context(
+            run=RunEnvironment(planned_effects=lambda: [Effects(on_path("writes", str(program)))])
+        )
     elif obstacle == "old review":
         bench.change_context(transfers=transfers.Transfers(has_old_review=True))
     elif obstacle == "setuid":

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from preflight.events import Change
-from preflight.interfaces.module import TaskContext
+from preflight.interfaces.module import RunEnvironment, TaskContext
 from preflight.modules import BUILTINS, cron
 from preflight.modules.windows import registry, scheduled_task, service, shortcut
 from preflight.modules.windows.support.task_xml import Task, write_task
@@ -68,7 +68,7 @@ WITHOUT_FREE_TEXT = """archive assert automatic_logon chocolatey_package debug d
 
 
 def context(**fields):
-    ctx = SimpleNamespace(**{"mask": str, "used_secrets": (), "run_has_secrets": False, **fields})
+    ctx = SimpleNamespace(**{"mask": str, "used_secrets": (), "run": RunEnvironment(), **fields})
     ctx.hide_replaced_secrets = lambda changes: TaskContext.hide_replaced_secrets(ctx, changes)
     return ctx
 
@@ -87,14 +87,18 @@ def test_every_module_is_covered():
 @pytest.mark.parametrize(("name", "args", "state"), CASES)
 def test_old_text_is_shown_only_in_a_project_without_secrets(name, args, state):
     assert OLD in shown(name, args, state)
-    assert OLD not in shown(name, args, state, run_has_secrets=True)
+    assert OLD not in shown(name, args, state, run=RunEnvironment(has_secrets=True))
 
 
 def test_numbers_and_lists_of_folders_stay_visible():
     number = {"path": KEY, "values": {"Feed": 1}}
-    assert "dword 4242" in shown("registry", number, value(4242, "DWord"), run_has_secrets=True)
+    assert "dword 4242" in shown(
+        "registry", number, value(4242, "DWord"), run=RunEnvironment(has_secrets=True)
+    )
     folders = {"name": "Feed", "remove": "C:\\old"}
-    assert "old" in shown("environment", folders, value("C:\\old;C:\\b"), run_has_secrets=True)
+    assert "old" in shown(
+        "environment", folders, value("C:\\old;C:\\b"), run=RunEnvironment(has_secrets=True)
+    )
 
 
 def test_whatever_a_secret_replaces_is_hidden():
@@ -146,7 +150,7 @@ async def test_old_text_of_a_real_file(tmp_path, name, args, mode):
     path.write_text(f'environment="FEED={OLD}" {SSH_KEY}\n')
     path.chmod(mode)
     async with workbench(tmp_path) as bench:
-        bench.change_context(run_has_secrets=True)
+        bench.change_context(run=RunEnvironment(has_secrets=True))
         check = await bench.check(name, **args, **{"dest" if name == "file" else "path": str(path)})
     assert OLD in str(check.changes)
     assert OLD not in str(bench.ctx.visible_changes(check))
