@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from preflight.events.codec import decode, encode, to_json
 from preflight.events.types import (
+    NO_FACTS,
     AnyEvent,
     Basis,
     By,
@@ -28,6 +29,7 @@ from preflight.events.types import (
     ItemFinished,
     LastChange,
     Line,
+    MessageFacts,
     NewerCommit,
     NotedHalts,
     Outlook,
@@ -78,6 +80,7 @@ from preflight.events.types import (
 )
 
 __all__ = [
+    "NO_FACTS",
     "AnyEvent",
     "Basis",
     "By",
@@ -97,6 +100,7 @@ __all__ = [
     "ItemFinished",
     "LastChange",
     "Line",
+    "MessageFacts",
     "NewerCommit",
     "NotedHalts",
     "Outlook",

@@ -132,6 +132,30 @@ class TaskOutput(Event, frozen=True, kw_only=True, tag="task_output"):
     item: str = ""
 
 
+class MessageFacts(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What a result's message says, for the code that has to know.
+
+    With an ``outcome``, the message is about a ``command``, which is empty for a script that it
+    does not quote. ``nothing_to_do`` is the outcome of a guard such as ``unless``.
+    ``is_cut`` means that the message quotes only the beginning of something.
+    ``left_out`` names the recommended packages that are not installed.
+    ``stopped_by`` says how the earlier task ended whose end has skipped this one.
+    """
+
+    outcome: Literal["", "would_run", "ran", "nothing_to_do"] = ""
+    command: str = ""
+    is_cut: bool = False
+    left_out: str = ""
+    stopped_by: Literal["", "failure", "cancel"] = ""
+
+    @property
+    def runs_command(self) -> bool:
+        return self.outcome in ("would_run", "ran")
+
+
+NO_FACTS = MessageFacts()
+
+
 class ItemFinished(Event, frozen=True, kw_only=True, tag="item_finished"):
     """The result of one loop item, emitted exactly once; ``index`` counts from 0.
 
@@ -144,7 +168,9 @@ class ItemFinished(Event, frozen=True, kw_only=True, tag="item_finished"):
     label: str = ""
     reason: str = ""
     message: str = ""
+    message_facts: MessageFacts = NO_FACTS
     error: str = ""
+    error_so_far: str | None = None
     changes: list[Change] = []
     needs_restart: bool | None = None
     never_started: bool = False
@@ -211,6 +237,7 @@ class Outlook(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     waits_for: list[str] = []
     intent: str = ""
+    intent_facts: MessageFacts = NO_FACTS
     builds_on: list[str] = []
     needs: list[str] = []
     deletes: list[str] = []
@@ -237,6 +264,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     Of ``to_send_bytes``, reuse and compression are expected to save ``to_save_bytes``, and old
     versions may reduce another ``to_update_bytes`` by an unknown amount. ``held_back`` is the error
     for which the task has left out a change without failing, so the target is not up to date.
+    ``error_so_far`` is set if the task only waits: its check has failed with this error, which the
+    earlier changes of a dry run may resolve.
     """
 
     status: Status
@@ -245,7 +274,9 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     index: int = -1
     reason: str = ""
     message: str = ""
+    message_facts: MessageFacts = NO_FACTS
     error: str = ""
+    error_so_far: str | None = None
     output_tail: list[str] = []
     elapsed_ms: float = 0
     changes: list[Change] = []
