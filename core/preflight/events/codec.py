@@ -53,12 +53,17 @@ def decode(line: bytes) -> AnyEvent | None:
 
     This lets readers skip event types added by a newer engine.
     """
-    try:
-        event = _decoder().decode(line)
-    except (msgspec.DecodeError, UnicodeDecodeError):
-        return None
+    event = decode_as_stored(line)
     if isinstance(event, EventWithFacts) and not event.has_facts:
         from preflight.events.from_text import with_facts  # its patterns would slow every start
 
         return with_facts(event)
     return event
+
+
+def decode_as_stored(line: bytes) -> AnyEvent | None:
+    """Like :func:`decode`, but without filling the fields that an older release did not write."""
+    try:
+        return _decoder().decode(line)
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        return None

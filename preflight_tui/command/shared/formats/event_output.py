@@ -14,6 +14,7 @@ from typing import TextIO
 from preflight.errors import EXIT_BUG
 from preflight.events import Event, RunFinished, decode, encode
 from preflight.events.bus import Sink
+from preflight.events.codec import decode_as_stored
 from preflight.records.run_folders import PastRun
 from preflight.request import stored_overrides
 from preflight.run.link.client import LinkClient, LinkError
@@ -113,7 +114,7 @@ def _is_watched() -> bool:
 def print_record(lines: Iterable[bytes], args: Namespace, run: PastRun | None = None) -> int:
     """Print the events of a run record, skipping lines that cannot be decoded."""
     sink = _sink_for_record(run, args, is_replay=True)
-    for event in _events(lines):
+    for event in _events(lines, args):
         sink(event)
     return 0
 
@@ -132,7 +133,7 @@ async def _follow(run: PastRun, args: Namespace) -> int:
         link = await LinkClient.connect(run.folder)
     except LinkError:
         with run.record.open("rb") as lines:
-            for event in _events(lines):
+            for event in _events(lines, args):
                 sink(event)
         if run.finished is not None:
             return run.finished.exit_code
@@ -140,7 +141,7 @@ async def _follow(run: PastRun, args: Namespace) -> int:
         return EXIT_BUG
     try:
         async for batch in link.batches():
-            for event in _events(batch):
+            for event in _events(batch, args):
                 sink(event)
                 if isinstance(event, RunFinished):
                     return event.exit_code
@@ -158,8 +159,9 @@ def _sink_for_record(run: PastRun | None, args: Namespace, *, is_replay: bool) -
     return hiding_plain_secrets(sink, stored_overrides(run.folder))
 
 
-def _events(lines: Iterable[bytes]) -> Iterator[Event]:
-    return (event for event in map(decode, lines) if event is not None)
+def _events(lines: Iterable[bytes], args: Namespace) -> Iterator[Event]:
+    read = decode_as_stored if args.output == "json" else decode
+    return (event for event in map(read, lines) if event is not None)
 
 
 class _Heartbeat:
