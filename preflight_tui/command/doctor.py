@@ -111,9 +111,10 @@ def _print_result(result: StepResult) -> None:
 
 
 def _to_json(report: Report) -> dict[str, object]:
+    fields = ("step", "status", "elapsed_ms", "detail", "remedy")
     return {
         "name": report.host.name,
         "connection": _describe_transport(report.host),
         "passed": report.passed,
-        "steps": report.results,
+        "steps": [{name: getattr(result, name) for name in fields} for result in report.results],
     }

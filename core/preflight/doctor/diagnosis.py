@@ -62,12 +62,14 @@ class _Timeline:
         while next(reversed(self._started)) != (step, server):
             self._started.popitem()
 
-    def finish(self, report: Report, status: Status, detail: str = "") -> None:
+    def finish(
+        self, report: Report, status: Status, detail: str = "", error: Exception | None = None
+    ) -> None:
         """Add the steps to the report, the last one with this outcome."""
         for ((step, server), started), (_, ended) in pairwise(self._started.items()):
             report.add(step, "ok", server, ended - started)
         (step, _), started = self._started.popitem()
-        report.add(step, status, detail, time.monotonic() - started)
+        report.add(step, status, detail, time.monotonic() - started, error)
 
 
 async def connect(report: Report, stack: AsyncExitStack) -> Target | None:
@@ -81,7 +83,7 @@ async def connect(report: Report, stack: AsyncExitStack) -> Target | None:
             async with _probe(report.host):
                 await stack.enter_async_context(target)
     except PreflightError as exc:
-        timeline.finish(report, "failed", exc.message)
+        timeline.finish(report, "failed", exc.message, exc)
         return None
     except asyncio.CancelledError:
         timeline.finish(report, "cancelled")

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from typing import Literal
 
 import msgspec
 
 from preflight.advice import Advice
-from preflight.errors import PreflightError, TargetError
+from preflight.errors import PreflightError, Reason, TargetError
 from preflight.events import TargetInfo
 from preflight.events.masking import Secrets
 from preflight.interfaces.target import STOP_TIMEOUT_S
 from preflight.plan.secrets import host_secrets
 from preflight.project.inventory.hosts import Host
-from preflight.scripting import antivirus
+from preflight.scripting.antivirus import BlockedError
 from preflight.system.cancellation import run_shielded
 
 Status = Literal["ok", "warning", "failed", "skipped", "cancelled"]
@@ -84,6 +84,14 @@ def _only_password(host: Host) -> bool:
     return bool(host.password) and not host.private_key
 
 
+def _causes(error: BaseException | None) -> Iterator[PreflightError]:
+    """Yield our errors among ``error`` and those that it was raised from."""
+    while error is not None:
+        if isinstance(error, PreflightError):
+            yield error
+        error = error.__cause__
+
+
 class StepResult(msgspec.Struct, frozen=True):
     """The outcome of one step. Failures and warnings may have a ``remedy``."""
 
@@ -92,6 +100,7 @@ class StepResult(msgspec.Struct, frozen=True):
     elapsed_ms: int
     detail: str
     remedy: str
+    reason: Reason | None = None
 
 
 class LimitationError(Exception):
@@ -115,17 +124,27 @@ class Report:
         """Whether no step failed or was cancelled."""
         return not any(result.status in ("failed", "cancelled") for result in self.results)
 
-    def add(self, step: str, status: Status, detail: str = "", elapsed_s: float = 0) -> None:
-        """Record the result of a step."""
+    def add(
+        self,
+        step: str,
+        status: Status,
+        detail: str = "",
+        elapsed_s: float = 0,
+        error: Exception | None = None,
+    ) -> None:
+        """Record the result of a step, which ``error`` may have ended."""
         remedy = ""
         if status in ("failed", "warning"):
             remedy = remedy_for(step, self.host.transport, windows=self.windows)
             if step == "login" and self.host.transport == "ssh" and _only_password(self.host):
                 remedy = _PASSWORD_LOGIN
-            if antivirus.HELP in detail:
+            if any(isinstance(cause, BlockedError) for cause in _causes(error)):
                 remedy = _ANTIVIRUS
         detail = self.secrets.mask(detail)
-        self.results.append(StepResult(step, status, round(elapsed_s * 1000), detail, remedy))
+        reason = next((cause.reason for cause in _causes(error)), None)
+        self.results.append(
+            StepResult(step, status, round(elapsed_s * 1000), detail, remedy, reason)
+        )
         if self.on_result is not None:
             self.on_result(self.results[-1])
 
@@ -133,19 +152,20 @@ class Report:
         """Time a step, record the detail that it returns or its error, and return its success."""
         started = time.monotonic()
         status: Status
+        error: Exception | None = None
         try:
             async with asyncio.timeout(limit_s):
                 status, detail = "ok", await work
         except LimitationError as exc:
-            status, detail = "warning", str(exc)
+            status, detail, error = "warning", str(exc), exc
         except PreflightError as exc:
-            status, detail = "failed", exc.message
+            status, detail, error = "failed", exc.message, exc
         except TimeoutError:
             status, detail = "failed", f"timed out{Advice.ALLOW_LONGER_STEP}"
         except asyncio.CancelledError:
             self.add(step, "cancelled", "", time.monotonic() - started)
             raise
-        self.add(step, status, detail, time.monotonic() - started)
+        self.add(step, status, detail, time.monotonic() - started, error)
         return status != "failed"
 
     async def clean_up(self, resource: str, removal: Awaitable[None], limit_s: float) -> None:

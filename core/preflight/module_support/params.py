@@ -49,7 +49,7 @@ Account = (
 Access = dict[str, Literal["read", "modify", "full"]]
 """The minimum access that each Windows account or group must have."""
 
-_AS_TEXT = re.compile(r".* must be a string\b.*, got a (map|list)").fullmatch
+_JSON_HINT = ": for JSON, write {{ … | tojson }}"
 T = TypeVar("T", bound=msgspec.Struct)
 
 
@@ -73,10 +73,10 @@ def describe_violations(
 ) -> str:
     """Describe how the params violate ``kind``; ``templates`` allows unrendered values."""
     errors = violations(dict(args), kind, templates=templates)
-    messages = (f"{json_pointer(error.path)[1:]} {error.message}".strip() for error in errors)
     return "; ".join(
-        f"{error}: for JSON, write {{{{ … | tojson }}}}" if _AS_TEXT(error) else error
-        for error in messages
+        f"{json_pointer(error.path)[1:]} {error.message}".strip()
+        + (_JSON_HINT if error.needs_text else "")
+        for error in errors
     )
 
 

@@ -18,7 +18,7 @@ from preflight.errors import ConfigError
 from preflight.events import PluginFile, PluginPlace
 from preflight.parsing.suggest import did_you_mean
 from preflight.plugins.exec_errors import ON_WINDOWS, SUFFIXES, not_executable_reason
-from preflight.project.actions.remote import locate
+from preflight.project.actions.remote import NotFetchedError, locate
 from preflight.project.inventory.hosts import PROCESSORS
 from preflight.system.accounts import mode_allows
 
@@ -66,11 +66,8 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     ref: str = ""
     builds: tuple[DiscoveredPlugin, ...] = ()
     launcher: tuple[str, ...] = ()
-
-    @property
-    def is_unfetched(self) -> bool:
-        """Whether it comes from Git, and only needs ``plugin fetch``."""
-        return bool(self.ref) and "has not been fetched" in self.problem
+    is_unfetched: bool = False
+    """Whether it comes from Git, and only needs ``plugin fetch``."""
 
 
 class SkippedFile(msgspec.Struct, frozen=True, kw_only=True):
@@ -196,9 +193,15 @@ def locate_git_plugins(
         try:
             folder = locate(ref, project, "plugin")
         except ConfigError as exc:
-            path, problem = Path(f"{PREFIX}{name}"), f"plugin {name}: {exc}"
             missing.append(
-                DiscoveredPlugin(name=name, path=path, source=ref, ref=ref, problem=problem)
+                DiscoveredPlugin(
+                    name=name,
+                    path=Path(f"{PREFIX}{name}"),
+                    source=ref,
+                    ref=ref,
+                    problem=f"plugin {name}: {exc}",
+                    is_unfetched=isinstance(exc, NotFetchedError),
+                )
             )
         else:
             folders.append(SearchDirectory(folder=folder, source=ref, only=name))

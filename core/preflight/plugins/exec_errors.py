@@ -51,11 +51,16 @@ def not_executable_reason(path: Path, *, windows: bool = ON_WINDOWS) -> str:
         return "" if runnable else "neither an .exe nor a Python script"
     if os.access(path, os.X_OK):
         return ""
+    if needs_chmod(path):
+        return f"not executable: chmod +x {path}"
     if not _is_program(path):
         return "not a program: it has no #! line"
-    if path.stat().st_mode & 0o111:
-        return "execution denied: check its owner and the file system's mount options"
-    return f"not executable: chmod +x {path}"
+    return "execution denied: check its owner and the file system's mount options"
+
+
+def needs_chmod(path: Path) -> bool:
+    """Return whether an existing file is a program that nobody has the permission to execute."""
+    return not ON_WINDOWS and _is_program(path) and not path.stat().st_mode & 0o111
 
 
 def describe_start_error(exc: OSError, path: Path) -> str:

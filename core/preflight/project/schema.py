@@ -64,6 +64,8 @@ class Violation(NamedTuple):
     path: KeyPath
     message: str
     key: bool = False
+    needs_text: bool = False
+    """Whether a map or list stands where text belongs, and the message has no hint for that."""
 
 
 def is_lone_template(value: object) -> bool:
@@ -280,9 +282,7 @@ def _explain(
             for entry in inner:
                 yield from _explain(entry, extra_keys, templates)
         case "type" | "anyOf":
-            yield Violation(
-                path, _wrong_type(schema, instance, templates, path[-1] if path else "")
-            )
+            yield _wrong_type(path, schema, instance, templates)
         case _:
             message = str(error.message)
             if description := schema.get("description"):
@@ -350,27 +350,37 @@ def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:
     return matching[0] if len(matching) == 1 else []
 
 
-def _wrong_type(schema: dict[str, object], instance: object, templates: bool, key: object) -> str:
+def _wrong_type(
+    path: KeyPath, schema: dict[str, object], instance: object, templates: bool
+) -> Violation:
+    key = path[-1] if path else ""
     if key == "remote_src" and isinstance(instance, bool):
         fix = "move the path from src to here; for a URL, use 'download' first"
-        return f"must be a path on the target, not yes or no; {fix if instance else 'remove it'}"
+        fix = fix if instance else "remove it"
+        return Violation(path, f"must be a path on the target, not yes or no; {fix}")
     branches = cast("list[dict[str, object]]", schema.get("anyOf", [schema]))
     branches = [option for option in branches if option.get("type") != "null"] or branches
     kinds = [str(branch.get("type", "")) for branch in branches]
     descriptions = [_describe_schema(branch, example=instance is not None) for branch in branches]
     is_number = type(instance) in (int, float)
     if kinds == ["string"] and is_number and not _schema_errors(str(instance), schema):
-        return "must be a string, got a number; put it in quotes"  # the value may be secret
-    if kinds == ["string"] and type(instance) in (list, dict):
+        # The value is not shown, as it may be secret.
+        return Violation(path, "must be a string, got a number; put it in quotes")
+    is_collection = type(instance) in (list, dict)
+    if kinds == ["string"] and is_collection:
         descriptions = [_TYPES["string"]]  # the expected format would only distract
     description = schema.get("description") if "anyOf" in schema else None
     if "number" in kinds and "integer" in kinds:
         descriptions.remove(_TYPES["integer"])  # "a number" covers it
     expected = str(description or " or ".join(option for option in descriptions if option))
-    hint = _type_hint(kinds, expected, instance, templates, key) or _typo_hint(
-        instance, branches[0]
-    )
-    return f"must be {expected}, got {_describe_value(instance)}{hint}"
+    lists = (branch for branch in branches if branch.get("type") == "array")
+    is_explained = any(map(_example, branches)) or any("description" in each for each in lists)
+    hint = _type_hint(kinds, instance, templates, key, is_explained=is_explained)
+    hint = hint or _typo_hint(instance, branches[0])
+    is_free_text = kinds[0] == "string" and not {"description", "enum"} & branches[0].keys()
+    takes_text = not description and (is_free_text or kinds == ["string"])
+    message = f"must be {expected}, got {_describe_value(instance)}{hint}"
+    return Violation(path, message, needs_text=takes_text and is_collection and not hint)
 
 
 def _describe_schema(schema: dict[str, object], *, example: bool) -> str:
@@ -391,7 +401,7 @@ def _example(schema: dict[str, object]) -> str:
 
 
 def _type_hint(
-    kinds: list[str], expected: str, instance: object, templates: bool, key: object
+    kinds: list[str], instance: object, templates: bool, key: object, *, is_explained: bool
 ) -> str:
     if not templates and is_lone_template(instance):
         return "; templates are not allowed here"
@@ -399,9 +409,9 @@ def _type_hint(
         return "; put text with { } in quotes"
     if "boolean" in kinds and str(instance).lower() in _YAML_BOOLEANS:
         return "; only true and false are booleans"
-    if "array" in kinds and isinstance(instance, dict) and " such as " not in expected:
+    if "array" in kinds and isinstance(instance, dict) and not is_explained:
         return "; begin each entry with '- '"
-    if "array" in kinds and isinstance(instance, str) and " such as " not in expected:
+    if "array" in kinds and isinstance(instance, str) and not is_explained:
         return _list_hint(instance, is_command=key in _COMMAND_LINES)
     if ("integer" in kinds or "number" in kinds) and isinstance(instance, str):
         return _number_hint(instance)

@@ -16,7 +16,6 @@ from html import unescape
 
 from preflight.errors import PreflightError, Reason, TargetError
 
-HELP = "(preflight help antivirus)"
 LOG_DELAY_S = 2.0
 """The time that Defender gets to write its event."""
 _LOOKUP_S = 15.0
@@ -41,7 +40,7 @@ class BlockedError(TargetError):
 
     def __init__(self, event: str, detection: str, reason: Reason = Reason.ANTIVIRUS) -> None:
         name = f": Defender reports {detection}" if detection else ""
-        super().__init__(f"antivirus software {event}{name} {HELP}", reason)
+        super().__init__(f"antivirus software {event}{name} (preflight help antivirus)", reason)
         self.detection = detection
 
 

@@ -54,11 +54,19 @@ class Configuration(StrEnum):
     UP_TO_DATE = "up_to_date"
 
     @property
+    def needs_apply(self) -> bool:
+        return self in (self.BEHIND, self.PENDING)
+
+    @property
+    def needs_check(self) -> bool:
+        return self in (self.UNKNOWN, self.EDITED, self.UNCHECKED)
+
+    @property
     def word(self) -> str:
         """What people read. It says what to do, and the reason has the detail."""
-        if self in (self.BEHIND, self.PENDING):
+        if self.needs_apply:
             return "to apply"
-        if self in (self.UNKNOWN, self.EDITED, self.UNCHECKED):
+        if self.needs_check:
             return "to check"
         return self.value.replace("_", " ")
 

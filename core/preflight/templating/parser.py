@@ -91,7 +91,7 @@ def parse_file(
 def check_template_file(text: str, names: tuple[str, ...]) -> tuple[int, str]:
     """Return the line and message of a template file's first error, or ``(0, "")``.
 
-    An unknown fact is an error too, reported with line 0.
+    An unknown fact is an error too, at the first line that has its name, or else at line 0.
     """
     try:
         tree = _parse_with_fallback(FILES, text, names)
@@ -99,7 +99,10 @@ def check_template_file(text: str, names: tuple[str, ...]) -> tuple[int, str]:
         return exc.lineno, explain(exc, text, in_file=True)
     except RecursionError:
         return 1, "is nested too deeply"
-    return 0, next(unknown_facts(tree), "")
+    if fact := next(unknown_facts(tree), None):
+        before, found, _ = text.partition(fact.name)
+        return before.count("\n") + 1 if found else 0, fact.message
+    return 0, ""
 
 
 def _parse(dialect: Dialect, source: str, names: tuple[str, ...] = ()) -> nodes.Template:

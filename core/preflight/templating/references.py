@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from typing import cast
+from typing import NamedTuple, cast
 
 from jinja2 import nodes
 
@@ -111,8 +111,19 @@ def lookup_path(node: nodes.Node) -> tuple[str, ...]:
     return ()
 
 
-def unknown_facts(node: nodes.Node) -> Iterator[str]:
-    """Yield a message for each fact that no target reports, unless it has a fallback."""
+class UnknownFact(NamedTuple):
+    """A fact that no target reports. It has a ``hint`` if its name resembles a known one."""
+
+    name: str
+    hint: str
+
+    @property
+    def message(self) -> str:
+        return f"{self.name} does not exist{self.hint}"
+
+
+def unknown_facts(node: nodes.Node) -> Iterator[UnknownFact]:
+    """Yield each fact that no target reports, unless it has a fallback."""
     if _handles_undefined(node):
         return
     path = lookup_path(node)
@@ -121,7 +132,7 @@ def unknown_facts(node: nodes.Node) -> Iterator[str]:
         if level is None or step in ("get", "items", "keys", "values"):
             break
         if step not in level:
-            yield f"{'.'.join(path[:depth])} does not exist{did_you_mean(step, level)}"
+            yield UnknownFact(".".join(path[:depth]), did_you_mean(step, level))
             return
         level = level[step]
     if not path:

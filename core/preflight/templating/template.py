@@ -75,8 +75,8 @@ def check_template(text: str, *, condition: bool = False, names: tuple[str, ...]
         tree = parser.parse(text, condition=condition, names=names)
     except PreflightError as exc:
         return exc.message
-    message = next(references.unknown_facts(tree), "")
-    return message and f"{errors.shorten(text)}: {message}"
+    fact = next(references.unknown_facts(tree), None)
+    return f"{errors.shorten(text)}: {fact.message}" if fact else ""
 
 
 @lru_cache(maxsize=_CACHE_SIZE)

@@ -196,7 +196,7 @@ def version_mistakes(text: Text) -> Iterator[str]:
 def misspelt_optional_facts(text: Text) -> Iterator[str]:
     """Warn about a fact that has a fallback and does not exist, but resembles one that does."""
     for node in _optional_values(text):
-        yield from (message for message in unknown_facts(node) if "did you mean" in message)
+        yield from (fact.message for fact in unknown_facts(node) if fact.hint)
 
 
 def multiplied_vars(text: Text) -> set[tuple[str, ...]]:

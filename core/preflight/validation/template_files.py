@@ -79,5 +79,4 @@ def template_problems(files: TemplateFiles) -> Iterator[Problem]:
     for file in (file for group in files.values() for file in group):
         line, message = check_template_file(file.text, file.names)
         if message:
-            fact = message.partition(" ")[0]  # unknown facts come without a line number
-            yield file.problem(message, line or file.line_of(fact))
+            yield file.problem(message, line)

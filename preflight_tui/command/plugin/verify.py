@@ -16,7 +16,7 @@ from preflight.errors import ConfigError, PreflightError
 from preflight.events.masking import Secrets
 from preflight.parsing.nested import texts_in
 from preflight.plugins.discovery import PREFIX
-from preflight.plugins.exec_errors import not_executable_reason
+from preflight.plugins.exec_errors import needs_chmod, not_executable_reason
 from preflight.plugins.verify.driver import kill_all
 from preflight.plugins.verify.inventory_target import connected
 from preflight.plugins.verify.kit import Subject
@@ -97,7 +97,8 @@ def run(args: Namespace) -> int:
     if path.is_dir():
         problem = "is a directory"
     if problem:
-        hint = "" if "chmod" in problem else f"; expected a plugin such as plugins/{PREFIX}NAME"
+        is_plugin = path.is_file() and needs_chmod(path)
+        hint = "" if is_plugin else f"; expected a plugin such as plugins/{PREFIX}NAME"
         raise ConfigError(f"{argument}: {problem}{hint}")
     command, environment = install_dependencies(plugin)
     params, config = load_object("--params", args.params), load_object("--config", args.config)

@@ -12,12 +12,11 @@ from msgspec import structs
 from preflight import new_machine
 from preflight.doctor.diagnosis import diagnose
 from preflight.doctor.report import Report, StepResult
-from preflight.errors import ConfigError, PreflightError, TargetUnreachable
+from preflight.errors import ConfigError, PreflightError, Reason, TargetUnreachable
 from preflight.new_machine import NewMachine
 from preflight.project.inventory.hosts import Host
 from preflight.project.root import CONFIG_NAME
 from preflight.records.last_seen import LastSeenRecorder
-from preflight.targets.posix.sudo import NEEDS_PASSWORD
 from preflight_tui.console.actions.store_sudo import NEW_IDENTITY, ensure_identity
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
@@ -208,7 +207,7 @@ def _verdict(report: Report) -> str:
     if not report.passed:
         return "failed the test"
     for result in report.results:
-        if result.step == "elevation" and result.detail.startswith(NEEDS_PASSWORD):
+        if result.step == "elevation" and result.reason is Reason.SUDO_PASSWORD_REQUIRED:
             return "works, and root needs a password"
         if result.step == "elevation" and result.status != "ok":
             return f"works, but not as {'administrator' if report.windows else 'root'}"
@@ -217,7 +216,7 @@ def _verdict(report: Report) -> str:
 
 def _for_console(result: StepResult) -> StepResult:
     """Replace the advice on variables and flags, since the console asks for the password."""
-    if result.step == "elevation" and result.detail.startswith(NEEDS_PASSWORD):
+    if result.step == "elevation" and result.reason is Reason.SUDO_PASSWORD_REQUIRED:
         remedy = "The console asks for it when a task needs root, and offers to store it."
         return structs.replace(result, detail="sudo needs a password", remedy=remedy)
     return result

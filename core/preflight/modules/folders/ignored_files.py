@@ -38,6 +38,7 @@ from preflight.modules.folders.undoing import (
     kept_remark,
     named,
     not_noted_warning,
+    pronoun,
 )
 from preflight.notes.folders import (
     REMOVED,
@@ -170,12 +171,13 @@ class IgnoredFiles:
                 kept -= doubtful
         self.set_aside = await self._moved_to_lfs(kept)
         if kept := kept - self.set_aside:
-            cause = "another checkout has applied them"
+            kept |= await self._protect_unknown(surplus - histories.keys(), ctx)
+            them = pronoun(kept)
+            cause = f"another checkout has applied {them}"
             if problem:
                 cause = f"Git could not say ({problem}) whether it ignores such files"
             elif not kept.isdisjoint(doubtful):
-                cause = "Git ignores such files, and another checkout may have applied them"
-            kept |= await self._protect_unknown(surplus - histories.keys(), ctx)
+                cause = f"Git ignores such files, and another checkout may have applied {them}"
             ctx.mention(kept_remark(kept, self._goal.path, cause))
         lost = [name for name in self._removable if not histories[name].is_single]
         if lost and await self._has_only_exceptions():

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.comparison import Comparison, find_differing
-from preflight.modules.folders.undoing import holds_back, is_forbidden, kept_remark, named
+from preflight.modules.folders.undoing import holds_back, is_forbidden, kept_remark, named, pronoun
 from preflight.notes.folders import (
     REMOVED,
     FolderNote,
@@ -64,8 +64,10 @@ class IgnoredFolder:
         if not (others := await self._of_others(surplus, ctx)):
             return frozenset()
         if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
-            help_page = f"'preflight help {Warn.OTHERS_FILES_DELETED}'"
-            cause = f"another checkout has applied them; for a build's output, see {help_page}"
+            cause = (
+                f"another checkout has applied {pronoun(others)}; for a build's output, "
+                f"see 'preflight help {Warn.OTHERS_FILES_DELETED}'"
+            )
             ctx.mention(kept_remark(others, goal.path, cause), stops=False)
             return frozenset(others)
         ctx.warn(

@@ -41,8 +41,11 @@ def is_forbidden(warning: Warn, ctx: TaskContext) -> bool:
     return ctx.run.warning_gate.policy.is_error(warning) and warning not in ctx.ignored_warnings
 
 
+def pronoun(names: Collection[str]) -> str:
+    return "them" if len(names) > 1 else "it"
+
+
 def kept_remark(names: Collection[str], folder: str, cause: str) -> NamedWarning:
-    cause = cause if len(names) > 1 else cause.replace("applied them", "applied it")
     return Warn.IGNORED_FILES_KEPT.saying(
         f"delete leaves {named(names)} in {folder}, because {cause}"
     )

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from xml.sax.saxutils import escape, quoteattr
 
 from preflight.plugins.verify.requirements import BASELINE_ID, GROUPS
-from preflight.plugins.verify.runner import PREREQUISITE_FAILED, Status, Verdict
+from preflight.plugins.verify.runner import Status, Verdict
 from preflight.text import escape_controls
 
 _NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -68,7 +68,7 @@ def untested_reason(verdicts: Sequence[Verdict]) -> str:
         if verdict.is_inconclusive or (
             verdict.requirement.id == BASELINE_ID and verdict.status == "n/a"
         ):
-            return "" if verdict.seen.startswith(PREREQUISITE_FAILED) else verdict.seen
+            return "" if verdict.blocked_by else verdict.seen
     return ""
 
 

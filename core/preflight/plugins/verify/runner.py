@@ -34,7 +34,6 @@ from preflight.plugins.verify.targets import KitTarget, MemoryTarget
 
 Status = Literal["passed", "failed", "n/a"]
 
-PREREQUISITE_FAILED = "not tested because "
 """The prefix of the reason given when a prerequisite failed."""
 
 _POLL_S = 0.05
@@ -44,12 +43,14 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     """The result of one requirement. ``seen`` describes the failure or why it was skipped.
 
     ``is_inconclusive`` marks an apparent failure that the simulated target may have caused.
+    ``blocked_by`` is the ID of the requirement whose failure kept this one from being tested.
     """
 
     requirement: Requirement
     status: Status
     seen: str = ""
     is_inconclusive: bool = False
+    blocked_by: str = ""
     frames: list[str] = []
 
 
@@ -181,6 +182,9 @@ def _dependency_order(requirements: Iterable[Requirement]) -> list[Requirement]:
 def _evaluate(
     kit: Kit, requirement: Requirement, scenarios: Scenarios, verdicts: Verdicts
 ) -> Verdict:
+    if failed := _failed_prerequisite(requirement, verdicts):
+        seen = f"not tested because {failed} failed"
+        return Verdict(requirement=requirement, status="n/a", seen=seen, blocked_by=failed)
     reason = _skip_reason(kit, requirement, verdicts)
     if reason:
         return Verdict(requirement=requirement, status="n/a", seen=reason)
@@ -209,13 +213,17 @@ def _evaluate(
     return Verdict(requirement=requirement, status="passed", seen=seen)
 
 
+def _failed_prerequisite(requirement: Requirement, verdicts: Verdicts) -> str:
+    for id in requirement.after:
+        if verdicts[id].status == "failed":
+            return id
+        if verdicts[id].blocked_by:
+            return verdicts[id].blocked_by
+    return ""
+
+
 def _skip_reason(kit: Kit, requirement: Requirement, verdicts: Verdicts) -> str:
     prerequisites = [verdicts[id] for id in requirement.after]
-    for verdict in prerequisites:
-        if verdict.status == "failed":
-            return f"{PREREQUISITE_FAILED}{verdict.requirement.id} failed"
-        if verdict.seen.startswith(PREREQUISITE_FAILED):
-            return verdict.seen
     for need in requirement.needs:
         if kit.missing(need):
             return NEEDS[need]

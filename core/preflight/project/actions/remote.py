@@ -68,6 +68,10 @@ def parse(ref: str, kind: Kind = "action") -> Remote:
     return Remote(ref, "/".join([host, *parts[:2]]), "/".join(parts[2:]), revision, kind)
 
 
+class NotFetchedError(ConfigError):
+    """A remote action or plugin is not in the cache."""
+
+
 def locate(ref: str, project: Path, kind: Kind = "action") -> Path:
     """Return the cached directory of a remote action, without using the network.
 
@@ -78,7 +82,9 @@ def locate(ref: str, project: Path, kind: Kind = "action") -> Path:
     problem = "has not been fetched" if commit is None else cache_problem(remote, commit)
     if commit is None or problem:
         command = f"action fetch {ref}" if kind == "action" else "plugin fetch"
-        raise ConfigError(f"{ref} {problem}: run preflight {command}")
+        is_cached = commit is not None and os.path.isdir(remote.folder(commit))
+        error = ConfigError if is_cached else NotFetchedError
+        raise error(f"{ref} {problem}: run preflight {command}")
     return remote.folder(commit)
 
 

@@ -96,9 +96,11 @@ class ComparingReview(RecordingReview):
             names = changed_parts(key, self._input_parts(), expected.input_clues)
             names = names or changed_parts(key, findings.parts, expected.target_clues)
             has_fewer_parts = 0 < len(clues_to(key, findings.parts)) < len(expected.target_clues)
-            problem = _PARTLY_DONE if has_fewer_parts and not names else CHANGED
+            is_partly_done = has_fewer_parts and not names
             names = names or findings.declared_paths() or findings.changed_names()
-            raise difference(names, problem, findings.effects)
+            if is_partly_done:
+                raise difference(names, _PARTLY_DONE, findings.effects)
+            raise difference(names, CHANGED, findings.effects, or_source=True)
         if findings.prunable and findings.prunable_digest(key) != expected.prunable:
             if not self._target.is_resumed:
                 names = changed_parts(key, findings.parts, expected.target_clues)

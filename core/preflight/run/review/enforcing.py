@@ -161,7 +161,7 @@ class EnforcingReview(TaskReview):
                 self._refuse_unnamed_losses(index, rehearsed)
                 gate.losses.update(item.stamps)
             elif not (is_same or index in self._on_own_content):
-                raise difference(item.names, CHANGED, findings.effects)
+                raise difference(item.names, CHANGED, findings.effects, or_source=True)
         await self._refuse_foreign_files(earlier, ctx)
 
     async def _refuse_foreign_files(self, earlier: Findings, ctx: TaskContext) -> None:

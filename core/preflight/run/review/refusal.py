@@ -25,11 +25,16 @@ def not_as_reviewed(problem: str, way_out: str = CHECK_AGAIN) -> ReviewError:
     return ReviewError(Reason.NOT_AS_REVIEWED, f"{problem}: {way_out}")
 
 
-def difference(names: Sequence[str], problem: str, effects: Effects | None = None) -> ReviewError:
-    """Name what differs. Suggest ``keep`` if it is in a folder that the ``effects`` fill."""
+def difference(
+    names: Sequence[str], problem: str, effects: Effects | None = None, *, or_source: bool = False
+) -> ReviewError:
+    """Name what differs. Suggest ``keep`` if it is in a folder that the ``effects`` fill.
+
+    ``or_source`` is for a changed diff, which cannot tell which of its two sides has changed.
+    """
     subject = first_few(names, _MAX_NAMES) or "the target"
     sources = [each.path for each in effects.reads if each.path] if effects else []
-    if sources and problem == CHANGED:  # a diff cannot tell which of its two sides has changed
+    if sources and or_source:
         subject += f" or the source {sources[0]}"
     changes = effects.changes if effects else []
     folders = {

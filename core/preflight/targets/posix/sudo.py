@@ -11,7 +11,6 @@ from preflight.interfaces.sudo import PasswordSource
 from preflight.interfaces.target import Become
 from preflight.targets.posix.shell import new_token
 
-NEEDS_PASSWORD = "sudo requires a password"
 """How the error for a missing password begins."""
 
 _AUTH_S = 60.0  # sudo may wait 30 s for a fingerprint before it asks for the password
@@ -60,7 +59,7 @@ def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetEr
         return wrong_password(user)
     if wrong or _PASSWORD_REQUIRED.search(text):
         message = (
-            f"{NEEDS_PASSWORD} to become {user}: set become_password in the inventory's "
+            f"sudo requires a password to become {user}: set become_password in the inventory's "
             "variables, or allow it without one (NOPASSWD); see 'preflight help become_password'"
         )
         return TargetError(message, Reason.SUDO_PASSWORD_REQUIRED)
