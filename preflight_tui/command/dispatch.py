@@ -103,3 +103,7 @@ def _report(problems: Sequence[Problem], args: Namespace, warnings: Sequence[Pro
     # Only the frames: a parser's exception may quote a line that contains a password.
     _log.debug("raised at:\n%s", "".join(traceback.format_tb(sys.exc_info()[2])).rstrip())
     report_problems(problems, getattr(args, "output", None), warnings)
+    if getattr(args, "engine_ready_fd", -1) >= 0:
+        from preflight_tui.command.shared.credentials.prompts import send_error_places
+
+        send_error_places(args.engine_ready_fd, problems)

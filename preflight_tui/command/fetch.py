@@ -40,11 +40,12 @@ from preflight_tui.command.shared.terminal.printing import (
     print_line,
     print_warning,
 )
-from preflight_tui.views.text.wording import FETCH_AS_ROOT, pluralize
+from preflight_tui.views.text.wording import pluralize
 
 _REFRESH_S = 0.25
 _LOG_INTERVAL_S = 10.0
 _PROGRESS_COLUMNS = 60
+_EACCES = "Permission denied"  # as the programs on a target say it
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -113,12 +114,14 @@ def run(args: Namespace) -> int:
         print_json({"targets": list(map(_to_json, fetch.results))})
     else:
         _print_results(fetch.results)
-    if args.engine_ready_fd >= 0:  # the console offers to open them
-        files = {file: result.target for result in fetch.results for file in result.files}
-        notify_launcher(args.engine_ready_fd, json.dumps(files))
     errors = [error for result in fetch.results for error in result.errors]
-    if not args.become and any(error.endswith("Permission denied") for error in errors):
-        print_error(FETCH_AS_ROOT)
+    needs_root = not args.become and any(error.endswith(_EACCES) for error in errors)
+    if args.engine_ready_fd >= 0:  # the console offers to open the files, or to read as root
+        files = {file: result.target for result in fetch.results for file in result.files}
+        notice = {"files": files, "needs_root": needs_root}
+        notify_launcher(args.engine_ready_fd, json.dumps(notice))
+    elif needs_root:
+        print_error("to read as root, add --become")
     return 1 if errors else 0
 
 

@@ -29,6 +29,8 @@ class ChildExit(NamedTuple):
 
     code: int
     output: str
+    error_places: tuple[tuple[str, int], ...] = ()
+    """The file and line of each error that has them."""
 
 
 def start(argv: list[str], answers: dict[str, str]) -> Path | ChildExit:
@@ -72,7 +74,8 @@ class Child:
     On its channel, a line starting with ``?`` is a prompt to be answered with a line of JSON, and
     one starting with ``!`` is a JSON string to print. One starting with ``*`` is a JSON string
     about a stored host key, for ``new_keys``. One starting with ``$`` is a message about a sudo
-    password, for ``on_sudo``. Any other line is the run directory.
+    password, for ``on_sudo``. One starting with ``@`` is the file and line of an error, as JSON.
+    Any other line is the run directory.
     """
 
     def __init__(self, argv: list[str], executable_folder: str) -> None:
@@ -82,6 +85,7 @@ class Child:
         self._reading = threading.Lock()
         self.folder: Path | None = None
         self.new_keys: list[str] = []
+        self._error_places: list[tuple[str, int]] = []
         self.on_sudo: Callable[[bytes], object] = lambda _message: None
         argv = _with_flags(argv, "--executable-folder", executable_folder)
         argv = _with_flags(argv, "--engine-ready-fd", str(child_end.fileno()))
@@ -96,11 +100,14 @@ class Child:
         with self._reading:
             if self._lines.closed:
                 return ""
-            while (line := self._lines.readline()).startswith((b"!", b"*", b"$")):
+            while (line := self._lines.readline()).startswith((b"!", b"*", b"$", b"@")):
                 if line.startswith(b"*"):
                     self.new_keys.append(json.loads(line[1:]))
                 elif line.startswith(b"$"):
                     self.on_sudo(line[1:])
+                elif line.startswith(b"@"):
+                    file, number = json.loads(line[1:])
+                    self._error_places.append((file, number))
                 else:
                     on_notice(json.loads(line[1:]))
             if line.startswith(b"?"):
@@ -137,7 +144,7 @@ class Child:
         code = self._process.wait()
         output = self._log.read_bytes().decode(errors="replace")
         shutil.rmtree(self._log.parent, ignore_errors=True)
-        return ChildExit(code if code >= 0 else 128 - code, output)
+        return ChildExit(code if code >= 0 else 128 - code, output, tuple(self._error_places))
 
     def result(self) -> Path | ChildExit:
         """Return the run directory, or else wait for the exit code and output."""

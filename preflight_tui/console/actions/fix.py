@@ -6,7 +6,6 @@ loses nothing: the key for a retry does the same later.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -28,7 +27,6 @@ from preflight_tui.views.text.sanitize import plain, plain_lines
 from preflight_tui.views.text.wording import pluralize
 
 _DIALOG_LINES = 12  # what the frame, the notes and the answers need
-_PLACE = re.compile(r"^(?:error: )?(.+?\.ya?ml):(\d+)", re.MULTILINE)
 
 
 class FixDialog(ChoiceDialog):
@@ -121,9 +119,12 @@ class _Fix:
 
     def _did_not_start(self, failure: ChildExit) -> None:
         """Offer to edit where the engine has found the first error."""
-        place = self._source
-        if (match := _PLACE.search(failure.output)) and Path(match[1]).is_file():
-            place = TaskSource(key="", file=str(Path(match[1]).absolute()), line=int(match[2]))
+        places = (
+            TaskSource(key="", file=str(Path(file).absolute()), line=line)
+            for file, line in failure.error_places
+            if file.endswith((".yml", ".yaml")) and Path(file).is_file()
+        )
+        place = next(places, self._source)
         self._offer_to_edit("The run did not start", failure.output, place)
 
     def _edit_again(self, action: Callable[[], None]) -> Answer:

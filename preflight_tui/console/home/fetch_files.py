@@ -14,7 +14,6 @@ from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt, 
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain_output
-from preflight_tui.views.text.wording import FETCH_AS_ROOT
 
 _JOB = "fetch files"
 _MAX_QUESTION_LINES = 5  # a longer report has to scroll
@@ -37,10 +36,14 @@ def ask_path(home: Session, names: Sequence[str]) -> None:
 def _start(home: Session, names: Sequence[str], path: str, *flags: str) -> None:
     subject = describe_targets(names)
     files: dict[str, str] = {}  # the target of each copy
+    needs_root = False
 
     def show_progress(text: str) -> None:
+        nonlocal needs_root
         if text.startswith("{"):  # the command's last notice
-            files.update(json.loads(text))
+            notice = json.loads(text)
+            files.update(notice["files"])
+            needs_root = notice["needs_root"]
         else:
             home.jobs.describe(_JOB, text)
 
@@ -61,11 +64,9 @@ def _start(home: Session, names: Sequence[str], path: str, *flags: str) -> None:
         if result.code == EXIT_CANCELLED:
             return
         output = result.output.strip().splitlines()
-        lines: list[Parts] = [
-            [(plain_output(line), "")] for line in output if line != FETCH_AS_ROOT
-        ]
+        lines: list[Parts] = [[(plain_output(line), "")] for line in output]
         title = f"Fetch from {subject}: {'failed' if result.code else 'done'}"
-        if FETCH_AS_ROOT in output:
+        if needs_root:
             again = Answer(
                 "dialog.yes", "Fetch as root", lambda: _start(home, names, path, "--become")
             )

@@ -221,7 +221,7 @@ class Session:
         flags = ["--for-viewer", *self.target_args([name]), *(["--become"] if as_root else [])]
         command = ["fetch", *flags, "--", path]
         result = await self.jobs.run_command(command, received, asks_for_sudo=True)
-        return result.output.strip().removeprefix("error: ") or "cancelled"
+        return result.output.strip() or "cancelled"
 
     def enter(self) -> BaseScreen:
         """Return the screen to display, and bring it up to date in the background."""

@@ -57,7 +57,7 @@ class _Limits(NamedTuple):
         return escape(first_few(names, self.names))
 
     def machines(self, names: Sequence[str], fleet: Sequence[str]) -> str:
-        most = "" if self.in_full else most_of(names, fleet, self.names)
+        most = "" if self.in_full else most_of(names, fleet, self.names).text
         return escape(most) or self.targets(names)
 
     def exceptions(self, comparison: Comparison) -> str:

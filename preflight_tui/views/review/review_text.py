@@ -232,7 +232,7 @@ def _absentees(differences: Differences, entry: ReviewLine) -> Parts:
     """Name the few machines that lack a change which the others have."""
     if entry.comparison is None or entry.nested:
         return []
-    but = most_of(target_names(entry), differences.fleet, _MAX_NAMES).partition(", ")[2]
+    but = most_of(target_names(entry), differences.fleet, _MAX_NAMES).exceptions
     return [(f"{plain(but)}  ", "warning")] if but else []
 
 

@@ -200,7 +200,11 @@ class Waves:
         """Return why the rollout halted and what it left out, or nothing if it did not halt."""
         if not self.is_halted:
             return []
-        lines = [f"{self.halt_place}: {one_line(self.status.reason)}"]
+        return [f"{self.halt_place}: {one_line(self.status.reason)}", *self.left_lines()]
+
+    def left_lines(self) -> list[str]:
+        """Name the machines that a halt has left out."""
+        lines: list[str] = []
         left = [name for name in self.wave_of | self.untouched if name in self.untouched]
         if earlier := [name for name in left if name in self.outcome.changed]:
             lines.append(f"left as an earlier run changed them: {list_names(earlier)}")

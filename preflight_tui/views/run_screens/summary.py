@@ -166,15 +166,22 @@ def _slowest(store: Store) -> Parts:
     return [(f"   slowest: {task} on {name}, {format_duration(cell.elapsed_ms / 1000)}", "muted")]
 
 
+class _Outcome(NamedTuple):
+    label: str
+    has_cause: bool = False
+
+
 def _other_results(store: Store) -> list[str]:
     """List each change, ignored failure and unapproved change once, with its targets."""
     grid, outline = store.grid, store.outline
-    found: dict[tuple[int, str], dict[int, int]] = {}  # by task and outcome: each row's column
+    found: dict[tuple[int, _Outcome], dict[int, int]] = {}  # by task: each row's column
+    changed = _Outcome("∆ would change" if store.is_check else "~ changed")
+    ignored, not_approved = _Outcome("x ignored", has_cause=True), _Outcome("- not approved")
     for (row, column), cell in grid.details.items():
         outcomes = {
-            "∆ would change" if store.is_check else "~ changed": cell.status == "changed",
-            "x ignored": grid.state(row, column) is State.IGNORED and not store.is_check,
-            "- not approved": cell.reason == Reason.NOT_APPROVED,
+            changed: cell.status == "changed",
+            ignored: grid.state(row, column) is State.IGNORED and not store.is_check,
+            not_approved: cell.reason == Reason.NOT_APPROVED,
         }
         for outcome in filter(outcomes.get, outcomes):
             found.setdefault((outline.number(column), outcome), {}).setdefault(row, column)
@@ -183,9 +190,9 @@ def _other_results(store: Store) -> list[str]:
         row, column = min(columns.items())
         action = outline.builtin_at(column)
         name = grid.action_on(row, action.action) if action else grid.name_on(row, column)
-        cause = f": {state_reason(store, row, column)}" if outcome == "x ignored" else ""
+        cause = f": {state_reason(store, row, column)}" if outcome.has_cause else ""
         targets = _target_list(store, sorted(columns), _MAX_PADDING)
-        lines.append(f"  {outcome} on {targets}: {name}{cause}")
+        lines.append(f"  {outcome.label} on {targets}: {name}{cause}")
     if len(found) > _MAX_FAILURES:
         lines.append(f"  and {len(found) - _MAX_FAILURES} more")
     return lines

@@ -73,11 +73,12 @@ _CUT_SHORT = {
 LAUNCHER_EXIT = " (preflight-app ended with exit code 1)"  # it follows the cause
 AWAITED = "the rollout of {} stopped before its turn"
 _OUTDATED_READING = "{task} needs a check: {detail}"
+MISSED_APPLY = "the apply of {playbook} at {time}"
 _CAUSES = {
     Cause.INVALID: "{playbook} cannot be loaded: {detail}",
     Cause.NEWER_COMMIT: "{detail}, which this checkout lacks",
     Cause.DIED: "the run of {playbook} at {time} died",
-    Cause.MISSED: "missed the apply of {playbook} at {time}",
+    Cause.MISSED: f"missed {MISSED_APPLY}",
     Cause.NO_LOGIN: "{detail}",
     Cause.REFUSED: "{playbook} {detail}",
     Cause.FAILED: '{detail}, in "{task}"',
@@ -97,8 +98,8 @@ _CAUSES = {
 _FACTS: dict[str, Callable[[TargetStatus], object]] = {
     "up": lambda status: status.reachable,
     "up_to_date": lambda status: configuration_of(status) is Configuration.UP_TO_DATE,
-    "to_apply": lambda status: configuration_of(status).word == "to apply",
-    "to_check": lambda status: configuration_of(status).word == "to check",
+    "to_apply": lambda status: configuration_of(status).needs_apply,
+    "to_check": lambda status: configuration_of(status).needs_check,
     "down": lambda status: status.contact == "down",
     "nologin": lambda status: status.contact == "no_login",
     "unseen": lambda status: status.reachable is None,
@@ -345,11 +346,17 @@ def _pending_reasons(status: TargetStatus) -> Iterator[str]:
 
 
 def describe(uncertainty: Uncertainty, now: float) -> str:
-    """Explain why tasks are not known to be up to date. Times are local."""
+    """Explain why tasks are not known to be up to date."""
+    names_reading = uncertainty.cause is Cause.UNVERIFIED and uncertainty.detail
+    template = _OUTDATED_READING if names_reading else _CAUSES[uncertainty.cause]
+    return fill_in(template, uncertainty, now)
+
+
+def fill_in(template: str, uncertainty: Uncertainty, now: float) -> str:
+    """Put the facts of an uncertainty into a phrase. Times are local."""
     moment = time.localtime(parse_timestamp(uncertainty.at) if uncertainty.at else now)
     is_today = moment[:3] == time.localtime(now)[:3]
-    names_reading = uncertainty.cause is Cause.UNVERIFIED and uncertainty.detail
-    text = (_OUTDATED_READING if names_reading else _CAUSES[uncertainty.cause]).format(
+    text = template.format(
         playbook=uncertainty.playbook or "the state",
         task=subject_of(uncertainty),
         time=time.strftime("%H:%M" if is_today else "%Y-%m-%d %H:%M", moment),

@@ -112,9 +112,9 @@ def _uncertainty_line(uncertainty: Uncertainty, now: float) -> Parts:
     if uncertainty.cause in _TASK_LABELS and uncertainty.tasks:
         tasks = plain(first_few([*uncertainty.tasks.values()], _MAX_NAMED_TASKS))
         return _fact(_TASK_LABELS[uncertainty.cause], (tasks, ""), uncertainty.playbook)
-    text = fleet.describe(uncertainty, now)
     if uncertainty.cause is Cause.MISSED:
-        return _fact("missed", (text.removeprefix("missed "), ""))
+        return _fact("missed", (fleet.fill_in(fleet.MISSED_APPLY, uncertainty, now), ""))
+    text = fleet.describe(uncertainty, now)
     return _fact("refused" if uncertainty.cause is Cause.REFUSED else "to check", (text, ""))
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 from collections.abc import Collection, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 # Offered to the screens, which import no engine.
 from preflight.system.listing import first_few as first_few
 from preflight.text import format_bytes as format_bytes
 
-FETCH_AS_ROOT = "to read as root, add --become"
 """The advice of ``fetch``, which the console replaces by a question."""
 _FEW_MACHINES = 3
 
@@ -25,16 +25,27 @@ def join_names(names: Sequence[str], limit: int) -> str:
     return first_few(names, limit + 1 if len(names) == limit + 1 else limit)
 
 
-def most_of(machines: Collection[str], fleet: Sequence[str], max_names: int) -> str:
-    """Describe most of a run's machines by the others, or return "" if a list says it better."""
+class Most(NamedTuple):
+    """The two phrases of "9 machines, all but lobby"."""
+
+    total: str = ""
+    exceptions: str = ""
+
+    @property
+    def text(self) -> str:
+        return ", ".join(filter(None, self))
+
+
+def most_of(machines: Collection[str], fleet: Sequence[str], max_names: int) -> Most:
+    """Describe most of a run's machines by the others. The text is empty if a list is better."""
     if len(machines) <= _FEW_MACHINES or not fleet:
-        return ""
+        return Most()
     others = sorted(set(fleet).difference(machines))
     if not others:
-        return f"all {len(machines)} machines"
+        return Most(f"all {len(machines)} machines")
     if len(others) * 2 >= len(machines) or len(others) > max_names + 1:
-        return ""
-    return f"{len(machines)} machines, all but {', '.join(others)}"
+        return Most()
+    return Most(f"{len(machines)} machines", f"all but {', '.join(others)}")
 
 
 def from_here(text: str) -> str:

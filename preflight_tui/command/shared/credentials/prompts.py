@@ -9,9 +9,12 @@ from __future__ import annotations
 import getpass
 import json
 from argparse import Namespace
+from collections.abc import Sequence
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
+from preflight.errors import Problem
 from preflight.secrets.prompts import Ask, no_prompt
 from preflight.system.duplex import Endpoint, inherited
 from preflight.system.terminal import TERMINAL
@@ -58,6 +61,13 @@ def notify_launcher(fd: int, text: str) -> bool:
     except OSError:
         return False
     return True
+
+
+def send_error_places(fd: int, problems: Sequence[Problem]) -> None:
+    """Tell the launcher where the errors are, so that it can open an editor there."""
+    with suppress(OSError, ValueError):  # the channel is closed once a run has started
+        for place in ((each.file, each.line) for each in problems if each.line):
+            launcher_channel(fd).sendall(f"@{json.dumps(place)}\n".encode())
 
 
 def _ask_launcher(question: str, fd: int) -> str:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from preflight.events import Change
 from preflight.plan.review import LEFT_OUT, NOT_CHECKED_YET
 from preflight.text import format_bytes
-from preflight_tui.command.shared.report.layout import INDENT, Layout
+from preflight_tui.command.shared.report.layout import INDENT, Layout, more_lines
 from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
 from preflight_tui.views.changes.outlook import (
@@ -220,7 +220,7 @@ class ChangeText:
             self._layout.is_shortened = True
             return [[*head, (f": {pluralize(len(body), 'line')}", "muted")]]
         count = len(body) if self._for_review else self._layout.allowed(len(body), self._limits.run)
-        more: Parts = [(f"and {len(body) - count} more lines", "muted")]
+        more = more_lines(len(body) - count)
         return [head, *body[:count], *([more] if count < len(body) else [])]
 
     def _both_sides(self, body: list[Parts]) -> list[Parts]:
@@ -236,7 +236,7 @@ class ChangeText:
             is_long = len(body) >= self._limits.lines
             count = self._layout.allowed(len(run), self._limits.run) if is_long else len(run)
             lines += [self._short(line, first) for line in run[:count]]
-            lines += [[(f"and {len(run) - count} more lines", "muted")]] if run[count:] else []
+            lines += [more_lines(len(run) - count)] if run[count:] else []
         return lines
 
     def _short(self, line: Parts, diff: Sequence[str] = ()) -> Parts:

@@ -3,18 +3,33 @@
 from __future__ import annotations
 
 import math
-import re
 import textwrap
 from collections.abc import Sequence
 
 from preflight_tui.views.text.cells import cell_width
 from preflight_tui.views.text.parts import Parts, text_of
 from preflight_tui.views.text.sanitize import plain
-from preflight_tui.views.text.wording import first_few, most_of
+from preflight_tui.views.text.wording import Most, first_few, most_of
 
 INDENT = "    "
-_MORE_LINES = re.compile(r" *and (\d{1,9}) more lines")
 _PIPE_WIDTH = 100  # for lists of names only
+
+
+class _Omission(str):
+    """The text of a note that stands for some ``lines``, so that a later cut can add them up."""
+
+    lines: int
+
+
+def more_lines(count: int, indent: str = "") -> Parts:
+    """Return the note that replaces ``count`` lines."""
+    note = _Omission(f"{indent}and {count} more lines")
+    note.lines = count
+    return [(note, "muted")]
+
+
+def _omitted_by(line: Parts) -> int:
+    return sum(text.lines for text, _ in line if isinstance(text, _Omission))
 
 
 class Layout:
@@ -45,13 +60,12 @@ class Layout:
     def heading(self, title: Parts, targets: Sequence[str], max_names: int = 12) -> list[Parts]:
         """Follow a title with its machines. Names that do not fit there go below it."""
         names = plain(", ".join(targets))
-        most = "" if self.in_full else plain(most_of(targets, self._fleet, max(max_names, 3)))
-        for text in filter(None, [most, names]):
+        most = Most() if self.in_full else most_of(targets, self._fleet, max(max_names, 3))
+        for text in filter(None, [plain(most.text), names]):
             if cell_width(text) < self.room_after(title) or len(targets) == 1:
                 return [[*title, (f" {text}", "")]]
-        count, _, but = most.partition(", ")
-        below = but or self.names(targets, max_names)
-        count = count or f"{len(targets)} machines"
+        below = plain(most.exceptions) or self.names(targets, max_names)
+        count = most.total or f"{len(targets)} machines"
         return [[*title, (f" {count}", "")], *self.wrap(below, "muted")]
 
     def names(self, targets: Sequence[str], limit: int) -> str:
@@ -66,11 +80,10 @@ class Layout:
 
     def cut(self, lines: list[Parts], limit: int) -> list[Parts]:
         limit = self.allowed(len(lines), limit)
-        if 0 < limit < len(lines) and _MORE_LINES.fullmatch(text_of(lines[limit - 1])):
+        if 0 < limit < len(lines) and _omitted_by(lines[limit - 1]):
             limit -= 1  # one note, not two in a row
-        notes = (_MORE_LINES.fullmatch(text_of(line)) for line in lines[limit:])
-        more = sum(int(note[1]) if note else 1 for note in notes)  # earlier cuts count too
-        return lines[:limit] + (self.wrap(f"and {more} more lines", "muted") if more else [])
+        more = sum(_omitted_by(line) or 1 for line in lines[limit:])  # earlier cuts count too
+        return lines[:limit] + ([more_lines(more, INDENT)] if more else [])
 
     def with_note(self, lines: list[Parts], note: str) -> list[Parts]:
         """Add a remark beside the first line, or else below the last."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
 from preflight.events import RunFinished
@@ -16,8 +15,8 @@ from preflight_tui.views.results.warnings import RunWarning, folded
 from preflight_tui.views.rollout.halts import OPEN_HALT_HEADING
 from preflight_tui.views.text.clock import format_duration
 from preflight_tui.views.text.command_line import Invocation, typed
-from preflight_tui.views.text.parts import Parts
-from preflight_tui.views.text.sanitize import plain, plain_lines, plain_output
+from preflight_tui.views.text.parts import Parts, text_of
+from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.text.wording import pluralize
 
 _MAX_CAUSES = 4  # of one problem
@@ -57,11 +56,10 @@ def report_lines(
         trouble += layout.heading([(f"! {words}", "warning")], names, _MAX_NAMES)
     trouble += _open_halts(results, layout) + _halt(results, layout)
 
-    totals = totals_text(results, end, with_counts=bool(width))
+    halves = _totals(results, end, with_counts=bool(width))
+    totals = _joined(halves)
     closing: list[Parts] = []
-    for text in (
-        re.split(r"(?<=[:.]) (?=\d+ machine)", totals) if 0 < width < len(totals) else [totals]
-    ):
+    for text in halves if 0 < width < len(totals) and results.outcomes() else [totals]:
         closing += layout.wrap(text, "bold", indent="") if text else []
     if uploads := results.uploads.describe(is_check=results.is_check):
         closing += layout.wrap(uploads, indent="")
@@ -88,10 +86,11 @@ def report_lines(
 
 
 def warning_lines(warning: RunWarning, layout: Layout) -> list[Parts]:
-    first, *more = layout.wrap(f"warning: {plain(warning.describe())}", indent="  ")
-    text = first[0][0].removeprefix("  warning")
+    label, indent = "warning", "  "
+    first, *more = layout.wrap(f"{label}: {plain(warning.describe())}", indent=indent)
+    text = text_of(first)[len(indent + label) :]
     detail = [line for each in plain_lines(warning.detail) for line in layout.wrap(each)]
-    return [[("warning", "warning"), (text, "")], *more, *detail]
+    return [[(label, "warning"), (text, "")], *more, *detail]
 
 
 def problem_lines(problem: Problem, layout: Layout, *, shows_output: bool = False) -> list[Parts]:
@@ -163,9 +162,8 @@ def _halt(results: Results, layout: Layout) -> list[Parts]:
     waves = results.waves
     if not _was_cut_short(results):
         return []
-    first, *more = waves.halt_lines()
-    reason = without_causes(first.removeprefix(f"{waves.halt_place}: "), results)
-    details = [line for text in (reason, *more) for line in layout.wrap(text)]
+    reason = without_causes(one_line(waves.status.reason), results)
+    details = [line for text in (reason, *waves.left_lines()) for line in layout.wrap(text)]
     return [[(f"! The rollout halted {waves.halt_place}", "failed")], *details]
 
 
@@ -178,27 +176,36 @@ def without_causes(reason: str, results: Results) -> str:
     return reason
 
 
-def totals_text(results: Results, end: RunFinished, *, with_counts: bool = True) -> str:
+def totals_text(results: Results, end: RunFinished) -> str:
     """Say how the run has ended, and count the changes, and the machines by their outcome."""
+    return _joined(_totals(results, end, with_counts=True))
+
+
+def _totals(results: Results, end: RunFinished, *, with_counts: bool) -> tuple[str, str]:
+    """Return the totals in two halves, of which the second begins with the machines."""
     outcomes = results.outcomes()
     counts = [
         f"{len(targets) if index else pluralize(len(targets), 'machine')} {word}"
         for index, (word, targets) in enumerate(outcomes.items())
     ]
     machines = ", ".join(counts) or "no machines"
-    sentences = [_ending(results, end)]
+    first, second = [_ending(results, end)], [f"{machines}."] if with_counts else []
     if list(outcomes) == [UP_TO_DATE.word] and end.status == "ok":
         idle = "Nothing to do for these tags" if results.has_tags else "Nothing to do"
-        sentences.append(f"{idle}: {machines}." if with_counts else f"{idle}.")
+        first.append(f"{idle}:" if with_counts else f"{idle}.")
     else:
         if with_counts:
-            sentences.append(f"{_changes(results, end)}{machines}.")
+            first.append(_changes(results, end))
         if results.is_check and not results.run.health_only:
-            sentences.append("Nothing was changed.")
+            second.append("Nothing was changed.")
     if with_counts and results.healthy and not results.run.health_only:
         is_all = len(results.healthy) == len(results.statuses)
-        sentences.append("Health checks pass" + ("." if is_all else f" on {len(results.healthy)}."))
-    return " ".join(filter(None, sentences))
+        second.append("Health checks pass" + ("." if is_all else f" on {len(results.healthy)}."))
+    return _joined(first), _joined(second)
+
+
+def _joined(phrases: Sequence[str]) -> str:
+    return " ".join(filter(None, phrases))
 
 
 def _changes(results: Results, end: RunFinished) -> str:
@@ -206,7 +213,7 @@ def _changes(results: Results, end: RunFinished) -> str:
     if results.is_command or not (count := results.change_count()):
         return ""
     took = format_duration(end.elapsed_ms / 1000)
-    return f"{pluralize(count, 'change')} {'to make' if results.is_check else f'made in {took}'}: "
+    return f"{pluralize(count, 'change')} {'to make' if results.is_check else f'made in {took}'}:"
 
 
 def _ending(results: Results, end: RunFinished) -> str:
