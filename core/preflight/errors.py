@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 from enum import StrEnum
-from typing import TypeVar
+from typing import Self, TypeVar
+
+import msgspec
 
 EXIT_OK = 0
 EXIT_FAILED = 1
@@ -67,6 +69,27 @@ class Reason(StrEnum):
     NOT_AS_REVIEWED = "not-as-reviewed"
 
 
+class ErrorParts(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The parts of an error about a command, a plugin's process or an ``assert``.
+
+    ``cause`` explains the failure: a line of stderr, a diagnosis, or an assertion's ``fail_msg``.
+    ``ending`` says how the process ended, for a reader who has seen the cause.
+    ``stderr`` is a plugin's further output that the error quotes, and ``summary`` all before it.
+    """
+
+    exit_code: int | None = None
+    signal: str = ""
+    cause: str = ""
+    ending: str = ""
+    summary: str = ""
+    stderr: str = ""
+
+    def after(self, prefix: str) -> ErrorParts:
+        """Return the parts of the error with ``prefix``, for which its ending cannot stand."""
+        summary = self.summary and prefix + self.summary
+        return msgspec.structs.replace(self, summary=summary, ending="")
+
+
 class PreflightError(Exception):
     """Base class of run-time errors, with a stable ``reason`` and a human-readable ``message``.
 
@@ -75,6 +98,7 @@ class PreflightError(Exception):
     """
 
     obstacle: str = ""
+    parts: ErrorParts | None = None
     depends_on: tuple[str, ...] | None = None  # if set, only a change of these paths can help
     resources: tuple[tuple[str, ...], ...] = ()  # inspected by the check that failed
 
@@ -82,6 +106,10 @@ class PreflightError(Exception):
         super().__init__(message)
         self.reason = reason
         self.message = message
+
+    def with_parts(self, parts: ErrorParts | None) -> Self:
+        self.parts = parts
+        return self
 
 
 class Problem:
