@@ -159,15 +159,19 @@ class TargetTable:
         return [*line, (fit_width(reason, self._reason_width), style)]
 
     def _reason(self, status: TargetStatus, condition: Condition, now: float) -> Part:
-        reasons = fleet.reasons_for(status, now)
-        if condition is Condition.APP_DOWN:
-            reasons.insert(0, fleet.app_problem(status))
-        elif condition is Condition.OFFLINE and (error := one_line(status.sighting.error)):
-            reasons = [*dict.fromkeys([error, *reasons])]
+        def explain(*, is_brief: bool) -> list[str]:
+            reasons = fleet.reasons_for(status, now, is_brief=is_brief)
+            if condition is Condition.APP_DOWN:
+                return [fleet.app_problem(status), *reasons]
+            if condition is Condition.OFFLINE and (error := one_line(status.sighting.error)):
+                return [*dict.fromkeys([error, *reasons])]
+            return reasons
+
+        reasons = explain(is_brief=False)
         while len(reasons) > 1 and cell_width("; ".join(reasons)) > self._reason_width:
             reasons.pop()  # the preview has them all
         text = "; ".join(reasons)
         if cell_width(text) > self._reason_width:
-            text = fleet.without_task(text)
+            text = next(iter(explain(is_brief=True)), text)
         is_grave = condition.is_down or configuration_of(status) is Configuration.FAILED
         return text, "" if is_grave else "muted"

@@ -202,6 +202,13 @@ class Waves:
             return []
         return [f"{self.halt_place}: {one_line(self.status.reason)}", *self.left_lines()]
 
+    def halt_quotes(self, target: str, finding: str) -> bool:
+        """Return whether the reason for a halt repeats what a target's health check has found."""
+        judged = self.judgements.get(target)
+        if not (self.is_halted and judged and finding in judged.reason):
+            return False
+        return f" {target} {judged.reason}" in f" {self.status.reason}"
+
     def left_lines(self) -> list[str]:
         """Name the machines that a halt has left out."""
         lines: list[str] = []

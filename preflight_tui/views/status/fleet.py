@@ -152,7 +152,8 @@ def groups_of(status: TargetStatus) -> str:
 def last_applied(status: TargetStatus) -> str:
     """Return the time of the latest known apply that reached the target and was let through."""
     for result in status.history.results:
-        if result.mode == "apply" and (result.changed or describe_outcome(result)[0] == "applied"):
+        is_whole = result.status == "ok" and not (result.was_left_alone or _was_held_back(result))
+        if result.mode == "apply" and (result.changed or is_whole):
             return result.at
     return ""
 
@@ -194,8 +195,13 @@ def reason_for(status: TargetStatus, now: float, limit: int | None = None) -> st
     return "; ".join(reasons_for(status, now, limit))
 
 
-def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> list[str]:
-    """Explain a target's state, and then add whatever else keeps it from being up to date."""
+def reasons_for(
+    status: TargetStatus, now: float, limit: int | None = None, *, is_brief: bool = False
+) -> list[str]:
+    """Explain a target's state, and then add whatever else keeps it from being up to date.
+
+    With ``is_brief``, a failure has only its cause, and not its task or health check.
+    """
     state, rollouts = state_of(status), (status.assessment or Assessment()).in_rollout
     if status.active_run_waits is not None and state is State.PAUSED:
         return [f"the rollout {describe_wait(status.active_run_waits)}"]
@@ -209,9 +215,13 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
         return []
     reasons = [
         *_contact_reasons(status, now),
-        *(_failure_reasons(status, now) if _failed_before_health(status) else ()),
-        *(_finding(health) for health in status.verdicts if health.verdict == "unhealthy"),
-        *(_failure_reasons(status, now) if state is State.FAILED else ()),
+        *(_failure_reasons(status, now, is_brief) if _failed_before_health(status) else ()),
+        *(
+            _finding(health, is_brief)
+            for health in status.verdicts
+            if health.verdict == "unhealthy"
+        ),
+        *(_failure_reasons(status, now, is_brief) if state is State.FAILED else ()),
         *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
         *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
         *map(describe_halt, status.halts),
@@ -224,7 +234,7 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
         ),
         *(health.reason for health in status.verdicts if health not in status.measured_verdicts),
         *(
-            _with_origin(each, status, now)
+            _with_origin(each, status, now, is_brief)
             for each in status.uncertainties
             if not is_implied(each, status)
         ),
@@ -235,24 +245,21 @@ def reasons_for(status: TargetStatus, now: float, limit: int | None = None) -> l
     if state is State.IN_ORDER and status.assessment and status.assessment.ignored:
         first, *others = status.assessment.ignored
         more = f" (and {len(others)} more)" if others else ""
-        reasons.append(f"ignored: {describe(first, now)}{more}")
+        is_cut = is_brief and first.cause is Cause.FAILED
+        reasons.append(f"ignored: {_detail(first) if is_cut else describe(first, now) + more}")
     reasons = [*dict.fromkeys(one_line(reason) for reason in reasons if reason)]
     if limit is not None and len(reasons) > limit:
         reasons[limit:] = [pluralize(len(reasons) - limit, "more reason")]
     return [*reasons, *filter(None, [_doubtful_age(status, state, now)])]
 
 
-def _finding(health: Health) -> str:
+def _finding(health: Health, is_brief: bool) -> str:
     """Put what a health check has found before its name."""
     finding = health.reason.removesuffix(LAUNCHER_EXIT)
     if not (name := health.failed_check):
         return finding
-    return f'{finding.removeprefix(f"{name}: ")}, in "{name}"'
-
-
-def without_task(reason: str) -> str:
-    """Drop the name of the task or health check that follows a cause."""
-    return reason.rpartition(', in "')[0] or reason
+    finding = finding.removeprefix(f"{name}: ")
+    return finding if is_brief else f'{finding}, in "{name}"'
 
 
 def _failed_before_health(status: TargetStatus) -> bool:
@@ -302,18 +309,20 @@ def _contact_reasons(status: TargetStatus, now: float) -> list[str]:
     return [_first_line(sighting.error)] if status.reachable is False else []
 
 
-def _with_origin(uncertainty: Uncertainty, status: TargetStatus, now: float) -> str:
+def _with_origin(uncertainty: Uncertainty, status: TargetStatus, now: float, is_brief: bool) -> str:
     """Describe an uncertainty. Among several playbooks, a failure also says which and when."""
+    if is_brief and uncertainty.cause is Cause.FAILED:
+        return _detail(uncertainty)
     text, playbooks = describe(uncertainty, now), (status.assessment or Assessment()).playbooks
     if uncertainty.cause is Cause.FAILED and uncertainty.at and len(playbooks) > 1:
         return f"{text} ({uncertainty.playbook}, {ago(uncertainty.at, now)})"
     return text
 
 
-def _failure_reasons(status: TargetStatus, now: float) -> list[str]:
+def _failure_reasons(status: TargetStatus, now: float, is_brief: bool) -> list[str]:
     if failures := [each for each in status.uncertainties if each.is_failure]:
         failures.sort(key=lambda each: each.at, reverse=True)
-        return [_with_origin(each, status, now) for each in failures]
+        return [_with_origin(each, status, now, is_brief) for each in failures]
     if (result := status.last_unrefused_result) is None:
         return []
     return [result.message or f"the {result.mode} of {result.playbook} did not finish"]
@@ -360,13 +369,21 @@ def fill_in(template: str, uncertainty: Uncertainty, now: float) -> str:
         playbook=uncertainty.playbook or "the state",
         task=subject_of(uncertainty),
         time=time.strftime("%H:%M" if is_today else "%Y-%m-%d %H:%M", moment),
-        detail=_first_line(uncertainty.detail) or "failed or could not be checked",
+        detail=_detail(uncertainty),
     )
     return plain(text)
 
 
+def _detail(uncertainty: Uncertainty) -> str:
+    return plain(_first_line(uncertainty.detail)) or "failed or could not be checked"
+
+
 def _first_line(text: str) -> str:
     return text.partition("\n")[0]
+
+
+def _was_held_back(result: Result) -> bool:
+    return result.reason in (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED)
 
 
 def describe_outcome(result: Result) -> Part:
@@ -377,7 +394,7 @@ def describe_outcome(result: Result) -> Part:
         return plain(result.status), "cancelled" if result.status == "cancelled" else "error"
     if result.mode == "check":
         return "checked", ""
-    if result.reason in (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED):
+    if _was_held_back(result):
         return "partly applied" if result.changed else "not applied", "warning"
     return "applied", ""
 

@@ -9,7 +9,7 @@ from preflight_tui.command.shared.report.change_text import ChangeText
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.views.results.outcomes import UP_TO_DATE
+from preflight_tui.views.results.outcomes import FAILED, UNHEALTHY, UP_TO_DATE
 from preflight_tui.views.results.problems import NOTICES, Cause, Kind, Problem
 from preflight_tui.views.results.warnings import RunWarning, folded
 from preflight_tui.views.rollout.halts import OPEN_HALT_HEADING
@@ -155,7 +155,7 @@ def _was_cut_short(results: Results) -> bool:
         return False
     if waves.status.by_operator or waves.status.needs_apply or waves.untouched:
         return True
-    return "unhealthy" not in outcomes or waves.has_stopped_tasks
+    return UNHEALTHY.word not in outcomes or waves.has_stopped_tasks
 
 
 def _halt(results: Results, layout: Layout) -> list[Parts]:
@@ -230,8 +230,8 @@ def _ending(results: Results, end: RunFinished) -> str:
         return ""
     outcomes = results.outcomes()
     troubles: list[str] = []
-    if count := len(outcomes.get("failed", ())):
+    if count := len(outcomes.get(FAILED.word, ())):
         troubles.append(f"{count} failed")
-    if count := len(outcomes.get("unhealthy", ())):
+    if count := len(outcomes.get(UNHEALTHY.word, ())):
         troubles.append(f"{count} {'is' if count == 1 else 'are'} unhealthy")
     return f"Done, but {' and '.join(troubles)}." if troubles else ""
