@@ -10,13 +10,15 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable
 
+from msgspec import UNSET
+from msgspec.structs import replace
+
 from preflight.events import Change
 from preflight.events.masking import MASK
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import Args, TaskContext
 from preflight.warnings import NamedWarning, Warn
 
-_OLD_VALUE = "(old value hidden)"
 _CONTENT_PARAMS = ("content", "line", "block", "replace")
 
 
@@ -55,6 +57,9 @@ def hidden(change: Change, *, can_show: bool = True) -> Change:
         path=change.path,
         before=None if change.before is None else f"(old content hidden{hint})",
         after=None if change.after is None else f"(new content hidden{hint})",
+        attribute=change.attribute,
+        before_kind=UNSET if change.before is None else "hidden",
+        after_kind=UNSET if change.after is None else "hidden",
     )
 
 
@@ -71,11 +76,11 @@ def without_context(change: Change) -> Change:
         return change
     old, new = Counter(change.before.splitlines()), Counter(change.after.splitlines())
     removed, added = ("\n".join([*lines.elements(), ""]) for lines in (old - new, new - old))
-    return Change(path=change.path, before=removed, after=added)
+    return replace(change, before=removed, after=added, moved_to=UNSET, sizes=UNSET)
 
 
 def redact_old_text(change: Change, ctx: TaskContext) -> Change:
     """Hide free text that is replaced or removed, if it may have been written from a secret."""
     if change.before and (ctx.run.has_secrets or has_credential(change.before)):
-        return Change(path=change.path, before=_OLD_VALUE, after=change.after)
+        return change.with_old_value_hidden()
     return change

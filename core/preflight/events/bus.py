@@ -22,7 +22,7 @@ from preflight.events import (
 )
 from preflight.events.masking import Secrets, StreamMasker
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
-from preflight.events.types import EventWithFacts, timestamp
+from preflight.events.types import EventWithFacts, SideKind, timestamp
 from preflight.events.warning_gate import WarningGate
 from preflight.system.clocks import monotonic_s
 
@@ -229,6 +229,6 @@ def _maskable_fields(kind: type[msgspec.Struct]) -> tuple[str, ...]:
         field.name
         for field in msgspec.structs.fields(kind)
         if get_origin(field.type) is not Literal
-        and field.type not in (int, float, bool)
+        and field.type not in (int, float, bool, SideKind)
         and field.name not in _IDENTIFIERS
     )

@@ -79,16 +79,47 @@ class Counts(msgspec.Struct, frozen=True, kw_only=True):
     unreachable: int = 0
 
 
+SideKind: TypeAlias = Literal["digest", "hidden", "registry_text"] | msgspec.UnsetType
+
+
 class Change(msgspec.Struct, frozen=True, kw_only=True):
     """One difference found by a check. Text is shown as a diff; ``None`` means absent.
 
     ``moved_to`` is the folder that keeps the old file, or its new name, if it is not lost.
+    ``attribute`` is the property that changes, such as ``mode``; ``path`` repeats it for display.
+    ``before_kind`` and ``after_kind`` mark a side that is a ``digest`` (a hash or size in place of
+    content), a placeholder for ``hidden`` text, or the ``registry_text`` that is replaced.
+    In the diff of a folder, ``sizes`` has the bytes of each side that exists, if all are files,
+    and ``omitted`` counts the changes that this entry stands for.
     """
 
     path: str
     before: str | None = None
     after: str | None = None
     moved_to: str | msgspec.UnsetType = msgspec.UNSET
+    attribute: str | msgspec.UnsetType = msgspec.UNSET
+    before_kind: SideKind = msgspec.UNSET
+    after_kind: SideKind = msgspec.UNSET
+    sizes: tuple[int, ...] | msgspec.UnsetType = msgspec.UNSET
+    omitted: int | msgspec.UnsetType = msgspec.UNSET
+
+    @staticmethod
+    def of(
+        subject: str, attribute: str, *, before: str | None = None, after: str | None = None
+    ) -> "Change":
+        """Return the change of an attribute, such as the mode of a file."""
+        path = f"{subject} ({attribute})"
+        return Change(path=path, attribute=attribute, before=before, after=after)
+
+    @property
+    def subject(self) -> str:
+        """The file, service or other object that changes."""
+        return self.path.removesuffix(f" ({self.attribute})") if self.attribute else self.path
+
+    def with_old_value_hidden(self) -> "Change":
+        return msgspec.structs.replace(
+            self, before="(old value hidden)", before_kind="hidden", sizes=msgspec.UNSET
+        )
 
 
 class Basis(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -301,7 +301,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     def hide_replaced_secrets(self, changes: list[Change]) -> list[Change]:
         """Hide each value that a secret replaces: it may be the secret before a rotation."""
         return [
-            msgspec.structs.replace(change, before="(old value hidden)")
+            change.with_old_value_hidden()
             if change.before and change.after and self.mask(change.after) != change.after
             else change
             for change in changes

@@ -297,11 +297,13 @@ class PosixModule(StateModule[P, S]):
         return self.parse(params, msgspec.structs.replace(result, stdout=stdout, stderr=stderr))
 
 
-def changed(path: str, before: object, after: object) -> list[Change]:
+def changed(path: str, before: object, after: object, *, attribute: str = "") -> list[Change]:
     """Return the change of one field, or an empty list if both values are equal."""
     if before == after:
         return []
     old, new = (None if value is None else str(value) for value in (before, after))
+    if attribute:
+        return [Change.of(path, attribute, before=old, after=new)]
     return [Change(path=path, before=old, after=new)]
 
 

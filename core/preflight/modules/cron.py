@@ -350,12 +350,12 @@ class CronModule(StateModule[CronParams, Crontab]):
         before, after = [lines[index] for index in positions], wanted if is_present else []
         where = params.path or f"crontab of {crontab.account}"
         changes = changed(
-            f"{where} ({params.name or params.variable})", _shown(before), _shown(after)
+            where, _shown(before), _shown(after), attribute=params.name or params.variable
         )
         if before != after and not changes:
-            changes = changed(f"{where} ({params.name}, % escaped)", "no", "yes")
+            changes = changed(where, "no", "yes", attribute=f"{params.name}, % escaped")
         if is_present and lines and not crontab.text.endswith("\n"):  # cron ignores such a file
-            changes += changed(f"{where} (final newline)", "no", "yes")
+            changes += changed(where, "no", "yes", attribute="final newline")
         edited = [text for index, text in enumerate(lines) if index not in positions]
         start_if_new = len(lines) if params.name else 0  # a job goes last, a variable first
         start = positions[0] if positions else start_if_new
@@ -364,7 +364,7 @@ class CronModule(StateModule[CronParams, Crontab]):
         return Diff(changes=changes, steps={"text": text if text.strip() else ""})
 
     def is_free_text(self, params: CronParams, change: Change) -> bool:
-        return change.path.endswith(f"({params.name or params.variable})")
+        return change.attribute == (params.name or params.variable)
 
     async def change(
         self, params: CronParams, _crontab: Crontab, diff: Diff, ctx: TaskContext

@@ -95,7 +95,14 @@ from preflight.module_support.web.urls import display_url, parse_url
 from preflight.parsing.modes import parse_mode
 from preflight.project.settings import Duration, parse_duration
 from preflight.redaction import is_private_mode
-from preflight.transfers.content import content_at, put_content
+from preflight.transfers.content import (
+    ABSENT,
+    Side,
+    content_at,
+    content_change,
+    display_digest,
+    put_content,
+)
 from preflight.transfers.downloads import (
     ControllerSpool,
     Download,
@@ -211,10 +218,10 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
             return Diff(changes=changes + diff_leftover(path, state))
         if not state.link:
             expect_writable(path, state)
-        before = None if missing else f"sha256 {state.sha256}"
-        after = f"sha256 {params.sha256}" if params.sha256 else "a downloaded file"
+        before = ABSENT if missing else display_digest(state.sha256)
+        after = display_digest(params.sha256) if params.sha256 else Side("a downloaded file")
         return Diff(
-            changes=[Change(path=path, before=before, after=after), *changes],
+            changes=[content_change(path, before, after), *changes],
             implied=permissions.implied_owner(path, state),
             steps={"fetch": True},
             message=f"{path} would be downloaded",

@@ -147,11 +147,15 @@ from preflight.redaction import is_private_mode, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer
 from preflight.system import packed
 from preflight.transfers.content import (
+    ABSENT,
     Content,
     Digest,
+    Side,
     content_at,
+    content_change,
     content_of,
     display_content,
+    display_digest,
     put_content,
 )
 from preflight.transfers.digests import known_digest, remember_digest
@@ -399,7 +403,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         only_creates = is_plain and not has_leftover(state)
         size = file.content.size if file.content and not file.content.remote_path else 0
         return Diff(
-            changes=[Change(path=path, before=_display_existing(state), after=after), *changes],
+            changes=[content_change(path, _display_existing(state), after), *changes],
             implied=file.permissions.implied_owner(path, state),
             steps={"write": True},
             message=f"{path} would be {'created' if missing else 'changed'}",
@@ -527,7 +531,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         if state.is_held_back or not state.becomes_executable:
             return diff
         before, after = f"{state.mode:04o}", f"{executable_mode(state.mode):04o}"
-        changes = diff.changes + changed(f"{file.path} (mode)", before, after)
+        changes = diff.changes + changed(file.path, before, after, attribute="mode")
         return msgspec.structs.replace(diff, changes=changes, reusable=False)
 
     def unmet(self, file: DesiredFile, state: PathState) -> list[Change]:
@@ -688,12 +692,12 @@ def _applied(file: DesiredFile, after: PathState | None, message: str) -> Applie
     return Applied(state=None if after and _lacks_hash(file, after) else after, message=message)
 
 
-def _display_existing(state: PathState) -> str | None:
+def _display_existing(state: PathState) -> Side:
     if state.kind == "missing":
-        return None
+        return ABSENT
     if state.content is not None:
         return display_content(state.content)
-    return f"sha256 {state.sha256}" + ("" if state.size is None else f", {state.size} bytes")
+    return display_digest(state.sha256, state.size)
 
 
 def _folder_advice(params: FileParams) -> str:

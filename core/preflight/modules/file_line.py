@@ -135,7 +135,13 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
 from preflight.module_support.trial import Machine, Trial
 from preflight.redaction import redact_content, without_context
-from preflight.transfers.content import content_of, display_content, put_content
+from preflight.transfers.content import (
+    ABSENT,
+    content_change,
+    content_of,
+    display_content,
+    put_content,
+)
 from preflight.transfers.validator import check_validator, expect_valid
 from preflight.warnings import NamedWarning, Warn
 
@@ -303,9 +309,9 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         old, new = file.content or b"", state.edited.content
         if max(len(old), len(new)) > MAX_SHOWN_BYTES:
             old, new = _excerpts(old, new)
-        before = None if missing else display_content(old)
+        before = ABSENT if missing else display_content(old)
         return Diff(
-            changes=[Change(path=path, before=before, after=display_content(new))],
+            changes=[content_change(path, before, display_content(new))],
             implied=Permissions().implied_owner(path, file),
             message=f"{path} would be {'created' if missing else 'changed'}",
         )

@@ -182,7 +182,9 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
         desired = firewall.adapt(rule.entries)
         after = _listing(desired)
         changes = changed(rule.name, _listing(firewall.entries), after)
-        changes = changes or changed(f"{rule.name} (running)", _listing(firewall.running), after)
+        changes = changes or changed(
+            rule.name, _listing(firewall.running), after, attribute="running"
+        )
         if not changes:
             return Diff(message=f"{title} is up to date{firewall.note if desired else ''}")
         for connection in state.connections:
@@ -193,7 +195,9 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
             if firewall.withdraws_access(desired, connection):
                 hint = "allow that in another firewall_rule first"
                 raise ModuleError(f"changing {title} could lock out {source}: {hint}")
-        changes += changed(f"{rule.name} (replaces)", _listing(firewall.displaced(desired)), None)
+        changes += changed(
+            rule.name, _listing(firewall.displaced(desired)), None, attribute="replaces"
+        )
         return Diff(changes=changes)
 
     async def change(

@@ -97,7 +97,7 @@ class GroupModule(PosixModule[GroupParams, Group]):
             if owner := group.gid_owner:
                 message = f"gid {params.gid} belongs to the group {owner}: choose another"
                 raise ModuleError(message, obstacle=owner)
-            changes += changed(f"{name} (gid)", group.gid or None, params.gid)
+            changes += changed(name, group.gid or None, params.gid, attribute="gid")
         return Diff(changes=changes)
 
     async def change(

@@ -488,13 +488,13 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         changes = [*_startup_changes(params, unit), *_state_changes(params, unit)]
         if _restarts_socket(params, unit):
             if not _state_changes(params, unit):
-                changes.append(Change(path=f"{name} (state)", before="outdated", after="restarted"))
+                changes.append(Change.of(name, "state", before="outdated", after="restarted"))
             changes += [
-                Change(path=f"{other} (state)", before="active", after="restarted")
+                Change.of(other, "state", before="active", after="restarted")
                 for other in unit.running_triggered
             ]
         if not changes and unit.is_outdated and unit.active in _RUNNING:
-            changes = [Change(path=f"{name} (unit files)", before="outdated", after="reloaded")]
+            changes = [Change.of(name, "unit files", before="outdated", after="reloaded")]
         if not changes and not unit.exists:
             return Diff(message=f"{name} does not exist")
         note = _NOT_MASKED if _startup(params, unit) != params.startup else ""
@@ -605,9 +605,9 @@ def without_earlier_state(
     A service can exit or come back at any time, also because of the update that it is restarted
     for. Returns ``None`` if its state does not change.
     """
-    path = f"{name} (state)"
-    others = [change for change in changes if change.path != path]
-    return None if others == changes else [*others, Change(path=path, after=params.state)]
+    state = Change.of(name, "state", after=params.state)
+    others = [change for change in changes if change.path != state.path]
+    return None if others == changes else [*others, state]
 
 
 def _preamble(unit: str, user: str | None) -> str:
@@ -656,7 +656,7 @@ def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
     name, current, desired = params.name, unit.enabled, _startup(params, unit)
     if desired == "automatic" and current == "enabled" and unit.never_wanted and unit.not_linked_to:
         after = f"enabled for {unit.not_linked_to}"
-        return [Change(path=f"{name} (startup)", before="never started", after=after)]
+        return [Change.of(name, "startup", before="never started", after=after)]
     if desired is None or not unit.exists or current in _STARTUP_STATES[desired]:
         return []
     if desired == "automatic" and current in ("static", "indirect"):
@@ -670,7 +670,7 @@ def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
     if not current:
         fix = "install the package that provides it, or else remove startup_type"
         raise ModuleError(f"{name} has no unit file: {fix}")
-    return [Change(path=f"{name} (startup)", before=current, after=_STARTUP_STATES[desired][0])]
+    return [Change.of(name, "startup", before=current, after=_STARTUP_STATES[desired][0])]
 
 
 def _state_changes(params: ServiceParams, unit: Unit) -> list[Change]:
@@ -694,7 +694,7 @@ def _state_changes(params: ServiceParams, unit: Unit) -> list[Change]:
         after = params.state
     else:
         after = "active" if params.running else "inactive"
-    return [Change(path=f"{name} (state)", before=unit.active, after=after)]
+    return [Change.of(name, "state", before=unit.active, after=after)]
 
 
 def _startup_steps(params: ServiceParams, unit: Unit) -> list[str]:

@@ -108,8 +108,8 @@ _Name = Annotated[
         description="a package name",
     ),
 ]
-_CONFIGURATION = " (configuration)"
-_REPAIR = Change(path="dpkg (database)", before="interrupted", after="repaired")
+_HOLD = "hold"
+_REPAIR = Change.of("dpkg", "database", before="interrupted", after="repaired")
 _REPAIRED = "repaired an interrupted package operation"
 _PACKAGE_LINE = re.compile(r"^package=.(..)\|(.*)\|(.*)$", re.MULTILINE)
 _SUFFIXES = {"apt": "deb", "dnf": "rpm"}
@@ -360,7 +360,7 @@ def _hold_changes(params: SystemPackageParams, state: PackageState) -> list[Chan
         if package.hold is not None:
             before = "held" if package.name in state.held else "not held"
             after = "held" if package.hold else "not held"
-            changes += changed(f"{package.name} (hold)", before, after)
+            changes += changed(package.name, before, after, attribute=_HOLD)
     return changes
 
 
@@ -478,7 +478,7 @@ def _listed(key: str, result: ExecResult) -> list[Change]:
 def _side_effects(plan: list[Change], requested: list[Change]) -> list[Change]:
     """Return the planned changes that ``requested`` does not list."""
     planned = {change.path for change in plan}
-    names = (change.path.removesuffix(_CONFIGURATION) for change in requested)
+    names = (each.subject for each in requested if each.attribute != _HOLD)
     # apt leaves out the native architecture.
     known = {name if name in planned else name.partition(":")[0] for name in names}
     # An upgrade of the kernel can remove an old one of the same name.
@@ -545,7 +545,7 @@ def _compare(package: Package, params: SystemPackageParams, state: PackageState)
 
 
 def _purge(name: str) -> Change:
-    return Change(path=name + _CONFIGURATION, before="its files", after=None)
+    return Change.of(name, "configuration", before="its files", after=None)
 
 
 def _effects(args: Args) -> Effects:

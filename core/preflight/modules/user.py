@@ -442,7 +442,7 @@ def _removal_changes(params: UserParams, account: Account) -> list[Change]:
             message = f"the system directory {account.home} is never removed: omit remove_home"
             raise ModuleError(message, obstacle=params.name)
         if account.home_exists:
-            changes.append(Change(path=f"{params.name} (home)", before=account.home, after=None))
+            changes.append(Change.of(params.name, "home", before=account.home, after=None))
     return changes
 
 
@@ -461,20 +461,20 @@ def _changes(params: UserParams, account: Account) -> list[Change]:
         current: str = getattr(account, field)
         if value is not None and value != current:
             before = current if account.exists else None
-            changes.append(Change(path=f"{name} ({field})", before=before, after=value))
+            changes.append(Change.of(name, field, before=before, after=value))
     if account.new_primary:
         before = account.groups[0] if account.groups else None
-        changes.append(Change(path=f"{name} (group)", before=before, after=account.new_primary))
+        changes.append(Change.of(name, "group", before=before, after=account.new_primary))
     groups = _desired_groups(params, account)
     if groups != _with_new_primary(account):
         joined = ",".join(account.groups) if account.exists else None
-        changes.append(Change(path=f"{name} (groups)", before=joined, after=",".join(groups)))
+        changes.append(Change.of(name, "groups", before=joined, after=",".join(groups)))
     if _needs_home(params, account) and params.home in (None, account.home):
-        changes.append(Change(path=f"{name} (home)", before=None, after=account.home))
+        changes.append(Change.of(name, "home", before=None, after=account.home))
     if _needs_password(params, account):
         known = "unknown" if account.password == "unknown" else "another one"
         before = known if account.exists else None
-        changes.append(Change(path=f"{name} (password)", before=before, after="the given one"))
+        changes.append(Change.of(name, "password", before=before, after="the given one"))
     return changes
 
 

@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError, Reason
+from preflight.events.from_text.changes import read_change
 from preflight.interfaces.module import CheckResult, Item, ItemResult
 from preflight.plugins.protocol import BatchResult, CheckResponse, Response
 from preflight.plugins.results import failure_of
@@ -121,7 +122,7 @@ def _rechecked_result(result: BatchResult, accept: Accept) -> ItemResult:
         )
     except PreflightError as exc:
         return ItemResult(index=result.index, failure=exc)
-    check = CheckResult(needs_change=True, changes=response.changes)
+    check = CheckResult(needs_change=True, changes=[*map(read_change, response.changes)])
     return replace(_item_result(result, "apply_batch", accept), check=check)
 
 
@@ -139,6 +140,6 @@ def _item_result(result: BatchResult, method: str, accept: Accept) -> ItemResult
         needs_change=result.needs_change is True,
         message=result.message,
         failure=failure,
-        changes=result.changes,
+        changes=[*map(read_change, result.changes)],
         needs_restart=needs_restart,
     )

@@ -17,11 +17,14 @@ from functools import partial
 from pathlib import Path
 from typing import cast
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.events import Change
+from preflight.events.from_text.changes import has_only_hashes
 from preflight.events.masking.credentials import has_credential
+from preflight.events.plain_change import PlainChange
 from preflight.interfaces.module import Args, CheckResult, ItemResult, OnItemResult, TaskContext
 from preflight.interfaces.target import NO_SHELL
 from preflight.parsing.modes import known_mode
@@ -44,9 +47,8 @@ SCANNED_BYTES = 256 * 1024
 """How much of a file is searched for secrets."""
 
 _ABSOLUTE = re.compile(r"/|\\\\|[A-Za-z]:[/\\]")
-_DIGEST = re.compile(r"(sha256 [0-9a-f]{64}(, \d+ bytes)?)?")
 _OCTAL = re.compile(r"[0-7]{3,5}")
-_PERMISSIONS = (" (mode)", " (owner)", " (group)")
+_PERMISSIONS = ("mode", "owner", "group")
 _PART_OF_FILE = re.compile(r"(?<=..)(:|#| ?\[| \()[^/\\]*$")  # as in /srv/site.db:pin
 _AFTER_NAME = re.compile(r"$|[ :#\[]")
 
@@ -62,7 +64,7 @@ class FileRules:
         self._modes: dict[int, str] = {}
         self._read: set[str] = set()
         self._private: set[str] = set()  # at any time during the task
-        self._from_builtins: set[Change] = set()  # already redacted
+        self._from_builtins: dict[PlainChange, Change] = {}  # already redacted
         self._implied: dict[int, dict[Change, None]] = {}  # by item, in order
         self._mirrors: dict[str, tuple[int, Path]] = {}  # an item and its source, by folder
         self._missing_sources: dict[int, Path] = {}  # by item
@@ -136,7 +138,7 @@ class FileRules:
 
     def note_builtin(self, changes: Iterable[Change]) -> None:
         """Note the changes of ``compare``, which the plugin may pass on."""
-        self._from_builtins.update(changes)
+        self._from_builtins.update((PlainChange.of(change), change) for change in changes)
 
     def note_implied(self, changes: Iterable[Change], ctx: TaskContext) -> None:
         """Note what ``compare`` found beside its changes, such as the owner of a new file."""
@@ -164,6 +166,7 @@ class FileRules:
 
     def files_in(self, changes: Iterable[Change], ctx: TaskContext) -> list[str]:
         """Return the files whose content the changes would show."""
+        changes = map(self._with_known_facts, changes)
         files = {self._file_of(change, ctx) for change in changes if self._has_content(change)}
         return sorted({name for file in files - {""} for name in _readings(file)})
 
@@ -176,13 +179,14 @@ class FileRules:
         lacks_file = any((each.before, each.after) == (None, "") for each in check.changes)
         if lacks_file and not check.needs_change:  # an editor has nothing to edit
             return replace(check, changes=[], cannot_tell=True)
-        new_values = {change.path: change.after for change in check.changes}
+        check = replace(check, changes=[*map(self._with_known_facts, check.changes)])
+        modes = {each.subject: each.after for each in check.changes if each.attribute == "mode"}
         shown: list[Change] = []
         for change in check.changes:
             if not self._has_content(change):
                 shown.append(change)
             elif file := self._file_of(change, ctx):
-                mode = new_values.get(f"{file} (mode)") or self._modes.get(index, "")
+                mode = modes.get(file) or self._modes.get(index, "")
                 is_public = all(name in public for name in _readings(file))
                 if not is_public or (_OCTAL.fullmatch(mode) and is_private_mode(int(mode, 8))):
                     self._private.add(file)
@@ -198,10 +202,17 @@ class FileRules:
         is_mode_known = is_windows(ctx) or "mode" in (self._params or ())
         return ctx.dry_run and is_mode_known and ctx.mask(text) != text
 
+    def _with_known_facts(self, change: Change) -> Change:
+        """Prefer what the host has seen to what the text of a change suggests."""
+        if original := self._from_builtins.get(PlainChange.of(change)):
+            return original
+        is_name = change.path in self._read and change.subject not in self._read
+        return replace(change, attribute=UNSET) if is_name else change
+
     def _has_content(self, change: Change) -> bool:
-        if change in self._from_builtins or change.path.endswith(_PERMISSIONS):
+        if PlainChange.of(change) in self._from_builtins or change.attribute in _PERMISSIONS:
             return False
-        return not all(_DIGEST.fullmatch(side or "") for side in (change.before, change.after))
+        return not has_only_hashes(change)
 
     def _file_of(self, change: Change, ctx: TaskContext) -> str:
         path = change.path

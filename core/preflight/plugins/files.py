@@ -18,6 +18,7 @@ import msgspec
 
 from preflight.errors import PreflightError, TargetError
 from preflight.events import Change
+from preflight.events.plain_change import PlainChange
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.parsing.modes import leaves_reading_open
@@ -158,7 +159,7 @@ async def copy_source(params: CopyParams, ctx: TaskContext, *, apply: bool) -> b
         changes = [change for change in check.changes if change.path != params.path]
         FileRules.of(ctx).note_implied(check.implied, ctx)
     FileRules.of(ctx).note_builtin(changes)
-    return msgspec.json.encode({"changes": changes})
+    return msgspec.json.encode({"changes": [*map(PlainChange.of, changes)]})
 
 
 async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool) -> list[Change]:

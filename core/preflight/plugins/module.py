@@ -10,6 +10,7 @@ import msgspec
 
 from preflight.errors import ModuleError, PluginError, PreflightError, Reason
 from preflight.events import Phase
+from preflight.events.from_text.changes import read_change
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -56,7 +57,7 @@ class PluginModule:
         check = CheckResult(
             needs_change=response.needs_change,
             message=response.message,
-            changes=response.changes,
+            changes=[*map(read_change, response.changes)],
             needs_restart=needs_restart,
         )
         return await FileRules.of(ctx).applied_to(check, ctx)

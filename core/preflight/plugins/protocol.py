@@ -12,7 +12,8 @@ import msgspec
 from msgspec import Meta
 
 from preflight.errors import PluginError, Reason
-from preflight.events import Capabilities, Change, TargetInfo
+from preflight.events import Capabilities, TargetInfo
+from preflight.events.plain_change import PlainChange
 from preflight.parsing.nested import as_list
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
 from preflight.plugins.rpc.state import DEFAULT_LIMIT
@@ -91,7 +92,7 @@ class CheckResponse(Response, frozen=True):
     """The result of ``check``. It must contain either ``error`` or ``needs_change``."""
 
     needs_change: bool | None = None
-    changes: list[Change] = []
+    changes: list[PlainChange] = []
 
 
 class BatchResult(Response, frozen=True):
@@ -99,7 +100,7 @@ class BatchResult(Response, frozen=True):
 
     index: int
     needs_change: bool | None = None
-    changes: list[Change] = []
+    changes: list[PlainChange] = []
     check: object = None  # with RECHECK, the check that led to this apply
 
 

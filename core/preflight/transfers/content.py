@@ -16,6 +16,7 @@ import msgspec
 
 from preflight.advice import Advice
 from preflight.errors import ModuleError, PreflightError, Reason
+from preflight.events.types import Change, SideKind
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Answer, Query
 from preflight.interfaces.transfers import CONNECTION_LOST, LARGE_BYTES, Compressible, Hashed, Part
@@ -114,15 +115,35 @@ async def content_at(path: Path) -> Content:
     return await run_in_thread(partial(_content_at, path))
 
 
-def display_content(content: Content | bytes) -> str:
+class Side(NamedTuple):
+    """A file's old or new content, as a diff shows it."""
+
+    text: str | None
+    kind: SideKind = msgspec.UNSET
+
+
+ABSENT = Side(None)
+
+
+def content_change(path: str, old: Side, new: Side) -> Change:
+    return Change(
+        path=path, before=old.text, after=new.text, before_kind=old.kind, after_kind=new.kind
+    )
+
+
+def display_digest(sha256: str, size: int | None = None) -> Side:
+    return Side(f"sha256 {sha256}" + ("" if size is None else f", {size} bytes"), "digest")
+
+
+def display_content(content: Content | bytes) -> Side:
     """Return small text verbatim, and the hash and size of anything else."""
     content = content_of(content) if isinstance(content, bytes) else content
     if content.data is not None and content.size <= MAX_SHOWN_BYTES and b"\0" not in content.data:
         try:
-            return content.data.decode()
+            return Side(content.data.decode())
         except UnicodeDecodeError:
             pass
-    return f"sha256 {content.sha256}, {content.size} bytes"
+    return display_digest(content.sha256, content.size)
 
 
 async def put_content(

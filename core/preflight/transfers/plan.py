@@ -16,9 +16,10 @@ from preflight.interfaces.transfers import Part
 from preflight.module_support.base import changed
 from preflight.module_support.paths.homes import shown_owner
 from preflight.module_support.paths.permissions import Permissions, executable_mode
-from preflight.redaction import is_private_mode
+from preflight.redaction import hidden, is_private_mode
 from preflight.scripting.posix import owner_warning
 from preflight.text import format_bytes
+from preflight.transfers.content import ABSENT, Side, content_change
 from preflight.transfers.delta.bases import SMALL_BYTES, OldFiles
 from preflight.transfers.excludes import SQLITE_JOURNALS, Excludes
 from preflight.transfers.folders import Access, Commit
@@ -85,7 +86,7 @@ class SyncPlan:
             if entry.kind == "file" and entry.uid == "0" and entry.mode & stat.S_ISUID:
                 self._setuid_helpers.add(name)
         if owner and dest.exists and dest.uid != owner and dest.naming != "fat":
-            self._changes += changed(f"{self._path} (owner)", dest.uid, owner)
+            self._changes += changed(self._path, dest.uid, owner, attribute="owner")
             self.steps.access[""] = Access(owner=_owner(owner, self._permissions.group))
 
     def add(self, name: str, entry: Entry, source: str, new_mode: int | None = None) -> None:
@@ -129,7 +130,7 @@ class SyncPlan:
         """Let those who can read an existing file run it. Call after :meth:`add`."""
         old = self._dest.entries[name].mode
         mode = executable_mode(old)
-        self._changes += changed(f"{self._display(name)} (mode)", f"{old:04o}", f"{mode:04o}")
+        self._changes += changed(self._display(name), f"{old:04o}", f"{mode:04o}", attribute="mode")
         access = self.steps.access.get(name, Access())
         self.steps.access[name] = access._replace(mode=mode, is_mode_optional=True)
 
@@ -212,7 +213,7 @@ class SyncPlan:
                 Change(path=self._display(STAGING_NAME), before="an unfinished transfer")
             )
         if not (self._changes or self.links or self._is_recorded):
-            self._changes.append(Change(path=f"{self._path} (list of files)", after="recorded"))
+            self._changes.append(Change.of(self._path, "list of files", after="recorded"))
 
     def rename_in_place(self, moved: Mapping[str, str]) -> None:
         """Rename old files instead of copying them, if that is enough. Keys are new names."""
@@ -293,7 +294,9 @@ class SyncPlan:
         changes = sorted(self._changes, key=lambda change: (change.after is not None, change.path))
         if redacted:
             changes = [
-                _hide(change) if self._digests.get(change.path) in self._private else change
+                hidden(change, can_show=False)
+                if not change.attribute and self._digests.get(change.path) in self._private
+                else change
                 for change in changes
             ]
         moved = {self._display(name): self.saved_to for name in self._saved}
@@ -306,7 +309,9 @@ class SyncPlan:
             values = [(change.path, change.before, change.after) for change in rest]
             digest = hashlib.sha256(ascii(values).encode()).hexdigest()[:32]
             changes[_MAX_CHANGES:] = [
-                Change(path=self._path, after=f"{len(rest)} more changes ({digest})")
+                Change(
+                    path=self._path, after=f"{len(rest)} more changes ({digest})", omitted=len(rest)
+                )
             ]
         return changes + self._link_changes
 
@@ -355,8 +360,7 @@ class SyncPlan:
         new = self.steps.moves.keys() - self._dest.entries.keys()
         if not (self._permissions.allows_heir and any(map(self._dest.heir_of, new))):
             return []
-        label = f"{self._path} (owner of new files)"
-        return shown_owner(label, self._dest.heir, self._dest.heir_name)
+        return shown_owner(self._path, "owner of new files", self._dest.heir, self._dest.heir_name)
 
     def owner_warnings(self, after: Tree) -> list[NamedWarning]:
         """Warn about the replaced files that have lost their owner, given the folder afterwards."""
@@ -421,17 +425,17 @@ class SyncPlan:
         if not permissions or name in self._setuid_helpers:
             return
         path, mode = self._display(name), permissions.mode if old.kind == "file" else None
-        changes = changed(f"{path} (owner)", old.uid, permissions.owner or old.uid)
-        changes += changed(f"{path} (group)", old.gid, permissions.group or old.gid)
+        changes = changed(path, old.uid, permissions.owner or old.uid, attribute="owner")
+        changes += changed(path, old.gid, permissions.group or old.gid, attribute="group")
         if mode is not None:
-            changes += changed(f"{path} (mode)", f"{old.mode:04o}", f"{mode:04o}")
+            changes += changed(path, f"{old.mode:04o}", f"{mode:04o}", attribute="mode")
         if changes:
             self._changes += changes
             self.steps.access[name] = Access(mode, _owner(permissions.owner, permissions.group))
 
     def _record_change(self, name: str, old: Entry | None, new: Entry | None) -> None:
         path = self._display(name)
-        self._changes.append(Change(path=path, before=_describe(old), after=_describe(new)))
+        self._changes.append(_entry_change(path, old, new))
         if old and old.kind == "file" and not old.sha256:
             self.stamps[path] = old.stamp
         if (old and old.sha256) or (new and new.sha256):
@@ -457,17 +461,18 @@ def _owner(uid: str | None, gid: str | None) -> str:
     return (uid or "") + (f":{gid}" if gid else "")
 
 
-def _hide(change: Change) -> Change:
-    before, after = (
-        change.before and "(old content hidden)",
-        change.after and "(new content hidden)",
-    )
-    return Change(path=change.path, before=before, after=after)
+def _entry_change(path: str, old: Entry | None, new: Entry | None) -> Change:
+    change = content_change(path, _describe(old), _describe(new))
+    entries = [entry for entry in (old, new) if entry is not None]
+    if all(entry.kind == "file" for entry in entries):
+        return replace(change, sizes=tuple(entry.size for entry in entries))
+    return change
 
 
-def _describe(entry: Entry | None) -> str | None:
+def _describe(entry: Entry | None) -> Side:
     if entry is None:
-        return None
+        return ABSENT
     if entry.kind != "file":
-        return f"a {entry.kind}"
-    return f"{entry.size} bytes" + (f", sha256 {entry.sha256[:32]}" if entry.sha256 else "")
+        return Side(f"a {entry.kind}")
+    sha256 = f", sha256 {entry.sha256[:32]}" if entry.sha256 else ""
+    return Side(f"{entry.size} bytes{sha256}", "digest")

@@ -125,7 +125,7 @@ def has_leftover(state: PathState) -> bool:
 
 def diff_leftover(path: str, state: PathState) -> list[Change]:
     """Return the removal of such a folder, for a task that has nothing left to transfer."""
-    change = Change(path=f"{path} (unfinished transfer)", before="partial data")
+    change = Change.of(path, "unfinished transfer", before="partial data")
     return [change] if has_leftover(state) else []
 
 

@@ -17,21 +17,18 @@ _INVISIBLE = re.compile(
     r"[\x00-\x08\x0b-\x1f\x7f-\x9f\xad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]"
     r"|\t+$|[ \u00a0]+$"
 )
-_REST_OF_FOLDER = re.compile(r"(\d{1,20} more changes) \([0-9a-f]{32}\)")  # ends a long sync's diff
 _NO_NEWLINE = "\n"  # marks a last line that lacks the newline which the other side has
 
 
 def count_changes(changes: Sequence[Change]) -> int:
     """Count changes, including those that the end of a long sync's diff stands for."""
-    rests = (_REST_OF_FOLDER.fullmatch(change.after or "") for change in changes)
-    return sum(int(rest[1].split()[0]) if rest else 1 for rest in rests)
+    return sum(change.omitted or 1 for change in changes)
 
 
 def may_omit_deletions(changes: Sequence[Change]) -> bool:
     """Return whether a long sync's diff, which lists its deletions first, is cut among them."""
     return any(
-        change.after is None and _REST_OF_FOLDER.fullmatch(following.after or "")
-        for change, following in pairwise(changes)
+        change.after is None and following.omitted for change, following in pairwise(changes)
     )
 
 
@@ -39,8 +36,8 @@ def diff_lines(changes: Sequence[Change]) -> list[Parts]:
     """Return the path and the unified diff of each change."""
     lines: list[Parts] = []
     for change in changes:
-        if change.before is None and (rest := _REST_OF_FOLDER.fullmatch(change.after or "")):
-            lines += [[(f"{rest[1]} in {plain(change.path)}", "muted")], []]
+        if change.omitted:
+            lines += [[(f"{change.omitted} more changes in {plain(change.path)}", "muted")], []]
             continue
         lines.append([(plain(change.path), "bold"), (f"  {change_kind(change)}", "muted")])
         before, after = _lines(change.before, change.after), _lines(change.after, change.before)

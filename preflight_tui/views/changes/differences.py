@@ -336,9 +336,9 @@ def by_task(groups: Iterable[Difference]) -> list[list[Difference]]:
 
 def _with_contents(change: Change) -> Change:
     """Say that a removed directory took its contents along, which only a check lists."""
-    if (change.before, change.after) != ("a directory", None):
+    if change.attribute or change.after is not None:
         return change
-    return msgspec.structs.replace(change, before="a directory, with everything in it")
+    return msgspec.structs.replace(change, before=f"{change.before}, with everything in it")
 
 
 def _shared_name(one: str, other: str) -> str:

@@ -30,7 +30,6 @@ from preflight_tui.views.changes.outlook import DELETES_UNLISTED, detail_lines
 from preflight_tui.views.changes.own_names import OwnNames, Pattern
 
 _FOLDER_AND_NAME = re.compile(r"(.*[/\\]|)(.*)", re.DOTALL)
-_DIGEST = re.compile(r"[+-](\d+ bytes(, sha256 \w+)?|sha256 \w+(, \d+ bytes)?)")
 _HIDDEN = "hidden content (not compared)"
 _MIN_OWN_FOLDERS = 3  # of two folders, one may as well be a mistake
 
@@ -43,6 +42,8 @@ class Fact(NamedTuple):
     """The key of the task."""
     path: str
     text: str
+    is_digest: bool = False
+    """Whether it is the size or hash that stands for the content of a file."""
 
     @property
     def is_content(self) -> bool:
@@ -52,11 +53,6 @@ class Fact(NamedTuple):
     @property
     def is_old_line(self) -> bool:
         return self.kind == "edit" and self.text.startswith("-")
-
-    @property
-    def is_digest(self) -> bool:
-        """Whether it is the size or hash that stands for the content of a file."""
-        return self.kind == "edit" and _DIGEST.fullmatch(self.text) is not None
 
 
 class _Key(NamedTuple):
@@ -282,10 +278,12 @@ def _facts(group: Difference, is_apply: bool) -> Iterator[Fact]:
     for change in group.changes:
         is_deletion = change.after is None
         yield Fact("deletion" if is_deletion else "file", step, change.path, change_kind(change))
-        if (change.after or "").startswith("(new content hidden"):
+        if change.after_kind == "hidden":
             yield Fact("note", step, change.path, _HIDDEN)
         elif not is_deletion:
-            yield from (Fact("edit", step, change.path, line) for line in edited_lines(change))
+            for line in edited_lines(change):
+                kind = change.before_kind if line.startswith("-") else change.after_kind
+                yield Fact("edit", step, change.path, line, is_digest=kind == "digest")
     yield from (Fact("deletion", step, path, "removed") for path in outlook.deletes)
     details = detail_lines(outlook)
     notes = [*details, *group.errors, *(f"for {item}" for item in group.items)]

@@ -55,9 +55,9 @@ make_folders() (
 """Defines ``make_folders PATH``, a ``mkdir -p`` that gives the new folders to the heir."""
 
 
-def shown_owner(label: str, heir: str, heir_name: str) -> list[Change]:
+def shown_owner(path: str, attribute: str, heir: str, heir_name: str) -> list[Change]:
     """Return the line of a diff that names an heir, since the task did not.
 
     It belongs in ``implied``: an earlier task may create the account, so a review cannot bind it.
     """
-    return [Change(path=label, after=heir_name or heir.partition(":")[0])] if heir else []
+    return [Change.of(path, attribute, after=heir_name or heir.partition(":")[0])] if heir else []

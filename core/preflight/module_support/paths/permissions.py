@@ -133,7 +133,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
 
         def add(field: str, before: str, after: str) -> None:
             old = None if state.kind == "missing" else before
-            changes.append(Change(path=f"{path} ({field})", before=old, after=after))
+            changes.append(Change.of(path, field, before=old, after=after))
 
         if self.mode is not None and self.mode != state.mode:
             if state.cannot_chmod and not replaced:
@@ -193,7 +193,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         """Return the owner that :meth:`hand_over_script` gives a new path, for the diff."""
         if not (_may_hand_over(state) and self._goes_to_heir(is_folder=is_folder)):
             return []
-        return shown_owner(f"{path} (owner)", state.heir, state.heir_name)
+        return shown_owner(path, "owner", state.heir, state.heir_name)
 
     def _goes_to_heir(self, *, is_folder: bool) -> bool:
         return self.allows_heir or (is_folder and not (self.owner or self.group))

@@ -48,8 +48,8 @@ class BackupCleanup(NamedTuple):
     @property
     def changes(self) -> list[Change]:
         """The removal of old backups, in words that are the same on all machines."""
-        path = f"{self.root} (backups over {_BACKUP_DAYS} days old)"
-        return [Change(path=path, before="")] if self.expired else []
+        backups = f"backups over {_BACKUP_DAYS} days old"
+        return [Change.of(self.root, backups, before="")] if self.expired else []
 
 
 async def plan_savings(

@@ -56,7 +56,7 @@ class WindowsAuthorizedKey(AuthorizedKeyModule):
         if others := sorted(set(location.allowed) - set(trusted)):
             repair += ["/remove:g", *(f"*{sid}" for sid in others)]
         before = ", ".join(sorted(set(location.allowed))) or None
-        change = Change(path=f"{path} (access)", before=before, after=", ".join(sorted(trusted)))
+        change = Change.of(path, "access", before=before, after=", ".join(sorted(trusted)))
         return KeyFile(path, file, [change], repair)
 
     async def change(

@@ -45,7 +45,6 @@ from preflight.modules.windows.registry import (
     DesiredValue,
     KeyState,
     diff,
-    is_text_data,
     key_resource,
     query,
 )
@@ -205,7 +204,7 @@ def _trial(machine: Machine) -> Trial:
 
 def _is_free_text(variable: DesiredVariable, change: Change) -> bool:
     """Return false for a list of folders, such as ``Path``, which ``add`` and ``remove`` edit."""
-    return is_text_data(change.before) and not isinstance(variable.value, ListEdit)
+    return change.before_kind == "registry_text" and not isinstance(variable.value, ListEdit)
 
 
 _MODULE = ScriptedModule(

@@ -206,7 +206,7 @@ def _diff(desired: DesiredRule, state: FirewallState) -> Diff:
         fields = [field for field in after if before[field].lower() != after[field].lower()]
         title = f"{name} #{number}" if len(rules) > 1 else name
         for field in fields:
-            changes += changed(f"{title} ({field})", before[field], after[field])
+            changes += changed(title, before[field], after[field], attribute=field)
         if fields:
             edits.append({"before": actual, "settings": _edit_assignments(actual, rule, fields)})
     return Diff(changes=changes, steps={"name": name, "edits": edits})

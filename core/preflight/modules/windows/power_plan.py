@@ -138,18 +138,19 @@ def _diff(params: PowerPlanParams, state: PlanState) -> Diff:
         values = (("ac", desired.ac_value, actual.ac), ("dc", desired.dc_value, actual.dc))
         for source, value, before in values:
             if value is not None and value != (None if before is None else before % 2**32):
-                (change,) = changed(f"{name} ({desired.setting} {source})", before, value)
+                (change,) = changed(name, before, value, attribute=f"{desired.setting} {source}")
                 changes.append(change)
                 if wording := _WORDINGS.get(desired.setting.lower()):
-                    reworded[change] = Change(
-                        path=f"{name} ({wording.name} {source})",
+                    reworded[change] = Change.of(
+                        name,
+                        f"{wording.name} {source}",
                         before=wording.value(before),
                         after=wording.value(value),
                     )
                 setting_path = [plan, actual.subgroup, actual.setting]
                 commands.append([f"/set{source}valueindex", *setting_path, str(value)])
     if params.activate and not state.active:
-        changes += changed(f"{name} (active)", "no", "yes")
+        changes += changed(name, "no", "yes", attribute="active")
     if params.activate or state.active:  # new values only take effect on activation
         commands.append(["/setactive", plan])
     return Diff(

@@ -99,7 +99,7 @@ _USER_HIVE = re.compile(r"(?i)\s*(registry::)?(HKCU|HKEY_CURRENT_USER)\b")
 _POLICY_KEY = re.compile(r"(?i)\\Software(\\Microsoft\\Windows\\CurrentVersion)?\\Policies(\\|$)")
 _TASKBAR_KEY = r"\Explorer\StuckRects3"
 _VISIBLE_TASKBAR = {8: 2}
-_TEXT_KINDS = ("string ", "expand_string ", "multi_string ", "binary ")
+_TEXT_KINDS = ("String", "ExpandString", "MultiString", "Binary")
 
 RegistryPath = Annotated[
     str,
@@ -333,7 +333,8 @@ def _change(
     before, after = (None if value is None else str(value) for value in (actual, data))
     change = Change(path=f"{key.path} [{desired.name or '(Default)'}]", before=before, after=after)
     if not HIDDEN_IN_REGISTRY_DIFF.search(desired.name):
-        return change
+        is_text = actual is not None and actual.kind in _TEXT_KINDS
+        return msgspec.structs.replace(change, before_kind="registry_text") if is_text else change
     hidden = _without_data(change)
     return Change(
         path=change.path,
@@ -345,11 +346,6 @@ def _change(
 def _without_data(change: Change) -> Change:
     before, after = change.before and "another one", change.after and "the given one"
     return Change(path=change.path, before=before, after=after)
-
-
-def is_text_data(shown: str | None) -> bool:
-    """Return whether a diff's side shows a value that is not a number."""
-    return shown is not None and shown.startswith(_TEXT_KINDS)
 
 
 class _NothingToPatchError(ModuleError):
@@ -472,7 +468,7 @@ _MODULE = _RegistryModule(
     title=lambda desired: desired.path,
     resource=key_resource,
     account=lambda desired: desired.user,
-    is_free_text=lambda _, change: is_text_data(change.before),
+    is_free_text=lambda _, change: change.before_kind == "registry_text",
 )
 
 

@@ -251,17 +251,17 @@ def _diff(desired: DesiredTask, state: TaskState) -> Diff:
     title, steps = _title(desired), dict(diff.steps)
     actual = "running" if state.running else "stopped"
     if desired.state in ("running", "stopped"):
-        changes = changed(f"{title} (state)", actual, desired.state)
+        changes = changed(title, actual, desired.state, attribute="state")
     elif state.running or desired.state == "restarted":
         # A review sees the program running, so the change must not depend on an earlier stop.
-        changes = changed(f"{title} (state)", None, "restarted")
+        changes = changed(title, None, "restarted", attribute="state")
     else:
         return diff
     if changes:
         steps |= {"stop": desired.state != "running", "start": desired.state != "stopped"}
     if desired.task is None:
         enabled = desired.state != "stopped" if desired.enabled is None else desired.enabled
-        if toggle := changed(f"{title} (enabled)", read_task(state.xml).enabled, enabled):
+        if toggle := changed(title, read_task(state.xml).enabled, enabled, attribute="enabled"):
             changes, steps["enabled"] = changes or toggle, enabled
     return Diff(changes=diff.changes + changes, steps=steps)
 
@@ -287,7 +287,7 @@ def _diff_definition(desired: DesiredTask, state: TaskState) -> Diff:
         changes = [
             change
             for name in task.__struct_fields__
-            for change in changed(f"{title} ({name})", getattr(actual, name), getattr(task, name))
+            for change in changed(title, getattr(actual, name), getattr(task, name), attribute=name)
         ]
     else:
         changes = changed(title, None, f"runs {task.execute}")
@@ -298,7 +298,7 @@ def _diff_definition(desired: DesiredTask, state: TaskState) -> Diff:
             message = f"{title} runs with a stored password, which a change would discard"
             raise ModuleError(f"{message}: set run_as to replace its logon", obstacle=title)
     if desired.start_now and (changes or not state.started):
-        changes += changed(f"{title} (start_now)", None, "started")
+        changes += changed(title, None, "started", attribute="start_now")
         steps["start"] = True
     return Diff(changes=changes, steps=steps)
 
@@ -409,7 +409,7 @@ _MODULE = _ScheduledTaskModule(
     diff=_diff,
     title=_title,
     resource=lambda desired, _: ("scheduled task", _title(desired)),
-    is_free_text=lambda _, change: change.path.endswith("(arguments)"),
+    is_free_text=lambda _, change: change.attribute == "arguments",
     account=lambda desired: desired.run_as,
 )
 

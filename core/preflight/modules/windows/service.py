@@ -86,7 +86,7 @@ def _diff(params: ServiceParams, service: ServiceState) -> Diff:
     ):
         steps[field] = ""
         if desired and desired != actual:
-            changes += changed(f"{service.name} ({field})", actual or None, desired)
+            changes += changed(service.name, actual or None, desired, attribute=field)
             steps[field] = desired
     status = _diff_status(params, service)
     changes += status.changes
@@ -112,12 +112,12 @@ def _diff_status(params: ServiceParams, service: ServiceState) -> Diff:
         message = f"{name} is disabled: set startup_type to manual or automatic to start it"
         raise ModuleError(message, obstacle=name)
     changes = [
-        *(changed(f"{name} (startup)", service.startup, startup) if startup else []),
-        *(changed(f"{name} (state)", actual, state) if state else []),
+        *(changed(name, service.startup, startup, attribute="startup") if startup else []),
+        *(changed(name, actual, state, attribute="state") if state else []),
     ]
     if state == "Stopped" and actual != state:
         for dependent in service.dependents:
-            changes += changed(f"{dependent} (state)", "Running", "Stopped")
+            changes += changed(dependent, "Running", "Stopped", attribute="state")
     return Diff(
         changes=changes,
         steps={
@@ -146,7 +146,7 @@ class WindowsService(ScriptedModule[ServiceParams, ServiceState]):
             is_hidden = shown.before != change.before and self.is_free_text(params, change)
             if is_hidden and params.arguments is None and _PROGRAM.sub("", state.command).strip():
                 after = f"{params.execute}, with the same arguments"
-                visible[index] = Change(path=shown.path, before=shown.before, after=after)
+                visible[index] = msgspec.structs.replace(shown, after=after)
         return visible
 
     def unmet(self, params: ServiceParams, state: ServiceState) -> list[Change]:
@@ -168,5 +168,5 @@ MODULE = WindowsService(
     diff=_diff,
     title=lambda params: f"the service {params.name}",
     resource=lambda params, service: ("service", service.name or params.name),
-    is_free_text=lambda _, change: change.path.endswith("(command)"),
+    is_free_text=lambda _, change: change.attribute == "command",
 )

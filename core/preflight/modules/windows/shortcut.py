@@ -86,11 +86,13 @@ def _diff(params: ShortcutParams, state: ShortcutState) -> Diff:
     steps = {"path": path, "absent": False, **msgspec.structs.asdict(desired)}
     if actual is None:
         return Diff(changes=changed(path, None, f"leads to {desired.target}"), steps=steps)
-    changes = [] if desired.args is None else changed(f"{path} (args)", actual.args, desired.args)
+    changes = (
+        [] if desired.args is None else changed(path, actual.args, desired.args, attribute="args")
+    )
     for field in ("target", "icon", "working_dir"):
         before, after = getattr(actual, field), getattr(desired, field)
         if after and not _same_path(before, after):
-            changes += changed(f"{path} ({field})", before, after)
+            changes += changed(path, before, after, attribute=field)
     return Diff(changes=changes, steps=steps)
 
 
@@ -117,7 +119,7 @@ _MODULE = ScriptedModule(
     diff=_diff,
     title=lambda params: params.destination,
     resource=lambda _, state: path_resource(state.path, windows=True),
-    is_free_text=lambda _, change: change.path.endswith("(args)"),
+    is_free_text=lambda _, change: change.attribute == "args",
 )
 
 

@@ -58,7 +58,7 @@ def _diff(params: UserParams, state: AccountState) -> Diff:
     if params.ensure == "absent":
         changes = changed(name, "an account" if state.exists else None, None)
         if state.exists and params.remove_home:
-            changes += changed(f"{name} (home)", "its profile", None)
+            changes += changed(name, "its profile", None, attribute="home")
         return Diff(changes=changes, steps={**steps, "remove_home": params.remove_home})
     if missing := [group.name for group in state.groups if not group.sid]:
         names = ", ".join(missing)
@@ -69,13 +69,11 @@ def _diff(params: UserParams, state: AccountState) -> Diff:
         join.setdefault(USERS_SID, "Users")
     join = {sid: title for sid, title in join.items() if sid not in state.member}
     for title in join.values():
-        changes.append(Change(path=f"{name} (groups)", before=None, after=title))
+        changes.append(Change.of(name, "groups", before=None, after=title))
     desired = {USERS_SID, *(group.sid for group in state.groups)}
     leave = [sid for sid in state.member if params.only_groups and sid not in desired]
     for sid in leave:
-        changes.append(
-            Change(path=f"{name} (groups)", before=_GROUP_NAMES.get(sid, sid), after=None)
-        )
+        changes.append(Change.of(name, "groups", before=_GROUP_NAMES.get(sid, sid), after=None))
     kind, password = params.secret
     if kind and state.locked and not params.unlock:
         message = f"{name} is locked out, so its password cannot be tested: set unlock: true"
@@ -87,7 +85,7 @@ def _diff(params: UserParams, state: AccountState) -> Diff:
         before = "another one" if state.exists else None
         if is_unknown:
             before = "unknown"
-        changes.append(Change(path=f"{name} (password)", before=before, after="the given one"))
+        changes.append(Change.of(name, "password", before=before, after="the given one"))
     flag_changes, flag_steps = _diff_flags(params, state)
     steps["password"] = password if sets_password else None
     steps["join"], steps["leave"] = list(join), leave
@@ -97,17 +95,19 @@ def _diff(params: UserParams, state: AccountState) -> Diff:
 def _diff_flags(params: UserParams, state: AccountState) -> tuple[list[Change], dict[str, object]]:
     name = params.name
     steps: dict[str, object] = {}
-    changes = changed(f"{name} (password_expires)", state.password_expires, params.password_expires)
+    changes = changed(
+        name, state.password_expires, params.password_expires, attribute="password_expires"
+    )
     if changes or not state.exists:
         steps["password_expires"] = params.password_expires
     if params.enabled not in (None, state.enabled):
-        changes += changed(f"{name} (enabled)", state.enabled, params.enabled)
+        changes += changed(name, state.enabled, params.enabled, attribute="enabled")
         steps["enabled"] = params.enabled
     if params.unlock and state.locked:
-        changes += changed(f"{name} (locked)", before=True, after=False)
+        changes += changed(name, before=True, after=False, attribute="locked")
         steps["unlock"] = True
     if not state.has_profile and (state.enabled if params.enabled is None else params.enabled):
-        changes += changed(f"{name} (home)", None, "a profile")
+        changes += changed(name, None, "a profile", attribute="home")
         steps["profile"] = True
     return changes, steps
 

@@ -6,7 +6,6 @@ are this run's own work: see :meth:`ChangeGate.authorize`.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 
 from preflight.events import Change
@@ -14,9 +13,6 @@ from preflight.interfaces.module import CheckResult
 from preflight.run.review.hashing import value_digest
 from preflight.run.review.refusal import CHANGED, DELETED, UNSEEN, difference
 from preflight.run.review.target_review import TargetReview
-
-ATTRIBUTE = re.compile(r" \([^()]*\)$")
-"""The end of a change's path such as ``/etc/motd (mode)``."""
 
 Summary = dict[tuple[str, str], str]
 """Maps the path and new value of each change to its old value. Values are hashed."""
@@ -70,9 +66,10 @@ class ChangeGate:
             self.losses.update(losses)
         allowed = self._allowed.get(index, {})
         done = {path for path, _ in allowed} - {path for path, _ in found}
+        subjects = {change.path: change.subject for change in _bound_changes(check)}
         for (path, after), _ in sorted(found.items() - allowed.items()):
             # A failed attempt may leave a service failed, or a new file without its owner.
-            may_be_own_work = runs_programs or ATTRIBUTE.sub("", path) in done
+            may_be_own_work = runs_programs or subjects[path] in done
             if not (after_failure and may_be_own_work and (path, after) in allowed):
                 raise difference([path], UNSEEN)
         for path, stamp in losses.items():
@@ -84,9 +81,14 @@ class ChangeGate:
         self._target.created.update(change.path for change in changes if change.before is None)
 
 
+def _bound_changes(check: CheckResult) -> list[Change]:
+    if check.essential is not None:
+        return check.essential
+    return check.changes or [Change(path="", after=check.message)]
+
+
 def summarize(check: CheckResult) -> Summary:
-    changes = check.changes or [Change(path="", after=check.message)]
     return {
         (change.path, value_digest(change.after)): value_digest(change.before)
-        for change in (changes if check.essential is None else check.essential)
+        for change in _bound_changes(check)
     }

@@ -12,6 +12,7 @@ from functools import partial
 from typing import NamedTuple
 
 from preflight.errors import PreflightError
+from preflight.events.plain_change import PlainChange
 from preflight.interfaces.effects import Effects, Reach, Touch, containers, follow_links, on_path
 from preflight.interfaces.module import CheckResult, ItemResult, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
@@ -102,8 +103,9 @@ class Findings:
 
     def _add_change(self, result: ItemResult, *, is_on_files: bool) -> None:
         check = result.check or CheckResult(needs_change=True)
-        found, message = check.as_reviewed or (result.changes, result.message)
-        changes = found if check.essential is None else check.essential
+        worded, message = check.as_reviewed or (result.changes, result.message)
+        found = [*map(PlainChange.of, worded)]
+        changes = found if check.essential is None else [*map(PlainChange.of, check.essential)]
         files, shown = changes if is_on_files else [], {each.path for each in result.changes}
         cut = [each for each in files if each.after is not None and each.path not in shown]
         self.parts.update((each.path, value_digest(each)) for each in changes if each.path)

@@ -12,6 +12,7 @@ An item whose check had failed is *unchecked*: the review has no diff to compare
 
 from __future__ import annotations
 
+from preflight.events.plain_change import PlainChange
 from preflight.interfaces.module import ItemResult
 from preflight.plan.review import Fingerprint
 from preflight.plan.review_formats import Format
@@ -81,7 +82,7 @@ class OldComparingReview(ComparingReview):
         params = self._digest(args) if self._inputs.items.is_loop else args
         old_wording = result.check.as_reviewed if result.check else None
         changes, message = old_wording or (result.changes, result.message)
-        return self._digest(params, changes, message)
+        return self._digest(params, [*map(PlainChange.of, changes)], message)
 
     def _digest(self, *values: object) -> str:
         return bytes_digest(self._context.mask(canonical_json(values).decode()).encode())

@@ -10,22 +10,21 @@ from preflight.interfaces.effects import CHANGES_ANYTHING, Touch, reaches
 from preflight.interfaces.resources import path_resource
 from preflight.plan.review import NOT_CHECKED_YET
 from preflight.project.playbook.model import TaskSpec
-from preflight.run.review.change_gate import ATTRIBUTE
 
 _IGNORABLE = (Reason.MODULE_ERROR, Reason.TARGET_ERROR, Reason.MISSING_PREREQUISITE)
 
 
 def touches_of(changes: Iterable[Change]) -> set[Touch]:
     """Return what a diff would change. An empty one, like a command's, may change anything."""
-    return {_touch_of(change.path) for change in changes} or {CHANGES_ANYTHING}
+    return {_touch_of(change) for change in changes} or {CHANGES_ANYTHING}
 
 
-def _touch_of(name: str) -> Touch:
-    if not name:
+def _touch_of(change: Change) -> Touch:
+    if not change.path:
         return CHANGES_ANYTHING
-    path = ATTRIBUTE.sub("", name)
     # A change of a folder's mode or owner leaves its content alone.
-    return Touch("edits" if path == name else "writes", path_resource(path), name)
+    verb = "writes" if change.attribute else "edits"
+    return Touch(verb, path_resource(change.subject), change.path)
 
 
 def classify_failure(

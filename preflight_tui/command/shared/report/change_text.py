@@ -35,8 +35,6 @@ from preflight_tui.views.text.wording import pluralize
 
 _MANY_MACHINES = 50
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
-_ATTRIBUTE = re.compile(r" \((mode|owner|group)\)$")
-_SIZE_AND_DIGEST = re.compile(r"(\d{1,20}) bytes(?:, sha256 [0-9a-f]+)?")
 _EXIT_CODE = re.compile(r" \([^()]* ended with exit code \d+\)$")
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
 
@@ -170,7 +168,7 @@ class ChangeText:
         changes = () if outlook.behind_links else group.changes
         if task.is_action and group.module == "file" and group.sign == "+":  # our own content
             layout.is_shortened = True
-            paths = dict.fromkeys(_ATTRIBUTE.sub("", change.path) for change in changes)
+            paths = dict.fromkeys(change.subject for change in changes)
             changes = [Change(path=path, after="") for path in paths]
         count = layout.allowed(len(changes), self._limits.paths)
         if count < len(changes):  # deletions matter most
@@ -205,12 +203,10 @@ class ChangeText:
         """Return a path with the lines that differ."""
         head, *body = [line for line in diff_lines([change]) if line]
         head = [(text, "" if style == "bold" else style) for text, style in head]
-        sides = [side for side in (change.before, change.after) if side is not None]
-        sizes = [found[1] for side in sides if (found := _SIZE_AND_DIGEST.fullmatch(side))]
-        if sizes and len(sizes) == len(sides):
-            text = " to ".join(dict.fromkeys(format_bytes(int(size)) for size in sizes))
+        if change.sizes:
+            text = " to ".join(dict.fromkeys(map(format_bytes, change.sizes)))
             return [[*head, (f": {text}", "muted")]]
-        if len(sides) == 2:
+        if None not in (change.before, change.after):
             return [head, *self._both_sides([line for line in body if text_of(line)[0] in "+-\\"])]
         body = [self._short(line) for line in body]
         if len(body) == 1 and "\n" not in (change.before or change.after or ""):

@@ -60,7 +60,7 @@ def diff_access(path: str, access: Access, rights: Rights, *, only: bool) -> lis
             raise ModuleError(f"the ACL of {path} denies {name} {level} access: {remedy}")
         if not _has_level(rights, name, level):
             before = next((lower for lower in _MASKS if _has_level(rights, name, lower)), None)
-            changes.append(Change(path=f"{path} (access of {name})", before=before, after=level))
+            changes.append(Change.of(path, f"access of {name}", before=before, after=level))
     return changes
 
 
@@ -71,11 +71,11 @@ def _diff_exact(path: str, access: Access, rights: Rights) -> list[Change]:
         levels = (level for level, mask in _MASKS.items() if allowed & ~_SYNCHRONIZE == mask)
         before = "denied" if denied else next(levels, "special" if allowed else None)
         if name == _INHERITANCE:
-            changes.append(Change(path=f"{path} (inherits access)", before="True", after="False"))
+            changes.append(Change.of(path, "inherits access", before="True", after="False"))
         elif before != access.get(name):
             sid = name.removeprefix("*")
-            label = f"{path} (access of {_NAMES.get(sid, sid)})"
-            changes.append(Change(path=label, before=before, after=access.get(name)))
+            attribute = f"access of {_NAMES.get(sid, sid)}"
+            changes.append(Change.of(path, attribute, before=before, after=access.get(name)))
     return changes
 
 
