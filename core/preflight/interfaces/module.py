@@ -20,8 +20,10 @@ import msgspec
 from preflight.control import Scope, bind_kill_event
 from preflight.errors import CommandLostError, ModuleError, PreflightError, Reason, TargetError
 from preflight.events import (
+    NO_FACTS,
     Change,
     Event,
+    MessageFacts,
     Stream,
     TargetOpCancelled,
     TransferProgress,
@@ -109,6 +111,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
 
     needs_change: bool
     message: str = ""
+    message_facts: MessageFacts = NO_FACTS
     changes: list[Change] = []
     resources: Sequence[Resource] = ()
     state: object = None
@@ -141,6 +144,7 @@ class ApplyResult(msgspec.Struct, frozen=True, kw_only=True):
     """A description of the change that was made. ``changed`` is false if there was none."""
 
     message: str = ""
+    message_facts: MessageFacts = NO_FACTS
     changed: bool = True
     needs_restart: bool | None = None  # see CheckResult
     check: CheckResult | None = None  # replaces the task's diff, if the change found more to do
@@ -543,6 +547,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
     index: int
     needs_change: bool = False
     message: str = ""
+    message_facts: MessageFacts = NO_FACTS
     failure: PreflightError | None = None
     changes: list[Change] = []
     check: CheckResult | None = None  # in a batch, set only for the items that have changes
@@ -562,6 +567,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
             index=index,
             needs_change=outcome.needs_change,
             message=outcome.message,
+            message_facts=outcome.message_facts,
             changes=outcome.changes,
             check=outcome,
             needs_restart=outcome.needs_restart,
@@ -572,6 +578,7 @@ class ItemResult(msgspec.Struct, frozen=True, kw_only=True):
         return cls(
             index=index,
             message=applied.message,
+            message_facts=applied.message_facts,
             check=applied.check,
             changed=applied.changed,
             needs_restart=applied.needs_restart,

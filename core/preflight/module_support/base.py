@@ -12,7 +12,7 @@ from typing import Generic, TypeVar, cast
 import msgspec
 
 from preflight.errors import ModuleError, PreflightError, Reason
-from preflight.events import Change, Stream
+from preflight.events import NO_FACTS, Change, MessageFacts, Stream
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import (
     ApplyResult,
@@ -56,6 +56,7 @@ class Diff(msgspec.Struct, frozen=True, kw_only=True):
     collateral: Sequence[str] = ()  # see CheckResult
     steps: Mapping[str, object] = {}
     message: str = ""
+    message_facts: MessageFacts = NO_FACTS
     reusable: bool = False
     footprint: Touch = CHANGES_ANYTHING  # see CheckResult
     needs_reboot: bool = False
@@ -77,6 +78,7 @@ class Applied(msgspec.Struct, Generic[S], frozen=True, kw_only=True):
     changed: bool = True
     needs_reboot: bool = False
     message: str = ""
+    message_facts: MessageFacts = NO_FACTS
 
 
 class StateModule(ABC, Generic[P, S]):
@@ -183,6 +185,7 @@ class StateModule(ABC, Generic[P, S]):
         return CheckResult(
             needs_change=bool(diff.changes),
             message=diff.message or f"{self.title(params)} {verdict}",
+            message_facts=diff.message_facts,
             changes=diff.changes,
             redacted=self.redact(params, state, diff.changes, ctx),
             implied=diff.implied,
@@ -220,9 +223,10 @@ class StateModule(ABC, Generic[P, S]):
         applied = await self.change(params, state, diff, ctx)
         if applied.changed:
             ctx.pipeline.on_changed()
-        message = applied.message or f"changed {title}"
+        message, facts = applied.message or f"changed {title}", applied.message_facts
         if applied.needs_reboot:
-            return ApplyResult(message=f"{message}; {REBOOT_NOTE}", needs_restart=True)
+            message += f"; {REBOOT_NOTE}"
+            return ApplyResult(message=message, message_facts=facts, needs_restart=True)
         try:
             state = await self.inspect(params, ctx) if applied.state is None else applied.state
             unmet = self.redact(params, state, self.unmet(params, state), ctx)
@@ -235,9 +239,11 @@ class StateModule(ABC, Generic[P, S]):
             details = "; ".join(map(_describe, unmet))
             raise VerificationError(f"{title} still differs after the change: {details}", unmet)
         if (found := applied.found) is None:
-            return ApplyResult(message=message)
+            return ApplyResult(message=message, message_facts=facts)
         check = self.check_result(params, found, self.diff(params, found), ctx)
-        return ApplyResult(message=message, changed=applied.changed, check=check)
+        return ApplyResult(
+            message=message, message_facts=facts, changed=applied.changed, check=check
+        )
 
 
 class PosixModule(StateModule[P, S]):

@@ -2,6 +2,7 @@
 
 The action's check prints a line ``preflight-discards: PATH`` for each. A review binds the names but
 not the contents, because a running app may keep writing to a file whose loss was approved.
+If its only output is ``FOLDER: finding``, the files are named relative to that folder.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from preflight.events import Change
 from preflight.interfaces.module import CheckResult, TaskContext
 from preflight.interfaces.resources import path_resource
 from preflight.interfaces.target import ExecResult
+from preflight.module_support.script_output import only_line
 from preflight.system.listing import first_few
 from preflight.warnings import Warn
 
@@ -40,8 +42,9 @@ def with_discards(check: CheckResult, result: ExecResult, ctx: TaskContext) -> C
             )
         )
     changes = [Change(path=path, before="local change", after="discarded") for path in paths]
-    folder = check.message.partition(": ")[0].rstrip("/") + "/"  # if the message begins with it
-    names = first_few([path.removeprefix(folder) for path in paths], _MAX_SHOWN)
+    folder = only_line(result, "").partition(": ")[0]
+    prefix = folder.rstrip("/") + "/" if folder else ""
+    names = first_few([path.removeprefix(prefix) for path in paths], _MAX_SHOWN)
     return replace(
         check,
         message=f"{check.message}; discards {names}",

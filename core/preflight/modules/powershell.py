@@ -34,8 +34,10 @@ from itertools import takewhile
 from typing import cast
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import ModuleError, NotStartedError, Reason
+from preflight.events import MessageFacts
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
@@ -61,7 +63,6 @@ from preflight.module_support.script_output import (
     error_lines,
     error_summary,
     expect,
-    only_line,
 )
 from preflight.module_support.trial import Machine, Trial
 from preflight.modules.shell import (
@@ -69,8 +70,11 @@ from preflight.modules.shell import (
     NO_FOLDER,
     CommandModule,
     Script,
+    check_that_runs,
+    check_without_work,
     folder_failure,
     lint_command,
+    result_of_run,
     validate_env,
 )
 from preflight.project.playbook.model import OtherModule
@@ -187,10 +191,9 @@ class PowershellModule(CommandModule):
             return await self._run_check_script(params, ctx)
         if params.file is not None:
             await source_text("file", params.file, ctx)  # report a missing file during the check
-        message = f"would run {_display_name(params)}"
-        check = CheckResult(needs_change=True, message=message)
+        check = check_that_runs(_quoted(params))
         if params.creates is not None:
-            check = await self.check_creates(params.creates, params.working_dir, message, ctx)
+            check = await self.check_creates(params.creates, params.working_dir, check, ctx)
         if check.needs_change and ctx.dry_run:
             await self.expect_shell(params, ctx)
         return check
@@ -201,15 +204,15 @@ class PowershellModule(CommandModule):
         result = await self.run_script(params, ctx)
         self.record(result, ctx)
         _expect_success(result, params, _display_name(params))
-        message = only_line(result, f"ran {_display_name(params)}")
+        applied = result_of_run(result, _quoted(params))
         if not params.stop_on_error and any(map(_ERROR_RECORD.search, error_lines(result))):
             ctx.warn(
                 Warn.SCRIPT_ERROR_IGNORED.saying(
                     "the script continued after an error: set stop_on_error to fail the task"
                 )
             )
-            message += " (with errors)"
-        return ApplyResult(message=message)
+            return replace(applied, message=f"{applied.message} (with errors)")
+        return applied
 
     async def run_script(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
         script = params.script or await source_text("file", params.file or "", ctx)
@@ -230,9 +233,12 @@ class PowershellModule(CommandModule):
             else:
                 ctx.output("out", line)
         needs_change, detail = _parse_check_result(result_json)
-        would_run = f"would run {_display_name(params)}"
-        message = would_run if needs_change else "check_script finds nothing to do"
-        check = CheckResult(needs_change=needs_change, message=detail or message)
+        if detail:
+            check = CheckResult(needs_change=needs_change, message=detail)
+        elif needs_change:
+            check = check_that_runs(_quoted(params))
+        else:
+            check = check_without_work(MessageFacts(command="check_script"))
         return with_discards(check, result, ctx)
 
     async def expect_shell(self, params: PowershellParams, ctx: TaskContext) -> None:
@@ -331,6 +337,10 @@ def _concise_error(result: ExecResult) -> str:
 def env_of(params: PowershellParams) -> dict[str, str]:
     """Return the environment variables as strings."""
     return {name: as_text(value) for name, value in params.env.items()}
+
+
+def _quoted(params: PowershellParams) -> MessageFacts:
+    return MessageFacts(command=params.file or "")
 
 
 def _display_name(params: PowershellParams) -> str:

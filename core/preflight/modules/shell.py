@@ -81,9 +81,10 @@ from typing import Annotated, cast
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import replace
 
 from preflight.errors import ModuleError, NotStartedError
-from preflight.events import Change
+from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
@@ -180,24 +181,18 @@ class CommandModule:
     """The base of the modules that run a user's command, which ``creates`` can skip."""
 
     async def check_creates(
-        self, path: str, folder: str | None, would_run: str, ctx: TaskContext
+        self, path: str, folder: str | None, would_run: CheckResult, ctx: TaskContext
     ) -> CheckResult:
         """Test for ``path``, unless a failed attempt may have left it incomplete."""
         resources = [(COMMAND, posixpath.join(folder or "", path))]
         # A review binds that it runs, but not why: only one controller knows of a failed attempt.
         essential = [Change(path=path, after="created")]
+        check = replace(would_run, resources=resources, essential=essential)
         if ctx.after_failure:
-            message = f"{would_run}: an earlier attempt did not finish"
-            return CheckResult(
-                needs_change=True, message=message, resources=resources, essential=essential
-            )
-        exists = await self.path_exists(path, folder, ctx)
-        return CheckResult(
-            needs_change=not exists,
-            message=f"{path} exists" if exists else f"{would_run}: {path} is not there",
-            resources=resources,
-            essential=essential,
-        )
+            return replace(check, message=f"{check.message}: an earlier attempt did not finish")
+        if not await self.path_exists(path, folder, ctx):
+            return replace(check, message=f"{check.message}: {path} is not there")
+        return replace(check, needs_change=False, message=f"{path} exists", message_facts=NO_FACTS)
 
     async def path_exists(self, path: str, folder: str | None, ctx: TaskContext) -> bool:
         """Return whether ``path`` exists, resolving a relative one in ``folder``.
@@ -236,10 +231,10 @@ class ShellModule(CommandModule):
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Run ``unless`` or test ``creates``. With neither, the command always runs."""
         params = bind_shell(args)
-        would_run = f"would run {_display_command(params)}"
+        would_run = check_that_runs(_quoted(params))
         if params.unless is not None:
             cmd, *rest = params.unless
-            probe = msgspec.structs.replace(params, script=None, cmd=as_text(cmd), args=rest)
+            probe = replace(params, script=None, cmd=as_text(cmd), args=rest)
             result = await self.run(probe, _env(params), ctx)
             if result.exit_code not in (0, 1):
                 problem = _start_failure(probe, result) or _failure_message(probe, result, ctx)
@@ -250,18 +245,14 @@ class ShellModule(CommandModule):
                     problem += "use [sh, -c, '… || exit 1'] for other codes"
                 raise ModuleError(f"unless: {problem}")
             self.relay_warnings(result, ctx)
-            needs_change = result.exit_code == 1
-            message = (
-                would_run if needs_change else f"{_display_command(probe)} finds nothing to do"
-            )
+            check = would_run if result.exit_code == 1 else check_without_work(_quoted(probe))
+            if line := only_line(result, ""):
+                check = replace(check, message=line, message_facts=NO_FACTS)
             guard = (COMMAND, repr((params.unless, params.working_dir, params.env)))
-            check = CheckResult(
-                needs_change=needs_change, message=only_line(result, message), resources=[guard]
-            )
-            return with_discards(check, result, ctx)
+            return with_discards(replace(check, resources=[guard]), result, ctx)
         if params.creates is not None:
             return await self.check_creates(params.creates, params.working_dir, would_run, ctx)
-        return CheckResult(needs_change=True, message=would_run)
+        return would_run
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Run the command, streaming its output. A non-zero exit code fails the task."""
@@ -273,8 +264,9 @@ class ShellModule(CommandModule):
         if result.exit_code != 0:
             raise ModuleError(_failure_message(params, result, ctx))
         lines = len((params.script or "").strip().splitlines())
-        what = f"a script of {lines} lines" if lines > 1 else _display_command(params)
-        return ApplyResult(message=only_line(result, f"ran {what}"))
+        if lines > 1:
+            return result_of_run(result, NO_FACTS, unquoted=f"a script of {lines} lines")
+        return result_of_run(result, _quoted(params))
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""
@@ -388,8 +380,32 @@ def _last_line(result: ExecResult) -> str:
     return lines[-1][:MAX_MESSAGE_CHARS] if lines else ""
 
 
-def _display_command(params: ShellParams) -> str:
-    return truncate(" ".join(" ".join(_words(params)).split()), _MAX_DISPLAY_CHARS)
+def _quoted(params: ShellParams) -> MessageFacts:
+    line = " ".join(" ".join(_words(params)).split())
+    command = truncate(line, _MAX_DISPLAY_CHARS)
+    return MessageFacts(command=command, is_cut=command != line)
+
+
+def check_that_runs(quoted: MessageFacts) -> CheckResult:
+    message = f"would run {quoted.command or 'the script'}"
+    facts = replace(quoted, outcome="would_run")
+    return CheckResult(needs_change=True, message=message, message_facts=facts)
+
+
+def check_without_work(guard: MessageFacts) -> CheckResult:
+    message = f"{guard.command} finds nothing to do"
+    facts = replace(guard, outcome="nothing_to_do")
+    return CheckResult(needs_change=False, message=message, message_facts=facts)
+
+
+def result_of_run(
+    result: ExecResult, quoted: MessageFacts, *, unquoted: str = "the script"
+) -> ApplyResult:
+    """Report a command's output if that is one short line, and otherwise what has run."""
+    if line := only_line(result, ""):
+        return ApplyResult(message=line)
+    facts = replace(quoted, outcome="ran")
+    return ApplyResult(message=f"ran {quoted.command or unquoted}", message_facts=facts)
 
 
 def lint_command(task: TaskSpec) -> Iterator[NamedWarning]:
@@ -451,7 +467,7 @@ def _tests_only_a_path(args: Args) -> bool:
 
 def _intent(args: Args) -> str:
     words = [args.get("script") or args.get("cmd"), *as_list(args.get("args"))]
-    return f"run {' '.join(map(str, words))}"
+    return " ".join(map(str, words))
 
 
 def _effects(args: Args) -> Effects:

@@ -65,7 +65,7 @@ from msgspec import Meta
 from msgspec.structs import replace
 
 from preflight.errors import ModuleError
-from preflight.events import Change
+from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
 from preflight.interfaces.effects import Effects, on_path
 from preflight.interfaces.module import Args, Requirements, TaskContext
@@ -95,7 +95,6 @@ from preflight.modules.packages.scripts import (
     query_script,
     upgrades_script,
 )
-from preflight.plan.review import LEFT_OUT
 from preflight.project.settings import Duration, parse_duration
 from preflight.transfers.content import content_at, put_content
 from preflight.warnings import NamedWarning, Warn
@@ -252,11 +251,13 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             noun = "package" if count == 1 else "packages"
             return Diff(message=f"{count} {noun} in the desired state")
         names = ", ".join(change.path for change in changes)
+        message, facts = _with_left_out(f"would change {names}", state)
         return Diff(
             changes=changes,
             implied=implied,
             collateral=[change.path for change in others if change.after is None],
-            message=f"would change {names}{_left_out(state)}",
+            message=message,
+            message_facts=facts,
             reusable=state.refreshed,  # saves a download; the change checks its removals again
         )
 
@@ -334,7 +335,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         if others := [name for name in removals if name not in (*names, *unqualified)]:
             summary.append(f"removed {', '.join(others)}")
         summary += [f"{change.path}: {change.after}" for change in _hold_changes(params, state)]
-        return Applied(state=new_state, message="; ".join(summary) + _left_out(state))
+        message, facts = _with_left_out("; ".join(summary), state)
+        return Applied(state=new_state, message=message, message_facts=facts)
 
 
 def _resolved(params: SystemPackageParams, state: PackageState) -> SystemPackageParams:
@@ -346,10 +348,11 @@ def _resolved(params: SystemPackageParams, state: PackageState) -> SystemPackage
     return replace(params, packages=list(packages.values()))
 
 
-def _left_out(state: PackageState) -> str:
+def _with_left_out(message: str, state: PackageState) -> tuple[str, MessageFacts]:
     if not state.recommended:
-        return ""
-    return f"; {LEFT_OUT}{truncate(', '.join(state.recommended), 120)}"
+        return message, NO_FACTS
+    names = truncate(", ".join(state.recommended), 120)
+    return f"{message}; recommended, but left out: {names}", MessageFacts(left_out=names)
 
 
 def _hold_changes(params: SystemPackageParams, state: PackageState) -> list[Change]:

@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable, Collection, Iterator
 from textwrap import indent
 
+from preflight.events import NO_FACTS, MessageFacts
 from preflight.events.masking import truncate
 from preflight.events.masking.credentials import without_credentials
 from preflight.interfaces.module import Args
@@ -22,32 +23,44 @@ _URL_PARAM = re.compile(r"(^|_)urls?$")
 _Mask = Callable[[str], str]
 
 
-def describe_intent(inputs: TaskInputs, mask: _Mask) -> str:
+def describe_intent(inputs: TaskInputs, mask: _Mask) -> tuple[str, MessageFacts]:
     """Describe the first item in one line. A param that is not known appears as its template."""
     spec, items = inputs.spec, inputs.items.known_args()
-    text = _intent(inputs, {**spec.params, **items.get(0, {})}, mask)
-    text = truncate(" ".join(text.split()), _MAX_CHARS)
+    whole = " ".join(_intent(inputs, {**spec.params, **items.get(0, {})}, mask).split())
+    if inputs.module.is_command and inputs.module.intent is not None:  # which is the command line
+        command = truncate(whole, _MAX_CHARS - len("run "))
+        text = f"run {command}"
+        facts = MessageFacts(outcome="would_run", command=command, is_cut=command != whole)
+    else:
+        text = truncate(whole, _MAX_CHARS)
+        facts = NO_FACTS if text == whole else MessageFacts(is_cut=True)
     if not inputs.items.is_loop or len(items) == 1:
-        return text
+        return text, facts
     if not items:
-        return f"{text}, for each of {spec.for_each}"
-    return f"{text}, and likewise for {len(items) - 1} more"
+        return f"{text}, for each of {spec.for_each}", facts
+    return f"{text}, and likewise for {len(items) - 1} more", facts
 
 
 def describe_in_full(
-    inputs: TaskInputs, items: Collection[int], mask: _Mask, *, intent: str, message: str
+    inputs: TaskInputs,
+    items: Collection[int],
+    mask: _Mask,
+    *,
+    intent: str,
+    message: str,
+    is_cut: bool,
 ) -> list[str]:
     """Return what the ``intent`` of a waiting task, or else its ``message``, leaves out.
 
     That is the params of a command, the URLs and commands of another task, and each item of a
-    waiting loop.
+    waiting loop. ``is_cut`` says that the intent or message has only the start of the command.
     """
     known, details = inputs.items.known_args(), list[str]()
     summary = "" if inputs.items.is_loop else intent or message
     for index in sorted(items):
         args = {**inputs.spec.params, **known.get(index, {})}
         if inputs.module.is_command:
-            if not all(text.strip() in summary for text in texts_in(args)) or "…" in summary:
+            if is_cut or not all(text.strip() in summary for text in texts_in(args)):
                 details.append("\n".join(_param_lines(args, mask)))
             continue
         if intent and (whole := _intent(inputs, args, mask)) != intent:

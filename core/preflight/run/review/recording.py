@@ -11,7 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from preflight.errors import PreflightError, Reason
-from preflight.events import Outlook, Status
+from preflight.events import NO_FACTS, Outlook, Status
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.interfaces.target import Become
@@ -162,9 +162,12 @@ class RecordingReview(TaskReview):
         if is_conditional and not is_unknown:
             return None
         inputs, mask, message = self._inputs, self._context.mask, self._last_result.message
-        intent = describe_intent(inputs, mask) if is_unknown else ""
+        intent, intent_facts = describe_intent(inputs, mask) if is_unknown else ("", NO_FACTS)
+        is_cut = (intent_facts if intent else self._last_result.message_facts).is_cut
         items = findings.unchecked.union(findings.checked if is_unknown else findings.changing)
-        details = describe_in_full(inputs, items, mask, intent=intent, message=message)
+        details = describe_in_full(
+            inputs, items, mask, intent=intent, message=message, is_cut=is_cut
+        )
         if inputs.module.is_command and become and not become.share:
             details.append(f"runs as {become.user}")
         details += as_written(inputs, mask) if findings.unchecked else []
@@ -173,6 +176,7 @@ class RecordingReview(TaskReview):
         outlook = Outlook(
             waits_for=pending.latest(self._waits_for),
             intent=intent,
+            intent_facts=intent_facts,
             details=details,
             builds_on=pending.latest(forecast.builds_on),
             needs=pending.latest(pending.needed_by(inputs.spec)),

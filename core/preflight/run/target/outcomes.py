@@ -6,12 +6,20 @@ A cancelled task blocks the same tasks as a failed one.
 from __future__ import annotations
 
 from collections import Counter
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from preflight.errors import Reason
-from preflight.events import Counts, Status
+from preflight.events import NO_FACTS, Counts, MessageFacts, Status
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
+
+
+class Skip(NamedTuple):
+    """Why an earlier outcome blocks a task."""
+
+    reason: Reason
+    message: str
+    facts: MessageFacts = NO_FACTS
 
 
 class Outcomes:
@@ -25,8 +33,8 @@ class Outcomes:
         self.changed: set[str] = set()
         self._not_as_reviewed: set[str] = set()
         self._blocking: dict[str, Reason] = {}  # tasks whose dependents must not run
-        self._stopped_by = ""  # says which task stopped the target
-        self._abandoned: dict[str, tuple[Reason, str]] = {}  # by action that ignores errors
+        self._stopped_by: Skip | None = None  # says which task stopped the target
+        self._abandoned: dict[str, Skip] = {}  # by action that ignores errors
         self._begun: set[str] = set()  # actions of which a task has run
 
     @property
@@ -68,35 +76,37 @@ class Outcomes:
         if status == "changed":
             self.changed.add(key)
         cause = f"{name} {'was cancelled' if status == 'cancelled' else 'failed'} before it"
+        facts = MessageFacts(stopped_by="cancel" if status == "cancelled" else "failure")
+        skip = Skip(Reason.DEPENDENCY_FAILED, cause, facts)
         if status == "failed" or (status == "cancelled" and not self._tasks[key].tolerates_failure):
             refusal_reason = Reason.DEPENDENCY_FAILED
-            self._stopped_by = self._stopped_by or cause
+            self._stopped_by = self._stopped_by or skip
         elif status == "cancelled":  # with this reason, a retry also runs the rest of the action
-            self._abandon_action(self._tasks[key], Reason.DEPENDENCY_FAILED, cause)
+            self._abandon_action(self._tasks[key], skip)
         elif status == "ignored" and not self.dry_run:
-            self._abandon_action(self._tasks[key], Reason.ACTION_FAILED, cause)
+            self._abandon_action(self._tasks[key], skip._replace(reason=Reason.ACTION_FAILED))
         elif status == "skipped" and refusal_reason is None:
             # A task skipped by tag or condition passes a blocked dependency on.
             refusal_reason = self._blocked(self._tasks[key])
         if refusal_reason is not None:
             self._blocking[key] = refusal_reason
 
-    def _abandon_action(self, spec: TaskSpec, reason: Reason, cause: str) -> None:
+    def _abandon_action(self, spec: TaskSpec, skip: Skip) -> None:
         """Skip the rest of the action that ignores the task's failure, unless the task does."""
         if not spec.ignore_errors:
             action = next(action for action in spec.actions if action.ignore_errors)
-            self._abandoned.setdefault(action.key, (reason, cause))
+            self._abandoned.setdefault(action.key, skip)
 
-    def skip_reason(self, spec: TaskSpec) -> tuple[Reason, str] | None:
+    def skip_reason(self, spec: TaskSpec) -> Skip | None:
         """Return the reason and message if an earlier outcome blocks the task."""
         if spec.always and (spec.action is None or spec.action.key in self._begun):
             return None
         reason = self._blocked(spec)
         if reason is not None:
             missing = [key for key in spec.depends_on if key in self._blocking]
-            return reason, f"needs {', '.join(missing)}"
+            return Skip(reason, f"needs {', '.join(missing)}")
         if self._stopped_by:
-            return Reason.DEPENDENCY_FAILED, self._stopped_by
+            return self._stopped_by
         abandoned = (self._abandoned.get(action.key) for action in spec.actions)
         return next(filter(None, abandoned), None)
 

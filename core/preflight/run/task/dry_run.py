@@ -8,10 +8,18 @@ from preflight.errors import PreflightError, Reason
 from preflight.events import Change, Status
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch, reaches
 from preflight.interfaces.resources import path_resource
-from preflight.plan.review import NOT_CHECKED_YET
 from preflight.project.playbook.model import TaskSpec
 
 _IGNORABLE = (Reason.MODULE_ERROR, Reason.TARGET_ERROR, Reason.MISSING_PREREQUISITE)
+
+
+class WaitingError(PreflightError):
+    """A check has failed with ``cause``, which earlier changes may resolve."""
+
+    def __init__(self, cause: PreflightError) -> None:
+        message = f"cannot be checked until earlier changes are applied: {cause.message}"
+        super().__init__(cause.reason, message)
+        self.cause = cause
 
 
 def touches_of(changes: Iterable[Change]) -> set[Touch]:
@@ -53,6 +61,5 @@ def classify_failure(
         for change in unapplied
     )
     if may_be_resolved or (awaits_results and exc.reason is Reason.TEMPLATE_ERROR):
-        message = f"{NOT_CHECKED_YET}: {exc.message}"
-        return "ignored", PreflightError(exc.reason, message)
+        return "ignored", WaitingError(exc)
     return ("ignored" if spec.tolerates_failure else "failed"), exc

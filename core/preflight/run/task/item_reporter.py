@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from preflight.errors import PreflightError, Reason
-from preflight.events import Status
+from preflight.events import NO_FACTS, Status
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.task.dry_run import touches_of
@@ -66,7 +66,7 @@ class SingleReporter:
         self._ctx = ctx
         self._report = report
         self._status: Status = "ok"
-        self._message = ""
+        self._message, self._facts = "", NO_FACTS
         self._failure: PreflightError | None = None
 
     def start(self) -> None:
@@ -93,7 +93,8 @@ class SingleReporter:
         if result.failure is None:
             self._report.needs_restart = result.needs_restart
             self._status = "changed" if result.changed else "ok"
-            self._message = result.message or self._message
+            if result.message:
+                self._message, self._facts = result.message, result.message_facts
             if result.check is not None:
                 self._report.changes = self._ctx.visible_changes(result.check)
 
@@ -103,7 +104,9 @@ class SingleReporter:
 
     def finish(self) -> Status:
         reason = Reason.CANNOT_TELL if self._status == "skipped" else ""
-        return self._report.finished(self._status, reason=reason, message=self._message)
+        return self._report.finished(
+            self._status, reason=reason, message=self._message, facts=self._facts
+        )
 
     def skip_remaining(self, reason: Reason) -> None:
         pass
@@ -113,7 +116,7 @@ class SingleReporter:
 
     def _note_check(self, result: ItemResult) -> None:
         self._failure = result.failure
-        self._message = result.message
+        self._message, self._facts = result.message, result.message_facts
         self._report.needs_restart = result.needs_restart
         if result.check is not None:
             self._report.to_send_bytes[result.index] = result.check.to_send_bytes

@@ -14,13 +14,21 @@ from contextlib import suppress
 from typing import Literal
 
 from preflight.errors import PreflightError, Reason
-from preflight.events import Change, ItemFinished, Status, TaskProgress, status_word
+from preflight.events import (
+    NO_FACTS,
+    Change,
+    ItemFinished,
+    MessageFacts,
+    Status,
+    TaskProgress,
+    status_word,
+)
 from preflight.interfaces.effects import CHANGES_ANYTHING
 from preflight.interfaces.module import ItemResult, TaskContext, VerificationError
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.review.refusal import ReviewError
-from preflight.run.task.dry_run import classify_failure, touches_of
+from preflight.run.task.dry_run import WaitingError, classify_failure, touches_of
 from preflight.run.task.task_report import TaskReport
 from preflight.text import escape_controls
 
@@ -68,18 +76,19 @@ class LoopReporter:
         self._note_upload(result)
         index, changes = result.index, self._visible_changes(result)
         self._needs_restart[index] = result.needs_restart
+        message, facts = result.message, result.message_facts
         if result.failure is not None:
             self._fail(index, result.failure, provisional=result.provisional)
         elif result.needs_change:
             self._report.unapplied |= touches_of(changes)
-            message = self._report.predicted_change(result.message)
-            self._finish_item(index, "changed", message=message, changes=changes)
+            message = self._report.predicted_change(message)
+            self._finish_item(index, "changed", message=message, facts=facts, changes=changes)
         elif result.cannot_tell:
             self._skip_undecided(result)
         else:
-            caveat = ", unless an earlier item changes that" if result.provisional else ""
-            message = result.message + caveat if result.message else caveat.removeprefix(", ")
-            self._finish_item(index, "ok", message=message, changes=changes)
+            caveat = "unless an earlier item changes that" if result.provisional else ""
+            message = ", ".join(filter(None, [message, caveat]))
+            self._finish_item(index, "ok", message=message, facts=facts, changes=changes)
         self._emit_progress_if_time()
 
     def queued(self, result: ItemResult) -> None:
@@ -97,15 +106,16 @@ class LoopReporter:
         index, second_check = result.index, result.check
         self._needs_restart[index] = result.needs_restart
         planned = self._planned.pop(index, [])
+        message, facts = result.message, result.message_facts
         if result.failure is not None:
             self._fail(index, result.failure)
         elif result.cannot_tell:
             self._skip_undecided(result)
         elif not result.changed or (second_check is not None and not second_check.needs_change):
-            self._finish_item(index, "ok", message=result.message)
+            self._finish_item(index, "ok", message=message, facts=facts)
         else:
             changes = planned if second_check is None else self._visible_changes(result)
-            self._finish_item(index, "changed", message=result.message, changes=changes)
+            self._finish_item(index, "changed", message=message, facts=facts, changes=changes)
         self._emit_progress_if_time()
 
     def end_phase(self) -> None:
@@ -126,7 +136,8 @@ class LoopReporter:
         if self._first_failure is not None:
             index, exc = self._first_failure
             error = self._summary_with_item(index, exc)
-            return report.finished(status, reason=exc.reason, error=error)
+            so_far = report.error_so_far(exc)
+            return report.finished(status, reason=exc.reason, error=error, error_so_far=so_far)
         if self._cannot_tell:
             return report.finished(status, reason=Reason.CANNOT_TELL, message=self._summary())
         reason = Reason.WHEN_FALSE if status == "skipped" else ""
@@ -194,7 +205,15 @@ class LoopReporter:
         if self._first_failure is None or (status == "failed" and not self._has_failed):
             self._first_failure = index, exc
         self._has_failed |= status == "failed"
-        self._finish_item(index, status, reason=exc.reason, error=exc.message, changes=changes)
+        so_far = exc.cause.message if isinstance(exc, WaitingError) else None
+        self._finish_item(
+            index,
+            status,
+            reason=exc.reason,
+            error=exc.message,
+            error_so_far=so_far,
+            changes=changes,
+        )
 
     def _finish_item(
         self,
@@ -203,7 +222,9 @@ class LoopReporter:
         *,
         reason: str = "",
         message: str = "",
+        facts: MessageFacts = NO_FACTS,
         error: str = "",
+        error_so_far: str | None = None,
         changes: Sequence[Change] = (),
     ) -> None:
         self.statuses[index] = status
@@ -218,7 +239,9 @@ class LoopReporter:
                 label=self._items.loop.label(index),
                 reason=reason,
                 message=self._report.displayed(message),
+                message_facts=self._report.displayed_facts(message, facts),
                 error=error,
+                error_so_far=error_so_far,
                 changes=list(changes),
                 needs_restart=self._needs_restart.get(index),
                 never_started=index in self._report.never_started,

@@ -213,7 +213,10 @@ class CommandModule:
         """Run the module's check, and then the command itself if it is ``read_only``."""
         check = await self._module.check(args, ctx)
         if self._spec.read_only and check.needs_change:
-            return CheckResult(needs_change=False, message=(await self.apply(args, ctx)).message)
+            ran = await self.apply(args, ctx)
+            return CheckResult(
+                needs_change=False, message=ran.message, message_facts=ran.message_facts
+            )
         return check
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:

@@ -64,7 +64,11 @@ class RetryingModule:
     async def _repeat(self, args: Args, ctx: TaskContext) -> ApplyResult:
         check = await self._module.check(args, ctx)
         if not check.needs_change:
-            return ApplyResult(message=check.message, needs_restart=check.needs_restart)
+            return ApplyResult(
+                message=check.message,
+                message_facts=check.message_facts,
+                needs_restart=check.needs_restart,
+            )
         if ctx.review.is_enforced:
             await ctx.review.authorize_change(check, ctx)
         return await self._module.apply(args, ctx)

@@ -6,8 +6,20 @@ import os
 import time
 from collections.abc import Mapping
 
+from msgspec.structs import replace
+
 from preflight.errors import PreflightError, Reason, SourceError
-from preflight.events import Basis, Change, Phase, Status, TaskFinished, TaskSource, TaskStarted
+from preflight.events import (
+    NO_FACTS,
+    Basis,
+    Change,
+    MessageFacts,
+    Phase,
+    Status,
+    TaskFinished,
+    TaskSource,
+    TaskStarted,
+)
 from preflight.events.masking.credentials import without_credentials
 from preflight.interfaces.effects import Touch
 from preflight.project.actions.remote import is_remote
@@ -18,6 +30,7 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.displayed_params import display_params
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
+from preflight.run.task.dry_run import WaitingError
 from preflight.run.task.output import TaskOutputBuffer
 from preflight.run.task.results import TaskResults
 from preflight.templating.scope import template_error
@@ -156,10 +169,26 @@ class TaskReport:
             return f"{exc.message}; the task has no 'become'"
         return exc.message
 
+    def error_so_far(self, exc: PreflightError) -> str | None:
+        """Describe the error of a task that only waits, without its place in the playbook."""
+        if not isinstance(exc, WaitingError):
+            return None
+        is_template = exc.reason is Reason.TEMPLATE_ERROR
+        return exc.cause.message if is_template else self.describe(exc.cause)
+
     def displayed(self, message: str) -> str:
         """Mask credentials in a message that quotes a command. A review has hashed it whole."""
         is_command = self._inputs.module.is_command
         return without_credentials(message) if is_command and self._context.dry_run else message
+
+    def displayed_facts(self, message: str, facts: MessageFacts) -> MessageFacts:
+        """Mask the facts like their message. Plugins and scripts report nothing but text."""
+        is_plugin = self._context.modules.is_plugin(self._spec.module)
+        if message and facts == NO_FACTS and (is_plugin or self._inputs.module.is_command):
+            from preflight.events.from_text.messages import facts_of  # would slow every start
+
+            facts = facts_of(message)
+        return replace(facts, command=self.displayed(facts.command)) if facts.command else facts
 
     def predicted_change(self, message: str) -> str:
         """Explain a change that a dry run predicts although ``changed_when`` is false.
@@ -178,7 +207,14 @@ class TaskReport:
         return self.finished("skipped", reason=refusal.reason, message=refusal.message)
 
     def finished(
-        self, status: Status, *, reason: str = "", message: str = "", error: str = ""
+        self,
+        status: Status,
+        *,
+        reason: str = "",
+        message: str = "",
+        facts: MessageFacts = NO_FACTS,
+        error: str = "",
+        error_so_far: str | None = None,
     ) -> Status:
         """Emit ``task_finished``. Every outcome of a task ends here."""
         # Output must precede the result. A killed task may have stopped in the middle of a secret.
@@ -200,6 +236,7 @@ class TaskReport:
         held_back = self._context.warning_gate.held_back(self._context.target.name, self._spec.key)
         if held_back and status == "ok":
             message = "a change was held back"  # the module has found all else up to date
+            facts = NO_FACTS
         self._context.emit(
             TaskFinished(
                 target=self._context.target.name,
@@ -210,7 +247,9 @@ class TaskReport:
                 index=self._index,
                 reason=reason,
                 message=self.displayed(message),
+                message_facts=self.displayed_facts(message, facts),
                 error=error,
+                error_so_far=error_so_far,
                 output_tail=self.output.tail if status in ("failed", "ignored") else [],
                 elapsed_ms=round((time.monotonic() - self._started_at) * 1000, 1),
                 changes=self.changes,

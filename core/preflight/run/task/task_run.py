@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from preflight.control import Scope as CancelScope
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason
-from preflight.events import Status
+from preflight.events import NO_FACTS, MessageFacts, Status
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Planned, Touch, on_path
 from preflight.interfaces.module import (
     ApplyResult,
@@ -234,8 +234,8 @@ class TaskRun:
             status, items, after_pending=after_pending, changed_earlier=changed_earlier
         )
 
-    def skip(self, reason: Reason, message: str = "") -> Status:
-        return self.report.finished("skipped", reason=reason, message=message)
+    def skip(self, reason: Reason, message: str = "", facts: MessageFacts = NO_FACTS) -> Status:
+        return self.report.finished("skipped", reason=reason, message=message, facts=facts)
 
     def stopped(self, stop: Stopped) -> Status:
         """Report that the task was cancelled, or had finished before the cancel reached it."""
@@ -244,7 +244,7 @@ class TaskRun:
         if isinstance(stop.result, ApplyResult):
             message = stop.result.message or "finished before the cancel"
             self.report.needs_restart = stop.result.needs_restart
-            return self.report.finished("changed", message=message)
+            return self.report.finished("changed", message=message, facts=stop.result.message_facts)
         by_timeout = stop.request.by == "timeout"
         if by_timeout and stop.request.path == self._path:
             description = f"exceeded its timeout of {self._spec.timeout:g} s"
@@ -492,7 +492,12 @@ class TaskRun:
             unapplied=() if report.is_caused_by_controller(exc) else self._unapplied,
             awaits_results=self._review.awaits_results,
         )
-        return report.finished(status, reason=exc.reason, error=report.describe(exc))
+        return report.finished(
+            status,
+            reason=exc.reason,
+            error=report.describe(exc),
+            error_so_far=report.error_so_far(exc),
+        )
 
 
 async def _known_check(check: CheckResult, _prepared: PreparedCheck) -> CheckResult:
