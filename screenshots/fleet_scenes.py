@@ -87,7 +87,13 @@ def _crashing(status: TargetStatus) -> TargetStatus:
     app = App(name="player", state="unhealthy", build="1.4", crashes=3, log=LOG)
     health = {
         "site.yml": Health(
-            "unhealthy", CRASH, ago(0.2), "7f3a", "site.yml", failed_check=CRASH.partition(": ")[0]
+            "unhealthy",
+            CRASH,
+            ago(0.2),
+            "7f3a",
+            "site.yml",
+            failed_check=CRASH.partition(": ")[0],
+            cause=CRASH.partition(": ")[2],
         )
     }
     apps = AppList(asked_at=ago(0.2), apps=[app])

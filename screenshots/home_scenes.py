@@ -103,9 +103,15 @@ def _target(group: str, number: int, address: str) -> TargetStatus:
     history = TargetHistory([checked, applied])
     history.health["site.yml"] = Health("healthy", "", ago(4), "7f3a", "site.yml")
     if name == "signage-02":
-        reason = "Screen: the screen stayed blank"
+        cause = "the screen stayed blank"
         history.health["site.yml"] = Health(
-            "unhealthy", reason, ago(4), "7f3a", "site.yml", failed_check="Screen"
+            "unhealthy",
+            f"Screen: {cause}",
+            ago(4),
+            "7f3a",
+            "site.yml",
+            failed_check="Screen",
+            cause=cause,
         )
     if name == "signage-04":
         history.results.insert(0, Result(ago(1), "91bd", "apply", "site.yml", "unfinished"))

@@ -176,5 +176,7 @@ def _fields(status: TargetStatus) -> dict[str, object]:
         "reasons": [_reason(each) for each in (*assessment.uncertainties, *assessment.ignored)],
         "halts": status.halts,
         "restart_due": restart if history.restart_cause else None,
-        "health": _without(status.health, "check_keys", "failed_check"),
+        "health": _without(
+            status.health, "check_keys", "failed_check", "cause", "is_unreachable", "is_awaited"
+        ),
     }

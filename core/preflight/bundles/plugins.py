@@ -151,8 +151,7 @@ async def stage_plugin(
         (result,) = await inspect([copy], emit=lambda event: None, settings=settings)
         if result.handshake is not None:
             return StagedPlugin(replace(module, version=result.handshake.version), root)
-        obstacle = result.error.replace(str(path), str(build.path)).partition("\n")[0]
-        obstacle = obstacle.removesuffix("; stderr:")
+        obstacle = result.error_line.replace(str(path), str(build.path))
         is_for_elsewhere = is_foreign and (has_packages or build.path != plugin.path)
         if not is_for_elsewhere and not (has_packages and python != PYTHON_VERSION):
             hint = f"files that it does not import belong in {PREFIX}{plugin.name}{FILES_SUFFIX}"

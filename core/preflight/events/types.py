@@ -8,6 +8,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+from preflight.errors import ErrorParts
 from preflight.text import format_bytes
 
 RECORD_FORMAT = 3
@@ -201,6 +202,7 @@ class ItemFinished(Event, frozen=True, kw_only=True, tag="item_finished"):
     message: str = ""
     message_facts: MessageFacts = NO_FACTS
     error: str = ""
+    error_parts: ErrorParts | None = None
     error_so_far: str | None = None
     changes: list[Change] = []
     needs_restart: bool | None = None
@@ -307,6 +309,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     message: str = ""
     message_facts: MessageFacts = NO_FACTS
     error: str = ""
+    error_parts: ErrorParts | None = None
     error_so_far: str | None = None
     output_tail: list[str] = []
     elapsed_ms: float = 0
@@ -463,9 +466,6 @@ Verdict: TypeAlias = Literal["healthy", "unhealthy", "unknown"]
 
 HealthPhase: TypeAlias = Literal["before", "after", "soak"]
 
-UNREACHABLE = "unreachable: "
-"""Begins the reason of a verdict that is unknown because the target could not be reached."""
-
 
 class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The result of one health check. An ``ignored`` failure does not affect the verdict.
@@ -499,16 +499,20 @@ class HealthChecked(Event, frozen=True, kw_only=True, tag="health_checked"):
     ``partial`` means that tags excluded some. In a rollout, ``picture`` is a thumbnail PNG of the
     last screen that a check captured, except while a soak finds the target healthy.
     ``changed_by`` is the id of another run that has changed the target since this one did.
+    ``cause`` is what the unhealthy check has found or, if the target ``is_unreachable``, why.
     """
 
     phase: HealthPhase
     verdict: Verdict | None
     reason: str = ""
+    cause: str = ""
+    is_unreachable: bool = False
     checks: list[CheckOutcome] = []
     partial: bool = False
     changed_by: str = ""
     picture: bytes = b""
     elapsed_ms: float = 0
+    has_facts: bool = False
 
 
 class NotedHalts(msgspec.Struct, frozen=True, kw_only=True):
@@ -838,7 +842,9 @@ class PluginFailed(Event, frozen=True, kw_only=True, tag="plugin_failed"):
     path: str
     reason: str
     error: str
+    error_parts: ErrorParts | None = None
     stderr_tail: list[str] = []
+    has_facts: bool = False
 
 
 class PluginStopped(Event, frozen=True, kw_only=True, tag="plugin_stopped"):
@@ -934,7 +940,7 @@ class CancelFinished(Event, frozen=True, kw_only=True, tag="cancel_finished"):
     detail: str = ""
 
 
-EventWithFacts: TypeAlias = ItemFinished | TaskFinished
+EventWithFacts: TypeAlias = ItemFinished | TaskFinished | HealthChecked | PluginFailed
 """The events with fields for facts that releases up to 0.8 had only in their sentences.
 
 The bus sets ``has_facts``. For an event without it, ``from_text`` fills those fields.

@@ -17,7 +17,6 @@ stored as arrays: add fields at the end, and never reorder them.
 
 from __future__ import annotations
 
-import re
 import zlib
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
@@ -32,7 +31,6 @@ from preflight.history.findings import Cause
 
 _MAX_ERROR_CHARS = 1000
 _MAX_BASES = 4  # per task, so that checks with -e do not displace the plain one at once
-_PLUGIN_CRASH = re.compile(r"preflight-plugin-([\w-]+)[^\n]*; stderr:(.+)", re.DOTALL)
 _NOT_NEEDED = (Reason.WHEN_FALSE, Reason.NOTHING_CHANGED)
 NOT_REACHED = ("unreachable", "not_started")
 WITHHELD = (Reason.NOT_AS_REVIEWED, Reason.NOT_APPROVED)
@@ -133,10 +131,15 @@ def with_plugin(basis: Basis, digest: str) -> Basis:
     return replace(basis, sources=basis.sources + digest) if digest else basis
 
 
-def summarize_error(error: str) -> str:
-    """Return the line of an error that names its cause. A plugin's is the last that it printed."""
-    if (crash := _PLUGIN_CRASH.search(error)) and (lines := crash[2].strip().splitlines()):
-        error = f"plugin {crash[1]}: {lines[-1].strip()}"
+def summarize_error(task: TaskFinished) -> str:
+    """Return the line that names a failure's cause: the last of a plugin that did not start."""
+    lines = task.error_parts.stderr.strip().splitlines() if task.error_parts else []
+    if lines and task.reason not in (Reason.PLUGIN_CRASHED, Reason.PLUGIN_CONFIGURE):
+        return _first_line(f"plugin {task.module}: {lines[-1].strip()}")
+    return _first_line(task.error or task.message)
+
+
+def _first_line(error: str) -> str:
     return error.partition("\n")[0][:_MAX_ERROR_CHARS]
 
 
@@ -221,7 +224,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         if is_for_unknown_content:
             self._add(replace(entry, incomplete=Cause.SOURCES))
         elif event.held_back and event.status in ("ok", "changed"):
-            failed = replace(entry, incomplete=Cause.FAILED, error=summarize_error(event.held_back))
+            failed = replace(entry, incomplete=Cause.FAILED, error=_first_line(event.held_back))
             self._add(replace(failed, differs=_would_change(run, event)))
         elif _would_change(run, event) or event.reason in WITHHELD:
             self._add(replace(entry, differs=True))
@@ -230,7 +233,7 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         elif event.reason == Reason.WHEN_FALSE:
             self._add(replace(entry, was_applied=has_begun_change, is_disabled=True))
         elif event.status != "cancelled":
-            error = summarize_error(event.error or event.message)
+            error = summarize_error(event)
             failed = replace(entry, differs=differed, incomplete=Cause.FAILED, error=error)
             self._add(replace(failed, is_tolerated=event.status != "failed"))
         elif has_begun_change:  # a check that is cancelled leaves the older evidence in place

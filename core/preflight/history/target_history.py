@@ -91,6 +91,8 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     ``check_keys`` lists the checks that the playbook had then, and ``failed_check`` is the name
     with which an unhealthy ``reason`` begins. Earlier releases did not store them.
+    ``cause`` and ``is_unreachable`` are as in ``health_checked``. A verdict ``is_awaited`` if it
+    only stands in for the first one.
     """
 
     verdict: Verdict
@@ -100,6 +102,13 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     playbook: str
     check_keys: list[str] | None = None
     failed_check: str = ""
+    cause: str = ""
+    is_unreachable: bool = False
+    is_awaited: bool = False
+
+    def withdrawn(self, reason: str) -> Health:
+        """Return the verdict as unknown, because what was found no longer counts."""
+        return replace(self, verdict="unknown", reason=reason, cause="", is_unreachable=False)
 
 
 class _LegacyDrift(msgspec.Struct):
@@ -148,6 +157,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
 class _Cache(msgspec.Struct):
     record_sizes: dict[str, int] = {}  # the bytes that have been read
     targets: dict[str, TargetHistory] = {}
+    has_facts: bool = False  # as in events
 
 
 class _StoredRequest(msgspec.Struct):
@@ -167,7 +177,9 @@ def summarize_runs(project: Path, runs: Sequence[PastRun]) -> dict[str, TargetHi
     try:
         cache = msgspec.json.decode(path.read_bytes(), type=_Cache)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
-        cache = _Cache()
+        cache = _Cache(has_facts=True)
+    if not cache.has_facts:
+        _fill_old_verdicts(cache)
     sizes: dict[str, int] = {}
     readers: dict[str, _Reader] = {}
     for run in reversed(runs):
@@ -194,8 +206,17 @@ def summarize_runs(project: Path, runs: Sequence[PastRun]) -> dict[str, TargetHi
         with suppress(OSError, UnicodeEncodeError):
             summary.encode_ledgers()
             ensure_private_directory(path.parent)
-            atomic_write(path, msgspec.json.encode(_Cache(sizes, cache.targets)))
+            atomic_write(path, msgspec.json.encode(_Cache(sizes, cache.targets, has_facts=True)))
     return cache.targets
+
+
+def _fill_old_verdicts(cache: _Cache) -> None:
+    from preflight.events.from_text.failures import health_fields, is_awaited  # rarely needed
+
+    for history in cache.targets.values():
+        for playbook, old in history.health.items():
+            fields = health_fields(old.verdict, old.reason, old.failed_check)
+            history.health[playbook] = replace(old, is_awaited=is_awaited(old.reason), **fields)
 
 
 class _Reader:
@@ -322,7 +343,13 @@ class _Summary:
             verdict = Health(event.verdict, event.reason, event.ts, run.run_id, run.playbook)
             keys = history.started_checks.get(run.playbook)
             failed = (c.name for c in event.checks if c.verdict == "unhealthy" and not c.ignored)
-            health[run.playbook] = replace(verdict, check_keys=keys, failed_check=next(failed, ""))
+            health[run.playbook] = replace(
+                verdict,
+                check_keys=keys,
+                failed_check=next(failed, ""),
+                cause=event.cause,
+                is_unreachable=event.is_unreachable,
+            )
             if event.verdict == "healthy":
                 history.last_healthy[run.playbook] = health[run.playbook]
 
@@ -331,14 +358,14 @@ class _Summary:
         history = self._history(event.target)
         history.started_checks[run.playbook] = [check.key for check in event.health]
         awaited = Health("unknown", _NO_VERDICT_YET, event.ts, run.run_id, run.playbook)
-        history.health.setdefault(run.playbook, awaited)
+        history.health.setdefault(run.playbook, replace(awaited, is_awaited=True))
 
     def _end_health(self, run: Run, event: TargetFinished) -> None:
         """Stop waiting for a first verdict, if the run has ended normally without one."""
         if event.status == "cancelled":
             return
         health = self._history(event.target).health
-        if run.playbook in health and health[run.playbook].reason == _NO_VERDICT_YET:
+        if run.playbook in health and health[run.playbook].is_awaited:
             del health[run.playbook]
 
     def _withdraw_healthy(self, run: Run, change: TaskStarted) -> None:
@@ -369,7 +396,7 @@ class _Summary:
             if task.status == "changed":
                 changed += 1
             elif not message:
-                message = _first_line(f"{task.name}: {summarize_error(task.error)}")
+                message = _first_line(f"{task.name}: {summarize_error(task)}")
             result = replace(result, at=task.ts, changed=changed, message=message)
             self._set_result(task.target, run, result)
         elif task.reason in WITHHELD:

@@ -27,7 +27,7 @@ import re
 
 import msgspec
 
-from preflight.errors import ModuleError, Reason
+from preflight.errors import ErrorParts, ModuleError, Reason
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import WITH_DEVICES
@@ -58,6 +58,14 @@ def _bind(args: Args) -> AssertParams:
     return params
 
 
+def _failure(condition: str, params: AssertParams) -> ModuleError:
+    if params.fail_msg is None:
+        return ModuleError(f"{condition} is false", Reason.ASSERTION_FAILED)
+    advice = as_text(params.fail_msg)
+    error = ModuleError(f"{condition} is false: {advice}", Reason.ASSERTION_FAILED)
+    return error.with_parts(ErrorParts(cause=advice))
+
+
 class AssertModule:
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         params = _bind(args)
@@ -74,8 +82,7 @@ class AssertModule:
                 )
             # The value may come from the target, so it is tested as data.
             if not evaluate_condition("value", Scope(item={"value": value})):
-                advice = "" if params.fail_msg is None else f": {as_text(params.fail_msg)}"
-                raise ModuleError(f"{condition} is false{advice}", Reason.ASSERTION_FAILED)
+                raise _failure(condition, params)
         message = "all conditions hold" if params.success_msg is None else params.success_msg
         return CheckResult(needs_change=False, message=as_text(message))
 

@@ -72,6 +72,7 @@ from preflight.modules.shell import (
     Script,
     check_that_runs,
     check_without_work,
+    command_error,
     folder_failure,
     lint_command,
     result_of_run,
@@ -300,10 +301,9 @@ def _expect_success(result: ExecResult, params: PowershellParams, name: str) -> 
     if problem := folder_failure(params.working_dir, result):
         raise NotStartedError(problem)
     if result.exit_code != 0:
-        detail = _classic_error(result) or _concise_error(result) or error_summary(result)
-        code = f"exit code {result.exit_code}"
-        ended = f"{name} ended with {code}"
-        raise ModuleError(ended if detail == code else f"{detail} ({ended})")
+        last = error_summary(result) if error_lines(result) else ""
+        cause = _classic_error(result) or _concise_error(result) or last
+        raise command_error(f"{name} ended with exit code {result.exit_code}", result, cause)
 
 
 def _classic_error(result: ExecResult) -> str:

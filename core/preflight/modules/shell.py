@@ -83,7 +83,7 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
-from preflight.errors import ModuleError, NotStartedError
+from preflight.errors import ErrorParts, ModuleError, NotStartedError
 from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
 from preflight.interfaces.effects import Effects
@@ -237,13 +237,13 @@ class ShellModule(CommandModule):
             probe = replace(params, script=None, cmd=as_text(cmd), args=rest)
             result = await self.run(probe, _env(params), ctx)
             if result.exit_code not in (0, 1):
-                problem = _start_failure(probe, result) or _failure_message(probe, result, ctx)
+                problem = _start_failure(probe, result) or _failure(probe, result, ctx).message
                 if result.exit_code < 126:  # higher codes: never started, or killed
                     if is_builtin_action(ctx.folder):
                         raise ModuleError(_last_line(result) or problem)
                     problem += "; it must exit with 0 or 1: "
                     problem += "use [sh, -c, '… || exit 1'] for other codes"
-                raise ModuleError(f"unless: {problem}")
+                raise command_error(f"unless: {problem}", result)
             self.relay_warnings(result, ctx)
             check = would_run if result.exit_code == 1 else check_without_work(_quoted(probe))
             if line := only_line(result, ""):
@@ -262,7 +262,7 @@ class ShellModule(CommandModule):
         if problem := _start_failure(params, result):
             raise NotStartedError(problem)
         if result.exit_code != 0:
-            raise ModuleError(_failure_message(params, result, ctx))
+            raise _failure(params, result, ctx)
         lines = len((params.script or "").strip().splitlines())
         if lines > 1:
             return result_of_run(result, NO_FACTS, unquoted=f"a script of {lines} lines")
@@ -334,18 +334,26 @@ def folder_failure(folder: str | None, result: ExecResult) -> str:
     return ""
 
 
-def _failure_message(params: ShellParams, result: ExecResult, ctx: TaskContext) -> str:
+def command_error(ended: str, result: ExecResult, cause: str = "", hint: str = "") -> ModuleError:
+    """Return the error of a command that has failed. The cause is first, as summaries truncate."""
+    if not cause:
+        return ModuleError(ended).with_parts(ErrorParts(exit_code=result.exit_code))
+    advice = f"; {hint}" if hint else ""
+    parts = ErrorParts(exit_code=result.exit_code, cause=cause, ending=ended + advice)
+    return ModuleError(f"{cause} ({ended}){advice}").with_parts(parts)
+
+
+def _failure(params: ShellParams, result: ExecResult, ctx: TaskContext) -> ModuleError:
     last = _refusal_line(result) or _last_line(result)
     if params.cmd and re.search(re.escape(params.cmd) + _NO_INTERPRETER, last):  # cmd itself exists
         problem = "a script whose first line names a missing interpreter"
-        return f"{params.cmd} is {problem}: install that, or save the script with LF line endings"
+        fix = "install that, or save the script with LF line endings"
+        return command_error(f"{params.cmd} is {problem}: {fix}", result)
     name = params.cmd or "the script"
     if last and name.endswith("preflight-app"):  # its exit code would be taken for the app's
-        return last
+        return command_error(last, result)
     ended = f"{name} ended with exit code {result.exit_code}{_signal_suffix(result)}"
-    if hint := session_hint(last, ctx.become):
-        return f"{last} ({ended}); {hint}"
-    return f"{last} ({ended})" if last else ended  # cause first, as summaries truncate
+    return command_error(ended, result, last, session_hint(last, ctx.become))
 
 
 def _signal_suffix(result: ExecResult) -> str:

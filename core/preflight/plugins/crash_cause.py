@@ -5,14 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from preflight.errors import ErrorParts, Reason
+
 _CAUSE = re.compile(
     r"(panic|fatal error): "  # Go
     r"|[\w.]*(Error|Exception)( \[\w+\])?: "  # Python and Node
     r"|Exception in thread \"|Unhandled exception\. "  # Java and .NET
 )
 _RUST_PANIC = re.compile(r"thread .* panicked at .*:$")  # the message follows
-_SIGNAL = re.compile(r"[ (]SIG(?!ABRT)[A-Z]{3,}")  # only a process that aborts says why
-_DIAGNOSIS = re.compile(r"before responding to \w+; (.+)")  # see failures.start_error
 
 
 def find_cause(stderr: Sequence[str]) -> str:
@@ -26,21 +26,25 @@ def find_cause(stderr: Sequence[str]) -> str:
     return cause
 
 
-def headline(reason: str, error: str, stderr: Sequence[str]) -> str:
-    """Return the one line that best explains a plugin's failure."""
-    summary = error.partition("\n")[0].removesuffix("; stderr:")
-    has_died = reason in ("plugin_start", "plugin_crashed")
-    own_words = summary.partition("; stderr:")[0]
-    if not has_died or _SIGNAL.search(own_words.partition(": ")[0]):
-        return summary
-    if diagnosis := _DIAGNOSIS.search(own_words):
-        return diagnosis[1]
+def without_stderr(error: str, parts: ErrorParts | None) -> str:
+    """Return an error without the stderr that it quotes, unless that is a single line."""
+    return parts.summary if parts and "\n" in parts.stderr else error
+
+
+def first_line(error: str, parts: ErrorParts | None) -> str:
+    return without_stderr(error, parts).partition("\n")[0]
+
+
+def crash_cause(reason: str, parts: ErrorParts | None, stderr: Sequence[str]) -> str:
+    """Return the line that explains a plugin's failure better than its error does, or ""."""
+    parts = parts or ErrorParts()
+    has_died = reason in (Reason.PLUGIN_START, Reason.PLUGIN_CRASHED)
+    if not has_died or parts.signal not in ("", "SIGABRT"):  # only a process that aborts says why
+        return ""
     last_line = next((line for line in reversed(stderr) if line.strip()), "")
-    return (find_cause(stderr) or last_line or summary).strip()
+    return (parts.cause or find_cause(stderr) or last_line).strip()
 
 
-def without_stack(error: str) -> str:
+def without_stack(error: str, parts: ErrorParts | None) -> str:
     """Return an error without the lines of stderr that it quotes, if it names their cause."""
-    summary, _, stderr = error.partition("; stderr:\n")
-    cause = find_cause(stderr.splitlines())  # a cause in the last line is not quoted again
-    return summary if _CAUSE.search(summary) or (cause and cause in summary) else error
+    return without_stderr(error, parts) if parts and parts.cause else error

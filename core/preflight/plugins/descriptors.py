@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Literal, TypeAlias
 
 import msgspec
 
-from preflight.errors import Reason
+from preflight.errors import ErrorParts, Reason
 from preflight.events import Capabilities
 from preflight.events.types import timestamp
 from preflight.plugins.discovery import PREFIX, DiscoveredPlugin, Discovery
@@ -54,7 +54,17 @@ class LastStart(msgspec.Struct, frozen=True, kw_only=True):
     file: tuple[int, int]
     reason: str = ""
     error: str = ""
+    error_parts: ErrorParts | msgspec.UnsetType | None = msgspec.UNSET  # unset up to release 0.8
     stderr_tail: list[str] = []
+
+    @property
+    def parts(self) -> ErrorParts | None:
+        """The parts of the error, whichever release has stored it."""
+        if self.error_parts is not msgspec.UNSET:
+            return self.error_parts
+        from preflight.events.from_text.failures import error_parts  # rarely needed
+
+        return error_parts(self.reason, self.error)
 
     def describes(self, path: Path) -> bool:
         """Return whether the plugin's file is unchanged."""
@@ -113,7 +123,13 @@ class DescriptorCache:
             )
 
     def put_start(
-        self, path: Path, *, reason: str = "", error: str = "", stderr_tail: Sequence[str] = ()
+        self,
+        path: Path,
+        *,
+        reason: str = "",
+        error: str = "",
+        error_parts: ErrorParts | None = None,
+        stderr_tail: Sequence[str] = (),
     ) -> None:
         """Store that a plugin has just started, or failed with ``error``."""
         start = LastStart(
@@ -121,6 +137,7 @@ class DescriptorCache:
             file=_time_and_size(path),
             reason=reason,
             error=error,
+            error_parts=error_parts,
             stderr_tail=list(stderr_tail),
         )
         if error:

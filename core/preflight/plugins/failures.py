@@ -6,12 +6,12 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from preflight.errors import PluginError, Reason
+from preflight.errors import ErrorParts, PluginError, Reason
 from preflight.plugins.crash_cause import find_cause
 from preflight.plugins.exec_errors import env_failure_reason
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, PARSE_ERROR, TOO_LARGE, RpcError
 from preflight.plugins.rpc.state import MessageTooLargeError
-from preflight.system.processes import describe_exit
+from preflight.system.processes import describe_exit, signal_name
 
 _HINTS = (  # matched against the cause of a crash; the first match wins
     (
@@ -46,6 +46,7 @@ class NotReadyError(PluginError):
 
     def __init__(self, failure: PluginError, stderr_tail: list[str]) -> None:
         super().__init__(failure.reason, failure.message)
+        self.parts = failure.parts
         self.stderr_tail = stderr_tail
 
 
@@ -62,7 +63,7 @@ def start_error(
 ) -> PluginError:
     """Return the error for a plugin that failed during ``method``, quoting its stderr."""
     if isinstance(exc, PluginError):
-        return PluginError(exc.reason, exc.message + _quote_stderr(stderr))
+        return _with_stderr(exc.reason, exc.message, stderr)
     if isinstance(exc, MessageTooLargeError):
         message = f"cannot send the config to {path}: {exc}; reduce plugins.NAME.config"
         return PluginError(Reason.PLUGIN_MESSAGE_TOO_LARGE, message)
@@ -72,16 +73,16 @@ def start_error(
             "killed (flush each response as one line of JSON, or raise "
             f"settings.init_timeout in preflight.yml){_suffix(noise)}"
         )
-        return PluginError(Reason.PLUGIN_INIT_TIMEOUT, message + _quote_stderr(stderr))
+        return _with_stderr(Reason.PLUGIN_INIT_TIMEOUT, message, stderr)
     if isinstance(exc, RpcError):
         reason = _START_REASONS.get(exc.code, Reason.PLUGIN_START)
         message = f"{path} rejected {method}: {exc.message} ({exc.code})"
-        return PluginError(reason, message + _quote_stderr(stderr))
+        return _with_stderr(reason, message, stderr)
     status = "closed its stdout" if returncode is None else describe_exit(returncode)
     hint = env_failure_reason(path) if returncode == _NOT_FOUND else ""
     hint = _NOT_SERVED if returncode == 0 else hint
-    message = f"{path} {status} before responding to {method}{_suffix(hint)}"
-    return PluginError(Reason.PLUGIN_START, message + _quote_stderr(stderr))
+    message = f"{path} {status} before responding to {method}"
+    return _with_stderr(Reason.PLUGIN_START, message, stderr, returncode, diagnosis=hint)
 
 
 def crash_error(
@@ -103,9 +104,7 @@ def crash_error(
         f"connection lost ({close_reason})" if returncode is None else describe_exit(returncode)
     )
     message = f"plugin {name} crashed: {status} during {method} after {elapsed_s:.1f} s"
-    message += _suffix(noise)
-    quoted = _quote_stderr(stderr, lead_with_exception=returncode in _UNCAUGHT)
-    return PluginError(Reason.PLUGIN_CRASHED, message + quoted)
+    return _with_stderr(Reason.PLUGIN_CRASHED, message + _suffix(noise), stderr, returncode)
 
 
 def response_error(name: str, method: str, exc: RpcError) -> PluginError:
@@ -118,17 +117,31 @@ def _suffix(detail: str) -> str:
     return f"; {detail}" if detail else ""
 
 
-def _quote_stderr(stderr: Sequence[str], *, lead_with_exception: bool = True) -> str:
-    """Format stderr for a message, leading with any uncaught error and its hint."""
-    if not stderr:
-        return ""
-    cause, quoted = "", list(stderr)
-    if lead_with_exception and (line := find_cause(stderr)):
-        cause = f": {line}"
-        if quoted[-1] == line:
-            quoted.pop()
-        hint = next((message for ending, message in _HINTS if ending.search(cause)), "")
-        cause += f" ({hint})" if hint else ""
-    if not quoted:
-        return cause
-    return cause + ("; stderr: " if len(quoted) == 1 else "; stderr:\n") + "\n".join(quoted)
+def _with_stderr(
+    reason: Reason,
+    message: str,
+    stderr: Sequence[str],
+    returncode: int | None = None,
+    *,
+    diagnosis: str = "",
+) -> PluginError:
+    """Build "MESSAGE; DIAGNOSIS: UNCAUGHT ERROR (HINT); stderr: LINES" from what there is."""
+    was_handled = reason is Reason.PLUGIN_CRASHED and returncode not in _UNCAUGHT
+    uncaught = "" if was_handled else find_cause(stderr)
+    hint = next((f" ({text})" for pattern, text in _HINTS if pattern.search(uncaught)), "")
+    explanation = f": {uncaught}{hint}" if uncaught else ""
+    summary = message + _suffix(diagnosis) + explanation
+    cause, ending = (diagnosis + explanation, message) if diagnosis else (uncaught, message + hint)
+    lines = stderr[:-1] if uncaught and stderr[-1] == uncaught else stderr
+    signal = signal_name(-returncode) if returncode and returncode < 0 else ""
+    parts = ErrorParts(
+        exit_code=None if signal else returncode,
+        signal=signal,
+        cause=cause,
+        ending=ending if cause else "",
+        summary=summary if lines else "",
+        stderr="\n".join(lines),
+    )
+    label = "; stderr: " if len(lines) == 1 else "; stderr:\n"
+    error = PluginError(reason, summary + label + parts.stderr if lines else summary)
+    return error if parts == ErrorParts() else error.with_parts(parts)

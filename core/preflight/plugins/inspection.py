@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from preflight.errors import PluginError
+from preflight.errors import ErrorParts, PluginError
 from preflight.events import Diagnostic, Event, PluginFailed, TargetInfo
 from preflight.plugins import timeouts
+from preflight.plugins.crash_cause import first_line
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery
 from preflight.plugins.launch import with_dependencies
@@ -30,7 +31,12 @@ class Inspection(msgspec.Struct, frozen=True, kw_only=True):
     handshake: Handshake | None = None
     reason: str = ""
     error: str = ""
+    error_parts: ErrorParts | None = None
     stderr_tail: list[str] = []
+
+    @property
+    def error_line(self) -> str:
+        return first_line(self.error, self.error_parts)
 
 
 async def inspect(
@@ -119,6 +125,7 @@ class Inspector:
                     path=str(plugin.path),
                     reason=inspection.reason,
                     error=inspection.error,
+                    error_parts=inspection.error_parts,
                     stderr_tail=inspection.stderr_tail,
                 )
             )
@@ -145,7 +152,13 @@ async def _inspect(
         )
     except PluginError as exc:
         stderr = exc.stderr_tail if isinstance(exc, NotReadyError) else []
-        return Inspection(plugin=plugin, reason=exc.reason, error=exc.message, stderr_tail=stderr)
+        return Inspection(
+            plugin=plugin,
+            reason=exc.reason,
+            error=exc.message,
+            error_parts=exc.parts,
+            stderr_tail=stderr,
+        )
     await run_shielded(session.close(), within_s=timeouts.SHUTDOWN_S)
     stderr = session.connection.tail.lines
     return Inspection(plugin=plugin, handshake=session.handshake, stderr_tail=stderr)

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from preflight.errors import ErrorParts
 from preflight.events import Event, PluginFailed, PluginReady, PluginSpawned, PluginStopped
-from preflight.plugins.crash_cause import headline
+from preflight.plugins.crash_cause import crash_cause, first_line
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.inspection import Inspection
 
@@ -17,6 +18,7 @@ def remember(inspection: Inspection) -> None:
             inspection.plugin.path,
             reason=inspection.reason,
             error=inspection.error,
+            error_parts=inspection.error_parts,
             stderr_tail=inspection.stderr_tail,
         )
 
@@ -26,7 +28,8 @@ def last_failure(path: Path) -> str:
     start = DescriptorCache().last_known(path).last_start
     if start is None or not start.error or not start.describes(path):
         return ""
-    return headline(start.reason, start.error, start.stderr_tail)
+    cause = crash_cause(start.reason, start.parts, start.stderr_tail)
+    return cause or first_line(start.error, start.parts)
 
 
 class LastKnownRecorder:
@@ -38,7 +41,7 @@ class LastKnownRecorder:
     def __init__(self) -> None:
         self._paths: dict[str, Path] = {}
         self._ready: set[str] = set()
-        self._failures: dict[str, tuple[str, str, list[str]]] = {}
+        self._failures: dict[str, tuple[str, str, ErrorParts | None, list[str]]] = {}
 
     def __call__(self, event: Event) -> None:
         match event:
@@ -51,20 +54,29 @@ class LastKnownRecorder:
                     self._store_failure(name)
             case PluginFailed() if event.path:
                 self._paths[event.plugin] = Path(event.path)
-                self._fail(event.plugin, event.reason, event.error, event.stderr_tail)
+                self._fail(
+                    event.plugin, event.reason, event.error, event.error_parts, event.stderr_tail
+                )
             case PluginStopped(how="crashed", plugin=name) if name in self._ready:
                 error = f"crashed during a run ({event.signal or f'exit {event.exit_code}'})"
-                self._fail(name, "plugin_crashed", error, event.stderr_tail)
+                parts = ErrorParts(exit_code=event.exit_code, signal=event.signal)
+                self._fail(name, "plugin_crashed", error, parts, event.stderr_tail)
             case _:
                 pass
 
-    def _fail(self, name: str, reason: str, error: str, stderr_tail: list[str]) -> None:
+    def _fail(
+        self, name: str, reason: str, error: str, parts: ErrorParts | None, stderr_tail: list[str]
+    ) -> None:
         if name not in self._failures:
-            self._failures[name] = reason, error, stderr_tail
+            self._failures[name] = reason, error, parts, stderr_tail
             self._store_failure(name)
 
     def _store_failure(self, name: str) -> None:
-        reason, error, stderr_tail = self._failures[name]
+        reason, error, parts, stderr_tail = self._failures[name]
         DescriptorCache().put_start(
-            self._paths[name], reason=reason, error=error, stderr_tail=stderr_tail
+            self._paths[name],
+            reason=reason,
+            error=error,
+            error_parts=parts,
+            stderr_tail=stderr_tail,
         )

@@ -195,7 +195,7 @@ class PluginPool:
             await run_shielded(existing.close(), within_s=timeouts.SHUTDOWN_S)
         if plugin.name in self._failed:
             failed = self._failed[plugin.name]  # do not retry a failed start
-            raise PluginError(failed.reason, failed.message)
+            raise PluginError(failed.reason, failed.message).with_parts(failed.parts)
         if self._crashes[plugin.name] >= _MAX_CRASHES:
             message = f"plugin {plugin.name} crashed {_MAX_CRASHES} times and will not be restarted"
             raise PluginError(Reason.PLUGIN_CRASHED, message)
@@ -243,6 +243,7 @@ class PluginPool:
                     path=str(plugin.path),
                     reason=exc.reason,
                     error=exc.message,
+                    error_parts=exc.parts,
                     stderr_tail=exc.stderr_tail if isinstance(exc, NotReadyError) else [],
                 )
             )

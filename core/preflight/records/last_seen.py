@@ -17,7 +17,6 @@ import msgspec
 
 from preflight.events.codec import to_json
 from preflight.events.types import (
-    UNREACHABLE,
     Event,
     HealthChecked,
     LastChange,
@@ -142,8 +141,8 @@ class LastSeenRecorder:
         """Record a check that has made a connection of its own, which no other event reports."""
         if health.checks or health.verdict is None:
             self._record_answer(health.target)
-        elif health.reason.startswith(UNREACHABLE):
-            self.record_failure(health.target, health.reason.removeprefix(UNREACHABLE))
+        elif health.is_unreachable:
+            self.record_failure(health.target, health.cause)
 
     def _record_answer(self, target: str) -> None:
         now = timestamp()

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Literal
 
 import msgspec
-from msgspec.structs import replace
 
 from preflight.events import (
     Change,
@@ -115,13 +114,12 @@ class TargetStatus(msgspec.Struct, frozen=True):
     def _unless_outdated(self, health: Health) -> Health:
         """Withdraw a verdict after a move, and after a later apply from any checkout."""
         if health.at < self.sighting.moved_at:
-            return replace(health, verdict="unknown", reason="it was checked at another address")
+            return health.withdrawn("it was checked at another address")
         change = self.last_change
         if change is None or change.playbook != health.playbook:
             return health
         if health.at < change.at <= self.sighting.seen_at:  # else the colleague's clock is ahead
-            reason = "changed since its health was last checked"
-            return replace(health, verdict="unknown", reason=reason)
+            return health.withdrawn("changed since its health was last checked")
         return health
 
     @property
@@ -132,7 +130,7 @@ class TargetStatus(msgspec.Struct, frozen=True):
         for index, health in enumerate(verdicts):
             if health.verdict == "healthy" and health.playbook in new_checks:
                 reason = f"a new health check has not run yet: {new_checks[health.playbook]}"
-                verdicts[index] = replace(health, verdict="unknown", reason=reason)
+                verdicts[index] = health.withdrawn(reason)
         return verdicts
 
     @property

@@ -120,12 +120,7 @@ def print_failures(inspections: Sequence[Inspection]) -> None:
         if result.plugin.is_unfetched:
             print_error(plain(result.error))
         elif result.error:
-            print_error(f"{result.plugin.name}: {result.reason}: {plain(headline(result.error))}")
-
-
-def headline(error: str) -> str:
-    """Return an error's first line, without the quoted stderr."""
-    return error.partition("\n")[0].removesuffix("; stderr:")
+            print_error(f"{result.plugin.name}: {result.reason}: {plain(result.error_line)}")
 
 
 def _to_json(inspection: Inspection) -> dict[str, object]:

@@ -9,7 +9,6 @@ from preflight.plugins.inspection import Inspection
 from preflight_tui.command.plugin.common import (
     discover_and_inspect,
     exit_code,
-    headline,
     print_inspections,
     search_for,
     status_of,
@@ -60,7 +59,7 @@ def _print_details(inspection: Inspection) -> None:
             ("message limit", f"{handshake.max_message_bytes} bytes"),
         ]
     else:
-        lines.append(("error", headline(inspection.error)))
+        lines.append(("error", inspection.error_line))
     lines += [("stderr", plain_output(line)) for line in inspection.stderr_tail[-20:]]
     for name, value in lines:
         print(f"{name:<16} {plain(value)}")

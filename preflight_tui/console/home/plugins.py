@@ -8,7 +8,7 @@ from msgspec import structs
 
 from preflight.engine.queries import find_plugins, inspect_plugins
 from preflight.errors import ConfigError
-from preflight.plugins.crash_cause import headline
+from preflight.plugins.crash_cause import crash_cause, first_line
 from preflight.plugins.descriptors import Descriptor, DescriptorCache
 from preflight.plugins.discovery import PREFIX, DiscoveredPlugin, Discovery, PluginSearch
 from preflight_tui.console.home.base import HomeScreen
@@ -79,7 +79,7 @@ class ProjectPluginsScreen(HomeScreen):
         if not start.describes(plugin.path):
             return "discovered", "its file has changed since"
         if start.error:
-            return "failed", cause(start.error, path).partition("\n")[0].removesuffix("; stderr:")
+            return "failed", cause(first_line(start.error, start.parts), path)
         return "ready", f"version {known.version}"
 
     def _age(self, timestamp: str) -> str:
@@ -100,7 +100,7 @@ class ProjectPluginsScreen(HomeScreen):
             status = "not fetched" if plugin.is_unfetched else STATE_LABELS[state]
             start = self._known[str(plugin.path)].last_start
             if state == "failed" and start and start.stderr_tail and not plugin.problem:
-                note = headline(start.reason, note, start.stderr_tail)
+                note = crash_cause(start.reason, start.parts, start.stderr_tail) or note
             lines.append(
                 [
                     (f"{name}  ", "bold"),
@@ -199,8 +199,10 @@ async def report_start(app: Console, home: Session, name: str) -> None:
         app.notify(one_line(str(exc)), severity="error")
         return
     if result.handshake is None:
-        error = cause(result.error, str(result.plugin.path))
-        reason = one_line(headline(result.reason, error, result.stderr_tail))
+        error = cause(result.error_line, str(result.plugin.path))
+        reason = one_line(
+            crash_cause(result.reason, result.error_parts, result.stderr_tail) or error
+        )
         app.notify(f"{name} does not start: {reason}", severity="error")
     else:
         version = plain(result.handshake.version)

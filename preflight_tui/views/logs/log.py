@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from array import array
 from bisect import bisect_left, bisect_right
 from collections import OrderedDict
@@ -59,7 +58,6 @@ _STARTED = b'{"type":"task_started"'
 _CHANGES = b'"changes":['
 # JSON-escaped control characters. Colours and overwrites can split a word in the raw bytes.
 _ESCAPES = (b"\\u00", b"\\b", b"\\r")
-_ENDING = re.compile(r"(.+?)\)(;.*|)")
 _NEARBY_LINES = 3
 _MAX_NAME_WIDTH = 24  # longer names are abbreviated
 _CYAN, _DEFAULT_COLOUR = "\x1b[36m", "\x1b[39m"
@@ -188,13 +186,11 @@ def _listed_changes(event: TaskFinished) -> Sequence[Change]:
     return not_named_in(event.message, event.changes) if event.status == "changed" else ()
 
 
-def _without_quote(error: str, output: TaskOutput) -> str:
-    """Shorten "LINE (how it ended)" to how it ended, if that line of output is right above."""
-    for line in output.lines[-_NEARBY_LINES:]:
-        quote = f"{line.text.strip()} ("
-        if error.startswith(quote) and (ending := _ENDING.fullmatch(error, len(quote))):
-            return "".join(ending.groups())
-    return error
+def _without_quote(event: TaskFinished, output: TaskOutput) -> str:
+    """Shorten a command's error to how it ended, if the line that it quotes is right above."""
+    parts = event.error_parts if event.reason == Reason.MODULE_ERROR else None
+    nearby = (line.text.strip() for line in output.lines[-_NEARBY_LINES:])
+    return parts.ending if parts and parts.ending and parts.cause in nearby else event.error
 
 
 class Record(Protocol):
@@ -392,7 +388,7 @@ class LogReader:
         if isinstance(decoded, TaskFinished) and decoded.error and event:
             before = decode(self._record.read(*self._index.extent(event - 1)))
             if isinstance(before, TaskOutput) and before.target == decoded.target:
-                decoded = replace(decoded, error=_without_quote(decoded.error, before))
+                decoded = replace(decoded, error=_without_quote(decoded, before))
         return [] if decoded is None else self.rows_of(event_for_console(decoded, line))
 
     def _cached_rows(self, event: int) -> list[LogRow]:

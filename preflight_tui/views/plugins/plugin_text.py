@@ -106,9 +106,8 @@ def group_lines(group: list[Instance], *, zone: tzinfo | None) -> list[Parts]:
         heading = pluralize(len(targets), "machine") if len(targets) > 1 else "machine"
         lines.append(label(heading, [(first_few(targets, _SHOWN_TARGETS), "bold")]))
     if instance.error:
-        error = instance.error.replace(f": {instance.headline}", "")
-        error = error.removesuffix(f"; {instance.headline}")
-        error = status if error == instance.headline else error
+        is_headline = instance.error == instance.headline
+        error = status if is_headline else instance.error_parts.ending or instance.error
         lines.append(label("error", [(error, ""), (f" · {explain(instance.reason)}", "muted")]))
         if instance.reason in HINTS:
             lines.append(label("hint", [(hint_for(instance.reason, instance.plugin), "")]))

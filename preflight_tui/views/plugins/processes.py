@@ -8,7 +8,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from preflight.errors import Reason
+from preflight.errors import ErrorParts, Reason
 from preflight.events import (
     Capabilities,
     PlanRefused,
@@ -23,7 +23,7 @@ from preflight.events import (
     RunStarted,
     TargetStarted,
 )
-from preflight.plugins.crash_cause import find_cause, headline
+from preflight.plugins.crash_cause import crash_cause, find_cause
 from preflight_tui.views.plugins.capability_meanings import ONLY_FOR
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
@@ -79,6 +79,7 @@ class Instance(msgspec.Struct):
     ready_ms: float = 0.0
     reason: str = ""
     error: str = ""
+    error_parts: ErrorParts = ErrorParts()
     last_failure: str = ""  # before this run
     earlier_crash: str = ""  # of a process that has been replaced
     crash_stderr: list[str] = []
@@ -111,7 +112,8 @@ class Instance(msgspec.Struct):
         if self.state == "discovered":
             return self.last_failure
         stderr = self.crash_stderr if self.reason == "plugin_crashed" else self.stderr
-        return headline(self.reason, self.error, stderr) or self.earlier_crash
+        line = crash_cause(self.reason, self.error_parts, stderr)
+        return line or self.error or self.earlier_crash
 
     @property
     def appearance(self) -> tuple[str, str, str]:
@@ -254,7 +256,13 @@ class Plugins:
         """Record that a plugin failed to initialize."""
         instance = self.get(event.plugin, event.target)
         instance.state = "failed"
-        error = event.error.partition("; stderr:")[0] if event.stderr_tail else event.error
+        parts = event.error_parts or ErrorParts()
+        instance.error_parts = ErrorParts(
+            signal=parts.signal,
+            cause=plain_output(parts.cause),
+            ending=one_line(cause(parts.ending, event.path)),
+        )
+        error = parts.summary or event.error
         instance.reason, instance.error = plain(event.reason), one_line(cause(error, event.path))
         instance.path = plain(event.path) or instance.path
         self._add_stderr_tail(instance, event.stderr_tail)
@@ -268,6 +276,7 @@ class Plugins:
         if event.how == "crashed":
             instance.state, instance.reason = "failed", "plugin_crashed"
             instance.error = f"the process exited unexpectedly, {code}"
+            instance.error_parts = ErrorParts(signal=event.signal)
             instance.crash_stderr = [plain_output(line) for line in event.stderr_tail]
         elif instance.state != "failed":
             instance.state = "stopped"

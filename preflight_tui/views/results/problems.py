@@ -48,23 +48,31 @@ _INCIDENTAL = re.compile(r"SHA256:[\w+/]+|\b(?=[a-f]*[0-9])[0-9a-f]{6,}\b|:[0-9]
 
 
 class Kind(Enum):
-    """The headline of a problem, which its targets follow. The gravest is reported last."""
+    """What a problem is, and what joins it to its targets. The gravest is reported last."""
 
-    UNDECIDED = "{task} cannot be checked on"
-    NOT_APPROVED = "{task} was not approved for"
-    IGNORED = "{task} failed, which is ignored, on"
-    RESTART = "A restart is needed on"
-    CANCELLED = "{task} was cancelled on"
-    NOT_CLEANED_UP = "Clean-up did not finish on"
-    SURVIVED = "A command may still be running on"
-    OFFLINE = "Offline:"
-    NO_LOGIN = "Cannot log in to"
-    HEALTH_UNKNOWN = "Health unknown:"
-    UNHEALTHY = "Unhealthy:"
-    LEFT_ALONE = "Left alone:"
-    NOT_AS_REVIEWED = "{task} differs from the review on"
-    REFUSED = "{task} cannot run on"
-    FAILED = "{task} failed on"
+    UNDECIDED = "{task} cannot be checked", " on"
+    NOT_APPROVED = "{task} was not approved for", ""
+    IGNORED = "{task} failed, which is ignored,", " on"
+    RESTART = "A restart is needed", " on"
+    CANCELLED = "{task} was cancelled", " on"
+    NOT_CLEANED_UP = "Clean-up did not finish", " on"
+    SURVIVED = "A command may still be running", " on"
+    OFFLINE = "Offline", ":"
+    NO_LOGIN = "Cannot log in", " to"
+    HEALTH_UNKNOWN = "Health unknown", ":"
+    UNHEALTHY = "Unhealthy", ":"
+    LEFT_ALONE = "Left alone", ":"
+    NOT_AS_REVIEWED = "{task} differs from the review", " on"
+    REFUSED = "{task} cannot run", " on"
+    FAILED = "{task} failed", " on"
+
+    def wording(self, task_name: str) -> tuple[str, str]:
+        """Return a problem's headline and subject."""
+        if self is Kind.NOT_AS_REVIEWED and not task_name:
+            return "The review does not cover", "The review does not cover it"
+        template, link = self.value
+        subject = template.format(task=task_name or "The playbook")
+        return subject + link, subject
 
 
 NOTICES = (Kind.UNDECIDED, Kind.NOT_APPROVED, Kind.IGNORED, Kind.RESTART, Kind.CANCELLED)
@@ -104,14 +112,11 @@ class Problem(msgspec.Struct):
     kind: Kind
     task: str
     headline: str
+    subject: str
+    """The headline as it reads after its targets."""
     reports: list[_Report] = []
     causes: dict[Pattern, Cause] = {}
     """The reports in groups. ``Problems.all`` fills it."""
-
-    @property
-    def subject(self) -> str:
-        """The headline as it reads after its targets."""
-        return re.sub(r"( on| to|:)$", "", self.headline).replace("not cover", "not cover it")
 
     def saying(self, text: str) -> str:
         """Return the problem with one cause, as in "Copy failed: disk full"."""
@@ -282,9 +287,10 @@ class Problems:
         if event.status == "ok" or is_plain_change:
             return
         task = self._differences.user_task(event.task, event.name)
-        cause = (progress and progress.item_errors()) or event.error or event.message
-        if task[0] != event.task and event.reason == Reason.ASSERTION_FAILED:
-            cause = without_condition(cause)
+        is_action_assert = task[0] != event.task and event.reason == Reason.ASSERTION_FAILED
+        advice = _cause_of(event) if is_action_assert else ""  # the condition is not the user's
+        items = progress.item_errors(first=advice) if progress else ""
+        cause = items or advice or event.error or event.message
         if event.reason == Reason.NOT_AS_REVIEWED:
             self._add(Kind.NOT_AS_REVIEWED, event, cause, task)
         elif event.status == "failed":
@@ -312,7 +318,7 @@ class Problems:
         if progress and progress.errors:  # the last item may be one that succeeded
             self.hides_output |= bool(event.output_tail)
             return []
-        quoted = event.error.partition("\n")[0].rpartition(" (")[0]
+        quoted = _cause_of(event) if event.error_parts and event.error_parts.ending else ""
         lines = [line for line in event.output_tail if line.strip() not in ("", quoted)]
         self.hides_output |= len(lines) > _TAIL_LINES
         return lines[-_TAIL_LINES:]
@@ -346,10 +352,7 @@ class Problems:
         output: Sequence[str] = (),
     ) -> None:
         key, name = task
-        headline = kind.value.format(task=name or "The playbook")
-        if kind is Kind.NOT_AS_REVIEWED and not name:
-            headline = "The review does not cover"
-        problem = self._problems.setdefault((kind, key), Problem(kind, key, headline))
+        problem = self._problems.setdefault((kind, key), Problem(kind, key, *kind.wording(name)))
         problem.reports.append(_Report(event.target, text, tuple(output)))
         problem.causes = {}
         self._kinds.setdefault(event.target, set()).add(kind)
@@ -357,9 +360,8 @@ class Problems:
             self.on_report(problem, text)
 
 
-def without_condition(error: str) -> str:
-    """Reduce a failed ``assert`` of a built-in action to its advice."""
-    return error.partition(" is false: ")[2] or error
+def _cause_of(event: TaskFinished) -> str:
+    return event.error_parts.cause if event.error_parts else ""
 
 
 class _Progress(msgspec.Struct):
@@ -381,9 +383,15 @@ class _Progress(msgspec.Struct):
             label = plain(event.label) or f"item at index {event.index}"
             self.errors.append(f"{label}: {event.error}")
 
-    def item_errors(self) -> str:
+    def item_errors(self, first: str) -> str:
+        """List the failed items. ``first`` replaces the first one's error, unless it is empty."""
         if not self.errors:
             return ""
         output = [f"| {plain_output(line)}" for line in self.failed_tail[-_TAIL_LINES:]]
         count = f"{self.items['failed']} of {pluralize(self.items.total(), 'item')} failed"
-        return "\n".join([self.errors[0], *output, *self.errors[1:], count])
+        return "\n".join([first or self.errors[0], *output, *self.errors[1:], count])
+
+
+def without_condition(error: str) -> str:
+    """Reduce a failed ``assert`` of a built-in action to its advice."""
+    return error.partition(" is false: ")[2] or error

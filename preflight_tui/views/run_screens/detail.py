@@ -373,7 +373,7 @@ def state_reason(store: Store, number: int, column: int) -> str:
     if cell and (message := one_line(cell.error or cell.message or explain(cell.reason))):
         if (plugin := _plugin_of(store, number, column)) is None:
             return message
-        return cause(one_line(without_stack(cell.error)) or message, plugin.path)
+        return cause(one_line(without_stack(cell.error, cell.error_parts)) or message, plugin.path)
     return row.message if state is State.SKIPPED else ""
 
 

@@ -11,7 +11,6 @@ from preflight.errors import Reason
 from preflight.events import RolloutChanged, to_json
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
-from preflight.events.types import UNREACHABLE
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.halts import describe_halt
 from preflight.plan.review import NOT_CHECKED_YET
@@ -70,7 +69,7 @@ _CUT_SHORT = {
     "cancelled": "was cancelled",
     "unfinished": "died",
 }
-LAUNCHER_EXIT = " (preflight-app ended with exit code 1)"  # it follows the cause
+
 AWAITED = "the rollout of {} stopped before its turn"
 _OUTDATED_READING = "{task} needs a check: {detail}"
 MISSED_APPLY = "the apply of {playbook} at {time}"
@@ -230,7 +229,7 @@ def reasons_for(
             f"health unknown: {health.reason}"
             for health in status.measured_verdicts
             if health.verdict == "unknown"
-            and (status.reachable is not False or not health.reason.startswith(UNREACHABLE))
+            and (status.reachable is not False or not health.is_unreachable)
         ),
         *(health.reason for health in status.verdicts if health not in status.measured_verdicts),
         *(
@@ -255,11 +254,9 @@ def reasons_for(
 
 def _finding(health: Health, is_brief: bool) -> str:
     """Put what a health check has found before its name."""
-    finding = health.reason.removesuffix(LAUNCHER_EXIT)
-    if not (name := health.failed_check):
-        return finding
-    finding = finding.removeprefix(f"{name}: ")
-    return finding if is_brief else f'{finding}, in "{name}"'
+    if health.failed_check and not is_brief:
+        return f'{health.cause}, in "{health.failed_check}"'
+    return health.cause or health.reason
 
 
 def _failed_before_health(status: TargetStatus) -> bool:

@@ -52,7 +52,9 @@ def cause_lines(status: TargetStatus, now: float) -> list[Parts]:
     for health in sorted(status.measured_verdicts, key=lambda each: each.verdict != "unhealthy"):
         if health.verdict != "healthy":
             style = "error" if health.verdict == "unhealthy" else "warning"
-            add("cause", health.reason.removesuffix(fleet.LAUNCHER_EXIT), style)
+            finding = ": ".join(filter(None, (health.failed_check, health.cause)))
+            has_finding = health.verdict == "unhealthy" and health.cause
+            add("cause", finding if has_finding else health.reason, style)
     if condition_of(status) is Condition.APP_DOWN:
         add("cause", fleet.app_problem(status), "error")
     return lines

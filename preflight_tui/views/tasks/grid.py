@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from preflight.errors import Reason
+from preflight.errors import ErrorParts, Reason
 from preflight.events import (
     Change,
     HealthChecked,
@@ -109,6 +109,7 @@ class Cell(msgspec.Struct):
     reason: str = ""
     message: str = ""
     error: str = ""
+    error_parts: ErrorParts | None = None
     elapsed_ms: float = 0.0
     changes: list[Change] = []
 
@@ -419,6 +420,7 @@ class Grid:
         cell = self.detail(number, column)
         cell.status, cell.reason = event.status, event.reason
         cell.message, cell.error = one_line(event.message), event.error
+        cell.error_parts = event.error_parts
         cell.elapsed_ms, cell.changes = event.elapsed_ms, event.changes
         state = _FINAL_STATES[event.status]
         if state is State.CHANGED and self.run is not None and self.run.mode == "check":

@@ -19,6 +19,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.advice import Advice
+from preflight.errors import ErrorParts
 
 _Struct = TypeVar("_Struct", bound=msgspec.Struct)
 
@@ -44,7 +45,7 @@ _WAYS = {
 }
 _FLAG = re.compile(r" -(?:-[a-z]|[te] )")
 _FLAG_IN_RECORD = re.compile(_FLAG.pattern.encode())
-_TEXT_FIELDS = ("message", "error", "reason", "summary", "detail")
+_TEXT_FIELDS = ("message", "error", "reason", "summary", "detail", "cause", "ending")
 _LIST_FIELDS = ("violations", "checks")
 
 
@@ -79,6 +80,8 @@ def _reworded(struct: _Struct) -> _Struct:
         value = getattr(struct, name)
         if name in _TEXT_FIELDS and isinstance(value, str):
             changes[name] = for_console(value)
+        elif isinstance(value, ErrorParts):
+            changes[name] = _reworded(value)
         elif name in _LIST_FIELDS:
             changes[name] = [_reworded(each) for each in cast("Sequence[msgspec.Struct]", value)]
     return replace(struct, **changes)

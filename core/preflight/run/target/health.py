@@ -90,12 +90,13 @@ async def evaluate_health(
                 break
             if outcome.verdict != "healthy" and spec.key not in context.results:
                 undecided.add(spec.key)
-    verdict, reason = _combine(outcomes)
+    verdict, decisive = _combine(outcomes)
     return HealthChecked(
         target=name,
         phase=phase,
         verdict=verdict,
-        reason=reason,
+        reason=f"{decisive.name}: {decisive.message}" if decisive else "",
+        cause=decisive.message if decisive and verdict == "unhealthy" else "",
         checks=outcomes,
         picture=b"" if (phase, verdict) == ("soak", "healthy") else pictures[0],
         partial=len(checks) < len(plan.health),
@@ -103,14 +104,15 @@ async def evaluate_health(
     )
 
 
-def _combine(outcomes: Sequence[CheckOutcome]) -> tuple[Verdict | None, str]:
+def _combine(outcomes: Sequence[CheckOutcome]) -> tuple[Verdict | None, CheckOutcome | None]:
+    """Return the verdict, and the check that keeps it from being healthy."""
     for verdict in ("unhealthy", "unknown"):
         for outcome in outcomes:
             if outcome.verdict == verdict and not outcome.ignored:
-                return verdict, f"{outcome.name}: {outcome.message}"
+                return verdict, outcome
     if any(outcome.verdict == "healthy" for outcome in outcomes):
-        return "healthy", ""
-    return None, ""
+        return "healthy", None
+    return None, None
 
 
 async def _run_check(

@@ -21,7 +21,6 @@ from preflight.events import (
     TargetUnreachableEvent,
     Violation,
 )
-from preflight.events.types import UNREACHABLE
 from preflight.events.warning_gate import WarningError, warning_event, was_left_alone
 from preflight.interfaces.target import Target
 from preflight.notes.changes import ChangeTracker, last_change
@@ -143,13 +142,22 @@ class TargetReport:
             "failed", reason=error.reason, message=error.message, warning=error.name
         )
 
-    def health_unknown(self, phase: HealthPhase, reason: str) -> HealthChecked | None:
+    def health_unknown(
+        self, phase: HealthPhase, reason: str, *, is_unreachable: bool = False
+    ) -> HealthChecked | None:
         """Report that the health checks, if there are any, could not run."""
         if not self._plan.health:
             return None
         reason = " ".join(self._context.mask(reason).split())
         return self.report_health(
-            HealthChecked(target=self._name, phase=phase, verdict="unknown", reason=reason)
+            HealthChecked(
+                target=self._name,
+                phase=phase,
+                verdict="unknown",
+                reason=f"unreachable: {reason}" if is_unreachable else reason,
+                cause=reason if is_unreachable else "",
+                is_unreachable=is_unreachable,
+            )
         )
 
     def report_health(self, health: HealthChecked) -> HealthChecked:
@@ -225,7 +233,7 @@ class TargetReport:
         self._context.emit(
             TargetUnreachableEvent(target=self._name, reason=exc.message, login_failed=login_failed)
         )
-        self.health_unknown("after", UNREACHABLE + exc.message)
+        self.health_unknown("after", exc.message, is_unreachable=True)
         for task in self._plan.tasks[:1]:
             self.outcomes.record(task.key, "unreachable")
         cause = "no_login" if login_failed else "offline"

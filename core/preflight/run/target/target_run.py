@@ -22,7 +22,6 @@ from msgspec.structs import asdict, replace
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import Counts, HealthChecked, HealthPhase
-from preflight.events.types import UNREACHABLE
 from preflight.interfaces.target import Target
 from preflight.launchers.last_change import announce_change
 from preflight.notes.keeper import NoteKeeper
@@ -283,7 +282,7 @@ class TargetRun:
         except Stopped:
             return None
         except TargetOfflineError as exc:
-            return self.report.health_unknown("soak", UNREACHABLE + exc.message)
+            return self.report.health_unknown("soak", exc.message, is_unreachable=True)
         except PreflightError as exc:
             return self.report.health_unknown("soak", f"cannot connect: {exc.message}")
 

@@ -17,8 +17,9 @@ class WaitingError(PreflightError):
     """A check has failed with ``cause``, which earlier changes may resolve."""
 
     def __init__(self, cause: PreflightError) -> None:
-        message = f"cannot be checked until earlier changes are applied: {cause.message}"
-        super().__init__(cause.reason, message)
+        prefix = "cannot be checked until earlier changes are applied: "
+        super().__init__(cause.reason, prefix + cause.message)
+        self.parts = cause.parts and cause.parts.after(prefix)
         self.cause = cause
 
 

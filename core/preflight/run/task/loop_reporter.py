@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Literal
 
-from preflight.errors import PreflightError, Reason
+from preflight.errors import ErrorParts, PreflightError, Reason
 from preflight.events import (
     NO_FACTS,
     Change,
@@ -131,13 +131,18 @@ class LoopReporter:
             if status != "failed":
                 if "changed" in self.statuses:
                     report.note_change()
-                message = self._summary_with_item(index, refusal)
+                message = self._introduce_item(index) + report.describe(refusal)
                 return report.finished("skipped", reason=refusal.reason, message=message)
         if self._first_failure is not None:
             index, exc = self._first_failure
-            error = self._summary_with_item(index, exc)
-            so_far = report.error_so_far(exc)
-            return report.finished(status, reason=exc.reason, error=error, error_so_far=so_far)
+            prefix = self._introduce_item(index)
+            return report.finished(
+                status,
+                reason=exc.reason,
+                error=prefix + report.describe(exc),
+                error_parts=exc.parts and exc.parts.after(prefix),
+                error_so_far=report.error_so_far(exc),
+            )
         if self._cannot_tell:
             return report.finished(status, reason=Reason.CANNOT_TELL, message=self._summary())
         reason = Reason.WHEN_FALSE if status == "skipped" else ""
@@ -167,9 +172,9 @@ class LoopReporter:
         counts = Counter(status_word(status, dry_run=dry_run) for status in self.statuses)
         return ", ".join(f"{count} {status}" for status, count in counts.items()) or "no items"
 
-    def _summary_with_item(self, index: int, exc: PreflightError) -> str:
+    def _introduce_item(self, index: int) -> str:
         label = escape_controls(self._items.loop.label(index) or f"at index {index}")
-        return f"{self._summary()}; first: item {label}: {self._report.describe(exc)}"
+        return f"{self._summary()}; first: item {label}: "
 
     def _skip_undecided(self, result: ItemResult) -> None:
         self._cannot_tell = True
@@ -211,6 +216,7 @@ class LoopReporter:
             status,
             reason=exc.reason,
             error=exc.message,
+            error_parts=exc.parts,
             error_so_far=so_far,
             changes=changes,
         )
@@ -224,6 +230,7 @@ class LoopReporter:
         message: str = "",
         facts: MessageFacts = NO_FACTS,
         error: str = "",
+        error_parts: ErrorParts | None = None,
         error_so_far: str | None = None,
         changes: Sequence[Change] = (),
     ) -> None:
@@ -241,6 +248,7 @@ class LoopReporter:
                 message=self._report.displayed(message),
                 message_facts=self._report.displayed_facts(message, facts),
                 error=error,
+                error_parts=error_parts,
                 error_so_far=error_so_far,
                 changes=list(changes),
                 needs_restart=self._needs_restart.get(index),

@@ -7,7 +7,7 @@ from typing import cast
 
 from msgspec.structs import replace
 
-from preflight.errors import ModuleError, PreflightError, Reason
+from preflight.errors import ErrorParts, ModuleError, PreflightError, Reason
 from preflight.events import to_json
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult
@@ -236,7 +236,9 @@ class CommandModule:
             if finished and self._reports_change(index, finished[0]):
                 ctx.pipeline.on_changed()
         if spec.failed_when is not None and results.evaluate(spec.failed_when, index, finished[0]):
-            raise ModuleError(f"{applied.message} (failed_when: {spec.failed_when})")
+            cause, ending = applied.message, f"failed_when: {spec.failed_when}"
+            parts = ErrorParts(exit_code=finished[0].exit_code, cause=cause, ending=ending)
+            raise ModuleError(f"{cause} ({ending})").with_parts(parts)
         if spec.changed_when is None:
             return applied
         return replace(applied, changed=results.evaluate(spec.changed_when, index, finished[0]))

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from preflight.errors import PreflightError, Reason, SourceError
+from preflight.errors import ErrorParts, PreflightError, Reason, SourceError
 from preflight.events import (
     NO_FACTS,
     Basis,
@@ -214,6 +214,7 @@ class TaskReport:
         message: str = "",
         facts: MessageFacts = NO_FACTS,
         error: str = "",
+        error_parts: ErrorParts | None = None,
         error_so_far: str | None = None,
     ) -> Status:
         """Emit ``task_finished``. Every outcome of a task ends here."""
@@ -249,6 +250,7 @@ class TaskReport:
                 message=self.displayed(message),
                 message_facts=self.displayed_facts(message, facts),
                 error=error,
+                error_parts=error_parts,
                 error_so_far=error_so_far,
                 output_tail=self.output.tail if status in ("failed", "ignored") else [],
                 elapsed_ms=round((time.monotonic() - self._started_at) * 1000, 1),

@@ -496,6 +496,7 @@ class TaskRun:
             status,
             reason=exc.reason,
             error=report.describe(exc),
+            error_parts=exc.parts,
             error_so_far=report.error_so_far(exc),
         )
 

@@ -49,6 +49,7 @@ from preflight.events import (
     WaveChanged,
     status_word,
 )
+from preflight.plugins.crash_cause import without_stderr
 from preflight.warnings import Warn
 from preflight_tui.command.shared.formats.action_totals import ActionTotal, ActionTotals
 from preflight_tui.command.shared.formats.activity import Activity
@@ -400,9 +401,9 @@ class TextView:
             for line in event.output_tail if self._fail_lines is None else buffer:
                 self._write(f"    | {plain_output(line)}")
         if event.status == "failed":
-            first = next(iter(plain_lines(message or event.reason)), "no reason given")
+            summary = without_stderr(message, event.error_parts)
+            first = next(iter(plain_lines(summary or event.reason)), "no reason given")
             self._explained.add(event.target)
-            first = first.removesuffix("; stderr:")  # its lines are not repeated
             self._failures.append(("failed", f"{event.target}: ", name, ": ", first))
         elif event.reason == Reason.NOT_AS_REVIEWED:
             self._not_as_reviewed.add(event.target)

@@ -5,6 +5,7 @@ import pytest
 
 from preflight.errors import Reason
 from preflight.events import Basis, Counts, TargetFinished, TaskFinished, TaskStarted
+from preflight.events.from_text import with_facts
 from preflight.history.evidence import Ledger, Run, summarize_error, with_plugin
 from preflight.history.findings import Cause
 
@@ -131,7 +132,8 @@ def test_another_version_of_a_plugin_is_another_basis():
     ],
 )
 def test_an_error_is_kept_as_the_line_that_names_its_cause(error, summary):
-    assert summarize_error(error) == summary
+    task = TaskFinished(status="failed", module="cms", reason="plugin_start", error=error)
+    assert summarize_error(with_facts(task)) == summary
 
 
 def test_a_stored_ledger_opens():

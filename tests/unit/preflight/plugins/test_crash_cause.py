@@ -2,7 +2,8 @@
 
 import pytest
 
-from preflight.plugins.crash_cause import headline
+from preflight.errors import ErrorParts
+from preflight.plugins.crash_cause import crash_cause, first_line, without_stack
 
 
 @pytest.mark.parametrize(
@@ -17,8 +18,15 @@ from preflight.plugins.crash_cause import headline
 )
 def test_headline_is_the_cause(stderr):
     (cause,) = [line[1:] for line in stderr.split("|") if line.startswith(">")]
-    assert headline("plugin_crashed", "exit 2", stderr.replace(">", "").split("|")) == cause
+    assert crash_cause("plugin_crashed", None, stderr.replace(">", "").split("|")) == cause
 
 
 def test_kill_is_not_blamed_on_an_earlier_error():
-    assert headline("plugin_crashed", "got SIGKILL", ["KeyError: 'a'"]) == "got SIGKILL"
+    assert crash_cause("plugin_crashed", ErrorParts(signal="SIGKILL"), ["KeyError: 'a'"]) == ""
+
+
+def test_the_wording_of_an_error_decides_nothing():
+    error = "it died of KeyError, and said:\none\ntwo"
+    parts = ErrorParts(cause="KeyError", summary="it died of KeyError", stderr="one\ntwo")
+    assert first_line(error, parts) == without_stack(error, parts) == parts.summary
+    assert crash_cause("plugin_start", parts, ["one", "two"]) == "KeyError"

@@ -56,7 +56,9 @@ async def test_the_checks_of_a_soak_are_contacts(tmp_path):
     soak = {"target": "a", "phase": "soak"}
     lost = HealthChecked(**soak, verdict="unknown", reason="lost the worker")
     assert record(tmp_path, lost).reachable
-    down = record(tmp_path, HealthChecked(**soak, verdict="unknown", reason="unreachable: off"))
+    down = record(
+        tmp_path, HealthChecked(**soak, verdict="unknown", cause="off", is_unreachable=True)
+    )
     assert (down.reachable, down.error, down.login_failed) == (False, "off", False)
     checks = [CheckOutcome(key="up", name="Up", verdict="healthy")]
     back = record(tmp_path, HealthChecked(**soak, verdict="healthy", checks=checks))

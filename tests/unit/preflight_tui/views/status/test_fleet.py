@@ -36,7 +36,11 @@ UP = Sighting(checked_at=TODAY, reachable=True, seen_at=TODAY)
 FINE = TargetStatus(Host(name="a"), UP, TargetHistory(), assessment=Assessment({"site.yml": TODAY}))
 DRIFT = Assessment({"site.yml": TODAY}, [PendingTask("site.yml", "page", "Page", TODAY)])
 DARK = TargetHistory(health={"site.yml": Health("unhealthy", "dark", TODAY, "1", "site.yml")})
-OFF = TargetHistory(health={"s.yml": Health("unknown", "unreachable: off", TODAY, "1", "s.yml")})
+OFF = TargetHistory(
+    health={
+        "s.yml": Health("unknown", "unreachable: off", TODAY, "1", "s.yml", is_unreachable=True)
+    }
+)
 FULL = TargetHistory([Result(TODAY, "1", "apply", "site.yml", "failed", message="disk full")])
 CASES = [
     ({}, "in_order", ""),
@@ -165,8 +169,8 @@ def test_a_build_stays_while_its_target_is_offline_and_is_doubted_after_an_apply
     ],
 )
 def test_a_row_begins_with_the_cause_and_marks_the_cut(reason, shown):
-    name = reason.partition(": ")[0]
-    health = Health("unhealthy", reason, TODAY, "1", "s.yml", failed_check=name)
+    name, _, cause = reason.partition(": ")
+    health = Health("unhealthy", reason, TODAY, "1", "s.yml", failed_check=name, cause=cause)
     history = TargetHistory(health={"s.yml": health})
     assert row_of(replace(FINE, history=history), 70)[1].endswith(f"up to date {shown}")
 
