@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from preflight.events.plain_change import PlainChange
 from preflight.events.types import AnyEvent, Change, ItemFinished, SideKind, TaskFinished
 
-_ATTRIBUTE = re.compile(r" \(([^()]+)\)\Z")
+_ATTRIBUTE = re.compile(r" \(((?:[^()]|\([^()]*\))+)\)\Z")  # as in " (Backup (daily))"
 _ACCOUNT = re.compile(r"[\w .:@$\\-]*\n?")
 _PERMISSION_VALUES = {
     "mode": re.compile(r"[0-7ugoadrwxXsStT=+,-]*\n?"),

@@ -61,4 +61,6 @@ async def test_verification_error_hides_the_value_that_a_secret_replaces(bench):
     with pytest.raises(VerificationError) as caught:
         await Setting().apply({"script": "echo Canary >value"}, bench.ctx)
     assert "Canary" not in caught.value.message
-    assert caught.value.changes == [Change(path="value", before="(old value hidden)", after="on")]
+    assert caught.value.changes == [
+        Change(path="value", before="(old value hidden)", after="on", before_kind="hidden")
+    ]

@@ -76,7 +76,9 @@ async def test_spellings_of_a_mode(bench: Workbench, spelling: str | int) -> Non
     dest.chmod(0o600)
     first = await bench.converge("file", dest=str(dest), mode=spelling)
     assert mode(dest) == 0o640
-    assert first.changes == [Change(path=f"{dest} (mode)", before="0600", after="0640")]
+    assert first.changes == [
+        Change(path=f"{dest} (mode)", attribute="mode", before="0600", after="0640")
+    ]
     assert bench.target.put_count == 0
 
 

@@ -178,6 +178,6 @@ async def test_an_edit_that_puts_a_secret_into_a_public_file(bench, warnings, pu
     Path(path).chmod(0o644)
     for each in (path, f"{path}2"):
         await bench.check("file_line", path=each, line="y")
-    bench.change_context(unapplied=touches_of([Change(path=f"{path} (mode)", after="0600")]))
+    bench.change_context(unapplied=touches_of([Change.of(path, "mode", after="0600")]))
     await bench.check("file_line", path=path, line="y")
     assert ["gets a secret" in warning for warning in warnings] == [True, True]

@@ -8,9 +8,17 @@ from preflight.run.review.change_gate import ChangeGate
 from preflight.run.review.refusal import ReviewError
 from preflight.run.review.target_review import TargetReview
 
+MODE = ("/a", "mode")
+
+
+def change(path, before, after):
+    if path == MODE:
+        return Change.of(*path, before=before, after=after)
+    return Change(path=path, before=before, after=after)
+
 
 def check(*changes, **fields):
-    changes = [Change(path=path, before=before, after=after) for path, before, after in changes]
+    changes = [change(*each) for each in changes]
     return CheckResult(needs_change=True, changes=changes, **fields)
 
 
@@ -31,11 +39,11 @@ def test_conflicting_package_is_removed_only_if_this_run_installed_it():
 
 
 def test_further_attempt_finishes_its_own_file_but_keeps_a_foreign_mode():
-    create = check(("/a", None, "text"), ("/a (mode)", None, "0600"))
-    authorize(create, check(("/a (mode)", "0644", "0600")), after_failure=True)
-    chmod = check(("/a (mode)", "0644", "0600"))
+    create = check(("/a", None, "text"), (MODE, None, "0600"))
+    authorize(create, check((MODE, "0644", "0600")), after_failure=True)
+    chmod = check((MODE, "0644", "0600"))
     with pytest.raises(ReviewError):
-        authorize(chmod, check(("/a (mode)", "0640", "0600")), after_failure=True)
+        authorize(chmod, check((MODE, "0640", "0600")), after_failure=True)
 
 
 def test_only_a_further_attempt_starts_a_service_that_has_failed_since():
@@ -46,7 +54,7 @@ def test_only_a_further_attempt_starts_a_service_that_has_failed_since():
 
 
 def test_change_may_shrink_but_not_grow():
-    content, mode = ("/a", "old", "new"), ("/a (mode)", "0644", "0600")
+    content, mode = ("/a", "old", "new"), (MODE, "0644", "0600")
     authorize(check(content, mode), check(mode))
     with pytest.raises(ReviewError, match=r"^/a \(mode\) would change"):
         authorize(check(content), check(content, mode))
@@ -82,3 +90,10 @@ def test_item_after_an_overlapping_one_is_trusted_once_unless_it_is_an_edit(is_e
         )
     with pytest.raises(ReviewError):
         gate.authorize(0, check(("/a", "mine", "new")), {}, after_failure=True, runs_programs=False)
+
+
+@pytest.mark.parametrize("name", ["/films 2", "/films (old)", "/films (mode)"])
+def test_further_attempt_keeps_a_foreign_edit_beside_its_own_file(name):
+    both = check(("/films", None, "text"), (name, "old", "new"))
+    with pytest.raises(ReviewError):
+        authorize(both, check((name, "edited by hand", "new")), after_failure=True)

@@ -10,8 +10,10 @@ from preflight.run.task.dry_run import classify_failure, touches_of
 SPEC = TaskSpec(key="t", name="t", module="file", params={})
 
 
-def status(obstacle: str, *paths: str, reason: Reason = Reason.MODULE_ERROR) -> str:
-    unapplied = touches_of(Change(path=path, before="a", after=None) for path in paths)
+def status(obstacle: str, *paths: str | Change, reason: Reason = Reason.MODULE_ERROR) -> str:
+    unapplied = touches_of(
+        Change(path=path, before="a") if isinstance(path, str) else path for path in paths
+    )
     return classify_failure(
         ModuleError("no", reason, obstacle=obstacle), SPEC, unapplied=unapplied
     )[0]
@@ -22,16 +24,18 @@ def status(obstacle: str, *paths: str, reason: Reason = Reason.MODULE_ERROR) -> 
     [
         ("/srv/a", "ignored"),
         ("/srv/a/", "ignored"),
-        ("/srv/a (mode)", "ignored"),
+        (Change.of("/srv/a", "mode"), "ignored"),
+        ("/srv/a (mode)", "failed"),
+        ("/srv/a (old)", "failed"),
         ("/srv", "ignored"),
         ("/srv/", "ignored"),
-        ("/srv (mode)", "failed"),
+        (Change.of("/srv", "mode"), "failed"),
         ("/srv/ab", "failed"),
         ("/sr", "failed"),
         ("nginx", "failed"),
     ],
 )
-def test_obstacle_is_excused_only_by_a_related_change(path: str, expected: str) -> None:
+def test_obstacle_is_excused_only_by_a_related_change(path: str | Change, expected: str) -> None:
     assert status("/srv/a", "/other", path) == expected
 
 

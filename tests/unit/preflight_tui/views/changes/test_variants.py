@@ -5,8 +5,10 @@ import re
 from pathlib import Path
 
 import pytest
+from msgspec import UNSET
 
 from preflight.events import Change, Outlook, PlannedAction, TargetStarted, TaskFinished
+from preflight.redaction import hidden
 from preflight.request import Request
 from preflight_tui.views.review import review_text
 from preflight_tui.views.text.command_line import Invocation
@@ -265,6 +267,8 @@ def test_sizes_and_hashes_of_own_files_single_nobody_out(form, old):
                 path=f"/media/{name}-{letter}.jpg",
                 before=old and old.format(9 if number == 2 else 6),
                 after=f"{5 if number == 4 else 6} bytes, sha256 {number * 999 + ord(letter):032x}",
+                before_kind="digest" if old else UNSET,
+                after_kind="digest",
             )
             for letter in "abc"
         ]
@@ -298,8 +302,8 @@ def test_two_machines_that_share_a_mistake_are_not_taken_for_the_usual_ones(form
 def test_nothing_is_claimed_about_the_lines_of_a_hidden_diff(form):
     changes = {name: [Change(path="/ini", before="v=5\n", after="v=6\n")] for name in FLEET[:5]}
     changes["gems"] = [
-        Change(path="/ini", before="(old content hidden)", after="(new content hidden)"),
-        Change(path="/ini (mode)", before="0644", after="0600"),
+        hidden(Change(path="/ini", before="v=5\n", after="v=6\n")),
+        Change.of("/ini", "mode", before="0644", after="0600"),
     ]
     assert departures(form(checked(changes))) == [
         "with ini: hidden content (not compared)",
@@ -311,8 +315,10 @@ def test_nothing_is_claimed_about_the_lines_of_a_hidden_diff(form):
 
 @pytest.mark.parametrize("form", FORMS)
 def test_hidden_content_is_never_called_alike(form):
-    hidden = "(new content hidden)"
-    changes = {name: [Change(path=f"/srv/{name}/ini", after=hidden)] for name in FLEET[:4]}
+    changes = {
+        name: [Change(path=f"/srv/{name}/ini", after="in any words", after_kind="hidden")]
+        for name in FLEET[:4]
+    }
     text = form(checked(changes))
     assert ("not compared" in text, "alike" in text) == (True, False)
 
@@ -331,7 +337,10 @@ def test_the_place_where_a_summary_is_cut_is_no_difference(form):
 @pytest.mark.parametrize("form", FORMS)
 def test_size_of_a_film_has_no_sign(form):
     def film(old_size):
-        return [Change(path="/a.mp4", before=f"{old_size} bytes", after="30 bytes, sha256 ab")]
+        kinds = {"before_kind": "digest", "after_kind": "digest"}
+        return [
+            Change(path="/a.mp4", before=f"{old_size} bytes", after="30 bytes, sha256 ab", **kinds)
+        ]
 
     changes = {name: film(12) for name in FLEET[:5]} | {"gems": film(20)}
     assert departures(form(checked(changes))) == [

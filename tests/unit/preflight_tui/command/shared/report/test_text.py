@@ -142,9 +142,23 @@ def test_a_built_in_action_is_one_task_with_its_steps_on_request():
     assert "  Launcher on a:" in report(collect(["a"], events, in_full=True))
 
 
+@pytest.mark.parametrize("path", ["/films", "/films (old)", "/films (mode)"])
+def test_an_action_lists_its_new_file_once_by_its_whole_name(path):
+    action = PlannedAction(key="web", name="Browser", uses="preflight/linux-browser")
+    changes = [Change(path=path, after="text"), Change.of(path, "mode", after="0644")]
+    events = [
+        TargetStarted(target="a", transport="local", actions=[action]),
+        TaskFinished(target="a", task="web/s", module="file", status="changed", changes=changes),
+    ]
+    assert report(collect(["a"], events))[1:3] == [f"    {path}  new", ""]
+
+
 def test_a_transferred_file_has_its_size_and_no_digest():
     old, new = (f"{size} bytes, sha256 {'a' * 32}" for size in (2000, 3_000_000))
-    changes = [Change(path="/a", before=old, after=new), Change(path="/b", after=new)]
+    changes = [
+        Change(path="/a", before=old, after=new, sizes=(2000, 3_000_000)),
+        Change(path="/b", after="in any words", sizes=(3_000_000,)),
+    ]
     event = TaskFinished(target="a", task="t", status="changed", changes=changes)
     assert report(collect(["a"], [event]))[1:3] == [
         "    /a  changed: 2.0 kB to 3.0 MB",
@@ -331,6 +345,6 @@ def test_uploads_are_added_up(mode, status, to_update, text):
 
 def test_unlisted_changes_of_a_folder_are_counted():
     changes = [Change(path=f"/d/{number}", after="1 bytes") for number in range(200)]
-    changes.append(Change(path="/d", after=f"156 more changes ({'0' * 32})"))
+    changes.append(Change(path="/d", after=f"156 more changes ({'0' * 32})", omitted=156))
     event = TaskFinished(target="a", task="t", status="changed", changes=changes)
     assert "    and 350 more" in report(collect(["a"], [event]))
