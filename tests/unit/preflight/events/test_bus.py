@@ -129,6 +129,16 @@ def test_secrets_are_masked_in_all_text_fields() -> None:
     assert all(decode(encode(event)) == event for event in events)
 
 
+def test_attribute_of_a_change_is_masked_but_not_its_kinds() -> None:
+    bus = Bus()
+    bus.hide("hidden")
+    events = collecting(bus)
+    change = Change.of("crontab", "hidden", before="x").with_old_value_hidden()
+    bus.emit(TaskFinished(status="changed", changes=[change]))
+    (masked,) = decode(encode(events[0])).changes
+    assert (masked.subject, masked.attribute, masked.before_kind) == ("crontab", "******", "hidden")
+
+
 def test_literal_fields_are_not_masked() -> None:
     bus = Bus("failed-run")
     for word in ("failed", "task_finished", "killed", "check", "2026", "error"):
