@@ -11,6 +11,7 @@ from preflight.events import (
     CancelRequested,
     CancelSent,
     Change,
+    MessageFacts,
     PlanRefused,
     PluginCancelReceived,
     PluginFailed,
@@ -299,8 +300,12 @@ def review(fleet: int = 200) -> Scene:
             continue
         for task in range(len(_TASKS)):
             if task == 6:
-                message = "would run xinput_calibrator --output-type xorg.conf.d"
-                scene.end(target, task, "changed", after_s=0.001, message=message)
+                command = "xinput_calibrator --output-type xorg.conf.d"
+                message = f"would run {command}"
+                facts = MessageFacts(outcome="would_run", command=command)
+                scene.end(
+                    target, task, "changed", after_s=0.001, message=message, message_facts=facts
+                )
             elif changes := _change(task, number):
                 fingerprint = f"{task}-{number}"
                 scene.end(

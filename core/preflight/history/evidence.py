@@ -82,6 +82,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     not fail the run. ``is_disabled`` means that its condition was false. ``basis`` is ``None`` in
     the findings of earlier releases, of which only pending tasks are kept. ``has_run`` means that
     the latest apply to try the task on this basis got past it, whatever checks have found since.
+    ``waits`` says that earlier changes may resolve the error; releases up to 0.8 did not store it.
     """
 
     playbook: str
@@ -98,6 +99,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     error: str = ""
     is_tolerated: bool = False
     has_run: bool = False
+    waits: bool | None = None
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -235,7 +237,8 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         elif event.status != "cancelled":
             error = summarize_error(event)
             failed = replace(entry, differs=differed, incomplete=Cause.FAILED, error=error)
-            self._add(replace(failed, is_tolerated=event.status != "failed"))
+            waits = event.error_so_far is not None
+            self._add(replace(failed, is_tolerated=event.status != "failed", waits=waits))
         elif has_begun_change:  # a check that is cancelled leaves the older evidence in place
             self._add(replace(entry, differs=differed, incomplete=Cause.CANCELLED))
 

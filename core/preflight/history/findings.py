@@ -38,6 +38,7 @@ class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
 
     ``at`` and ``run_id`` identify the run that the cause refers to, if any. A failure
     ``is_tolerated`` if it did not fail the run: it was ignored, or a check could not decide.
+    It ``waits`` if earlier changes may resolve it.
     ``action`` names the built-in action that the first task is a step of.
     """
 
@@ -49,6 +50,7 @@ class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
     detail: str = ""
     is_tolerated: bool = False
     action: str = ""
+    waits: bool = False
 
     @property
     def is_failure(self) -> bool:

@@ -245,7 +245,9 @@ class _Reader:
                     continue
                 event = decode(line)
                 if self.started.format == 1 and isinstance(event, TaskFinished | ItemFinished):
-                    event = replace(event, needs_restart=_restart_in_format_1(event, self.run.mode))
+                    from preflight.events.from_text.messages import restart_in_format_1
+
+                    event = replace(event, needs_restart=restart_in_format_1(event, self.run.mode))
                 if event is not None:
                     yield self, event
 
@@ -462,18 +464,3 @@ class _Summary:
 
 def _first_line(text: str) -> str:
     return text.partition("\n")[0][:_MAX_MESSAGE_CHARS]
-
-
-def _restart_in_format_1(event: TaskFinished | ItemFinished, mode: str) -> bool | None:
-    """Derive ``needs_restart`` from the messages of the releases that did not record it."""
-    notes = ("a restart is required to complete the change", "it takes a restart to be complete")
-    if isinstance(event, TaskFinished) and event.module in ("shell", "powershell"):
-        return None  # the message is the command's output
-    if any(note in event.message for note in notes):
-        return True
-    inconclusive = event.message.startswith(
-        ("cannot determine", "can't tell", "would reboot: always")
-    )
-    if isinstance(event, ItemFinished) or event.module != "reboot" or inconclusive:
-        return None
-    return {"ok": False, "changed": mode == "check"}.get(event.status)

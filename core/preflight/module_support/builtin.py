@@ -56,7 +56,10 @@ class Builtin(NamedTuple):
     effects: Callable[[Args], Effects] = undeclared
     """What a task reads, writes, deletes and sets. Params may be invalid, unrendered or absent."""
     intent: Callable[[Args], str] | None = None
-    """Says what a task does, for a review that cannot show its diff. Params may be unrendered."""
+    """Says what a task does, for a review that cannot show its diff. Params may be unrendered.
+
+    A command module returns just its command line.
+    """
     public_content: Callable[[Args], Args] | None = None
     """Picks the unrendered params that such a review may show in place of the diff."""
     commands: tuple[str, ...] = ()

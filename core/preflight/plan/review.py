@@ -10,12 +10,6 @@ import msgspec
 
 from preflight.plan.review_formats import VERSION, Format
 
-NOT_CHECKED_YET = "cannot be checked until earlier changes are applied"
-"""Marks the error of a task that only waits, in the records of all releases."""
-
-LEFT_OUT = "recommended, but left out: "
-"""Precedes the packages at the end of a task's message, which a report shows beside the diff."""
-
 _FINGERPRINT = re.compile(
     r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)(?:\.v(\d))?(w?)(b?)(?::([\w-]*):([\w-]*):?(\w*))?"
     r"(?::([0-9a-f]+))?"

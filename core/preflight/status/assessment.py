@@ -36,6 +36,7 @@ from msgspec.structs import replace
 
 from preflight.errors import ConfigError, PreflightError, Problem, Reason
 from preflight.events import Basis, LastChange, NewerCommit
+from preflight.events.from_text.messages import is_waiting
 from preflight.history.evidence import (
     Attempt,
     Evidence,
@@ -374,7 +375,8 @@ def _as_recorded(entry: Evidence) -> _Verdict:
     verdict = _Verdict(entry.step, entry, is_pending=entry.differs)
     if entry.incomplete is None:
         return verdict
-    uncertainty = _because(entry.incomplete, entry)
+    waits = is_waiting(entry.error) if entry.waits is None else entry.waits
+    uncertainty = replace(_because(entry.incomplete, entry), waits=waits)
     return verdict._replace(
         uncertainty=replace(uncertainty, detail=entry.error, is_tolerated=entry.is_tolerated)
     )

@@ -16,9 +16,11 @@ import msgspec
 
 from preflight.errors import Reason
 from preflight.events import (
+    NO_FACTS,
     Change,
     Event,
     ItemFinished,
+    MessageFacts,
     Outlook,
     PlannedAction,
     RunStarted,
@@ -34,8 +36,6 @@ from preflight_tui.views.changes.outlook import deleted_paths, is_waiting
 from preflight_tui.views.changes.own_names import OwnNames
 from preflight_tui.views.tasks.task_keys import builtin_action_of, enclosing_actions
 
-_COMMANDS = ("would run ", "ran ")
-
 
 class Difference(msgspec.Struct, kw_only=True):
     """One change of one task. ``targets`` maps each affected target to its fingerprint.
@@ -50,6 +50,8 @@ class Difference(msgspec.Struct, kw_only=True):
     changes: Sequence[Change]
     message: str
     targets: dict[str, str]
+    message_facts: MessageFacts = NO_FACTS
+    error_so_far: str | None = None
     outlook: Outlook = Outlook()
     is_conditional: bool = False
     errors: Sequence[str] = ()
@@ -76,7 +78,7 @@ class Difference(msgspec.Struct, kw_only=True):
     @property
     def is_command(self) -> bool:
         """Whether its message quotes a command."""
-        return self.message.startswith(_COMMANDS)
+        return self.message_facts.runs_command
 
     @property
     def is_output(self) -> bool:
@@ -126,7 +128,7 @@ class Differences:
         self.own_names = OwnNames()
         self._is_retry = False
         self._places: dict[str, int] = {}  # of tasks in a retry
-        self._commands: dict[tuple[str, str], str] = {}
+        self._commands: dict[tuple[str, str], ItemFinished] = {}  # the first of each loop
         self._labels: dict[tuple[str, str], list[str]] = {}
         self._planned: dict[str, str] = {}  # names of tasks
         self._groups: dict[bytes, Difference] = {}
@@ -162,8 +164,8 @@ class Differences:
             if not event.changes:
                 label = event.label or f"item at index {event.index}"
                 self._labels.setdefault((event.target, event.task), []).append(label)
-                if event.message.startswith(_COMMANDS):
-                    self._commands.setdefault((event.target, event.task), event.message)
+                if event.message_facts.runs_command:
+                    self._commands.setdefault((event.target, event.task), event)
         elif isinstance(event, ItemFinished) and event.error and not is_waiting(event):
             self._errors.setdefault((event.target, event.task), []).append(event.error)
         elif isinstance(event, TargetUnreachableEvent):
@@ -273,9 +275,10 @@ class Differences:
         item_changes = self._items.pop((event.target, event.task), [])
         changes = item_changes or event.changes
         labels = self._labels.pop((event.target, event.task), [])
-        command = self._commands.pop((event.target, event.task), "")
+        command = self._commands.pop((event.target, event.task), None)
         if command and not item_changes and (self.is_apply or not event.error):
-            event = msgspec.structs.replace(event, message=command)  # says more than "2 changed"
+            message, facts = command.message, command.message_facts  # says more than "2 changed"
+            event = msgspec.structs.replace(event, message=message, message_facts=facts)
         if self.is_apply and event.status in ("failed", "cancelled") and (item_changes or labels):
             done = msgspec.structs.replace(event, status="changed", error="")
             self._add(done, item_changes, [], labels)  # the loop's other items
@@ -309,6 +312,8 @@ class Differences:
                 index=event.index,
                 changes=changes,
                 message=message,
+                message_facts=event.message_facts,
+                error_so_far=event.error_so_far,
                 errors=errors,
                 targets={},
                 outlook=outlook,

@@ -6,7 +6,6 @@ from collections.abc import Callable, Sequence
 
 from preflight.errors import Reason
 from preflight.events import Change, ItemFinished, Outlook, TaskFinished
-from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.views.changes.diff import diff_lines, visible
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines
@@ -21,7 +20,7 @@ _MAX_NAMES = 3
 
 def is_waiting(event: TaskFinished | ItemFinished) -> bool:
     """Return whether an error means only that earlier changes have to be made first."""
-    is_excused = event.reason == Reason.UNKNOWN_VALUE or NOT_CHECKED_YET in event.error
+    is_excused = event.reason == Reason.UNKNOWN_VALUE or event.error_so_far is not None
     return is_excused and event.status != "failed"
 
 

@@ -14,15 +14,28 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from preflight.builtin_actions import BUILTIN_FOLDERS
-from preflight.events import Change, Event, ItemFinished, Outlook, TargetStarted, TaskFinished
+from preflight.events import (
+    Change,
+    Event,
+    ItemFinished,
+    MessageFacts,
+    Outlook,
+    TargetStarted,
+    TaskFinished,
+)
 from preflight_tui.views.tasks.task_keys import builtin_action_of
 
 E = TypeVar("E", bound=Event)
 
 _COMMAND_MODULES = ("shell", "powershell")
 # Unlike a short command such as "systemctl daemon-reload", which is worth reading.
-_SCRIPT = re.compile(r"…|\bsh -\w*c |\.ps1\b|\bthe script\b|[$;|]")
-_QUOTED_COMMAND = re.compile(r"(would run |ran |run )(.*)|(.*)( finds nothing to do)", re.DOTALL)
+_SCRIPT = re.compile(r"\bsh -\w*c |\.ps1\b|[$;|]")
+_LABEL = "a built-in script"
+_MESSAGES = {
+    "would_run": f"would run {_LABEL}",
+    "ran": f"ran {_LABEL}",
+    "nothing_to_do": f"{_LABEL} finds nothing to do",
+}
 _MIN_SCRIPT_LINES = 10  # a shorter file holds settings, or stands for hidden content
 
 
@@ -46,21 +59,28 @@ class OwnScripts:
             return replace(event, changes=[describe_file(change) for change in event.changes])
         if module not in _COMMAND_MODULES:
             return event
-        message = _without_script(event.message)
+        message, facts = event.message, event.message_facts
+        if _is_script(facts, module):
+            message, facts = _MESSAGES[facts.outcome], _labelled(facts)
         if isinstance(event, TaskFinished) and event.outlook is not None:
-            return replace(event, message=message, outlook=_without_params(event.outlook))
-        return replace(event, message=message)
+            event = replace(event, outlook=_without_params(event.outlook, module))
+        return replace(event, message=message, message_facts=facts)
 
 
-def _without_script(text: str) -> str:
-    match = _QUOTED_COMMAND.fullmatch(text)
-    if match is None or not _SCRIPT.search(text):
-        return text
-    return f"{match[1] or ''}a built-in script{match[4] or ''}"
+def _is_script(facts: MessageFacts, module: str) -> bool:
+    if facts.command:
+        return facts.is_cut or bool(_SCRIPT.search(facts.command))
+    return facts.runs_command and module == "powershell"  # shell has counted the lines instead
 
 
-def _without_params(outlook: Outlook) -> Outlook:
-    return replace(outlook, intent=_without_script(outlook.intent), details=[])
+def _labelled(facts: MessageFacts) -> MessageFacts:
+    return replace(facts, command=_LABEL, is_cut=False)
+
+
+def _without_params(outlook: Outlook, module: str) -> Outlook:
+    if _is_script(facts := outlook.intent_facts, module):
+        outlook = replace(outlook, intent=f"run {_LABEL}", intent_facts=_labelled(facts))
+    return replace(outlook, details=[])
 
 
 def describe_file(change: Change) -> Change:

@@ -44,6 +44,8 @@ class Fact(NamedTuple):
     text: str
     is_digest: bool = False
     """Whether it is the size or hash that stands for the content of a file."""
+    command: str = ""
+    """The command that the text quotes."""
 
     @property
     def is_content(self) -> bool:
@@ -294,8 +296,11 @@ def _facts(group: Difference, is_apply: bool) -> Iterator[Fact]:
         repeats_details = group.is_command and "script:" in details
         message = "" if is_output or repeats_details else group.message
         summary = outlook.intent or message
-        is_cut = details and "…" in summary  # at another word on each machine
-        notes.insert(0, "runs" if is_cut or not summary else summary)
+        said = outlook.intent_facts if outlook.intent else group.message_facts
+        if not summary or (details and said.is_cut):  # at another word on each machine
+            yield Fact("note", step, "", "runs")
+        else:
+            yield Fact("note", step, "", summary, command=said.command)
     yield from (Fact("note", step, "", note) for note in notes)
 
 
@@ -307,8 +312,8 @@ def _keys(facts: Mapping[str, Sequence[Fact]], own_names: OwnNames) -> dict[str,
         lines = [fact.text for fact in own]
         for number, fact in enumerate(own):
             if fact.kind == "note":
-                # A command is "would run …", but "run …" where it waits for an earlier task.
-                lines[number] = lines[number].removeprefix("would ")
+                # The words before a command are different where it waits for an earlier task.
+                lines[number] = fact.text[max(0, fact.text.find(fact.command)) :]
                 for folder in own_folders[machine]:  # it may quote a path
                     lines[number] = lines[number].replace(folder, "")
         texts.append((machine, lines))

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate
 from typing import NamedTuple
 
-from preflight.plan.review import NOT_CHECKED_YET
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
 from preflight_tui.views.changes.outlook import (
     NameOf,
@@ -200,12 +199,12 @@ def _task_lines(
 def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterator[str]:
     if text := headline(group.outlook, name_of):
         yield f"{escape(text)}\n"
-        if NOT_CHECKED_YET in group.message:
+        if group.error_so_far is not None:
             yield f"waits: {escape(one_line(group.message))}\n"
     elif group.has_no_diff and not (group.outlook.details or group.errors):
         if group.items:
             yield f"for {limits.targets(group.items)}:\n"
-        if NOT_CHECKED_YET in group.message:
+        if group.error_so_far is not None:
             yield f"waits: {escape(one_line(group.message))}"
         elif group.message:
             yield limits.block([one_line(group.message)])

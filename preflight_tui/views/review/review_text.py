@@ -135,7 +135,7 @@ def _diffs(groups: Sequence[Difference], name_of: NameOf, *, with_names: bool) -
 
 
 def _instead_of_diff(group: Difference) -> Parts:
-    if group.outlook.details and group.message.startswith("would run "):
+    if group.outlook.details and group.message_facts.outcome == "would_run":
         return [("would run:", "muted")]  # the whole command follows, with its line breaks
     return [(one_line(group.message), "")] if group.message else [("no preview available", "muted")]
 

@@ -79,8 +79,8 @@ def _action_line(
 
 def _skip_label(cell: Cell) -> str:
     """Say why a task was skipped. Any task that stops its target counts as a failed dependency."""
-    if cell.reason == "dependency-failed" and cell.message.endswith(" before it"):
-        return "after cancel" if cell.message.endswith("cancelled before it") else "after error"
+    if cell.reason == "dependency-failed" and cell.stopped_by:
+        return "after cancel" if cell.stopped_by == "cancel" else "after error"
     return _SKIP_LABELS.get(cell.reason, explain(cell.reason))
 
 

@@ -13,7 +13,6 @@ from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.halts import describe_halt
-from preflight.plan.review import NOT_CHECKED_YET
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.state import State, state_of
 from preflight_tui.views.logs.search import Term, parse_query
@@ -272,7 +271,7 @@ def is_implied(uncertainty: Uncertainty, status: TargetStatus) -> bool:
     if uncertainty.cause is Cause.UNCHECKED:
         return any(each.is_failure and each.playbook == playbook for each in status.uncertainties)
     # A check cannot decide a task that waits for a pending one.
-    is_undecided = uncertainty.is_tolerated and NOT_CHECKED_YET in uncertainty.detail
+    is_undecided = uncertainty.is_tolerated and uncertainty.waits
     return is_undecided and bool(assessment.pending)
 
 

@@ -108,6 +108,7 @@ class Cell(msgspec.Struct):
     status: str = ""
     reason: str = ""
     message: str = ""
+    stopped_by: str = ""  # see MessageFacts
     error: str = ""
     error_parts: ErrorParts | None = None
     elapsed_ms: float = 0.0
@@ -421,6 +422,7 @@ class Grid:
         cell.status, cell.reason = event.status, event.reason
         cell.message, cell.error = one_line(event.message), event.error
         cell.error_parts = event.error_parts
+        cell.stopped_by = event.message_facts.stopped_by
         cell.elapsed_ms, cell.changes = event.elapsed_ms, event.changes
         state = _FINAL_STATES[event.status]
         if state is State.CHANGED and self.run is not None and self.run.mode == "check":

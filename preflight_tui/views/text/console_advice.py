@@ -45,7 +45,16 @@ _WAYS = {
 }
 _FLAG = re.compile(r" -(?:-[a-z]|[te] )")
 _FLAG_IN_RECORD = re.compile(_FLAG.pattern.encode())
-_TEXT_FIELDS = ("message", "error", "reason", "summary", "detail", "cause", "ending")
+_TEXT_FIELDS = (
+    "message",
+    "error",
+    "error_so_far",
+    "reason",
+    "summary",
+    "detail",
+    "cause",
+    "ending",
+)
 _LIST_FIELDS = ("violations", "checks")
 
 

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from preflight.events import NO_FACTS, ItemFinished, MessageFacts, TaskFinished, decode
 from preflight.events.from_text import messages
+from tests.support.command import preflight
 from tests.support.site import Site
 
 TASKS = {
@@ -63,3 +64,14 @@ def test_facts_of_an_apply(tmp_path):
 )
 def test_messages_of_older_releases(status, message, facts):
     assert messages.fill(TaskFinished(status=status, message=message)).message_facts == facts
+
+
+def test_the_status_knows_a_waiting_task_also_from_an_older_history(tmp_path):
+    site = Site(tmp_path)
+    site.playbook(TASKS["short"], TASKS["looks"] | {"name": "Looks"})
+    site.run("check", "site.yml")
+    today = preflight(tmp_path, "status").out
+    site.edit(".preflight/targets/history.json", 'code 3",true,false,true]', 'code 3",true,false]')
+    for status in (today, preflight(tmp_path, "status").out):
+        assert "to apply" in status
+        assert "Looks" not in status

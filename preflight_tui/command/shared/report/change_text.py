@@ -8,7 +8,6 @@ from itertools import groupby, islice, takewhile
 from typing import NamedTuple
 
 from preflight.events import Change
-from preflight.plan.review import LEFT_OUT, NOT_CHECKED_YET
 from preflight.text import format_bytes
 from preflight_tui.command.shared.report.layout import INDENT, Layout, more_lines
 from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
@@ -141,7 +140,7 @@ class ChangeText:
             self._layout.is_shortened = True
             lines = self._layout.with_note(lines, note) if lines else lines
         for packages in _recommended_packages(task):
-            lines += self._layout.wrap(LEFT_OUT + packages, "muted")
+            lines += self._layout.wrap(f"recommended, but left out: {packages}", "muted")
         return lines + _indented(exception_lines(comparison, self._limits.exceptions))
 
     def _step(self, task: UserTask, group: Difference) -> list[Parts]:
@@ -157,8 +156,8 @@ class ChangeText:
             lines += layout.wrap(waits, "changed")
         elif group.has_no_diff and (text := self._summary(task, group)):
             lines += layout.wrap(text)
-        if group.waits and (cause := group.message.partition(f"{NOT_CHECKED_YET}: ")[2]):
-            cause = plain_lines(cause)[0]
+        if group.waits and group.error_so_far:
+            cause = plain_lines(group.error_so_far)[0]
             cause = _EXIT_CODE.sub("", without_condition(cause)) if task.is_action else cause
             lines += layout.wrap(f"waits for earlier changes; so far: {cause}", "changed")
         if (self._for_review or not lines) and group.has_no_diff and not task.is_action:
@@ -269,16 +268,18 @@ def _finding(group: Difference) -> str:
     """Return what a step of a built-in action reports, without a path that its name has."""
     if group.items or group.is_command:
         return ""
-    subject, _, rest = group.message.partition(": ")
+    if not group.is_output:
+        return one_line(group.message)
+    subject, _, rest = group.message.partition(": ")  # a script prints "FOLDER: finding"
     return one_line(rest if rest and group.own_name.endswith(f" {subject}") else group.message)
 
 
 def _recommended_packages(task: UserTask) -> list[str]:
     """Return the lists of packages that apt has left out. A built-in action needs none of them."""
     lists = (
-        one_line(group.message.partition(LEFT_OUT)[2])
+        one_line(group.message_facts.left_out)
         for group in task.groups
-        if group.module == "system_package" and not (task.is_action or group.has_no_diff)
+        if not (task.is_action or group.has_no_diff)
     )
     return list(dict.fromkeys(filter(None, lists)))
 
@@ -286,7 +287,7 @@ def _recommended_packages(task: UserTask) -> list[str]:
 def _script_lines(group: Difference) -> list[str]:
     """Return a script of several lines, which the task's message joins into one."""
     details = detail_lines(group.outlook)
-    if "script:" not in details or not group.message.startswith("would run ") or group.may_delete:
+    if "script:" not in details or group.message_facts.outcome != "would_run" or group.may_delete:
         return []
     rest = filter(None, details[details.index("script:") + 1 :])
     return list(takewhile(lambda line: line.startswith(" "), rest))

@@ -177,6 +177,7 @@ async def test_hold_outlasts_a_new_version_and_a_failure(bench, archive):
         archive.publish("pfone", version, Recommends="pfextra | pfother")
     first = await bench.converge("system_package", packages=packages("pfone", hold=True))
     assert first.message.endswith("recommended, but left out: pfextra")
+    assert first.message_facts.left_out == "pfextra"
     await bench.converge("system_package", packages=packages("pfone", version="1.0"))
     with pytest.raises(ModuleError, match="was not found"):
         await bench.apply("system_package", packages=packages("pfone", version="3.0"))

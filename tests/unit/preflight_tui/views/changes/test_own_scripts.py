@@ -9,12 +9,14 @@ from preflight import builtin_actions
 from preflight.errors import Reason
 from preflight.events import (
     Change,
+    MessageFacts,
     Outlook,
     PlannedAction,
     PlannedTask,
     TargetStarted,
     TaskFinished,
 )
+from preflight.events.from_text import messages
 from preflight_tui.views.changes.own_scripts import OwnScripts, describe_file
 from preflight_tui.views.changes.script_listing import ScriptListing
 from preflight_tui.views.text.reasons import explain
@@ -43,10 +45,26 @@ def test_only_our_commands_are_described(message, expected):
     event = TaskFinished(
         task="app/step", status="changed", message=message, outlook=outlook, difference="digest"
     )
+    event = messages.fill(event)
     described = shown(event)
     assert (described.message, described.outlook.details) == (expected, [])
     assert described.difference == "digest"
     assert shown(event, uses="own-action") == event
+
+
+@pytest.mark.parametrize(
+    ("facts", "expected"),
+    [
+        (MessageFacts(outcome="ran", command="a | b"), "ran a built-in script"),
+        (MessageFacts(outcome="ran", command="a", is_cut=True), "ran a built-in script"),
+        (MessageFacts(outcome="ran", command="a"), "other words; …"),
+    ],
+)
+def test_the_wording_does_not_decide_what_is_a_script(facts, expected):
+    event = TaskFinished(
+        task="app/step", status="changed", message="other words; …", message_facts=facts
+    )
+    assert shown(event).message == expected
 
 
 def test_an_installed_script_shows_only_the_users_values():

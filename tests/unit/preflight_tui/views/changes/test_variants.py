@@ -7,7 +7,14 @@ from pathlib import Path
 import pytest
 from msgspec import UNSET
 
-from preflight.events import Change, Outlook, PlannedAction, TargetStarted, TaskFinished
+from preflight.events import (
+    Change,
+    MessageFacts,
+    Outlook,
+    PlannedAction,
+    TargetStarted,
+    TaskFinished,
+)
 from preflight.redaction import hidden
 from preflight.request import Request
 from preflight_tui.views.review import review_text
@@ -63,8 +70,15 @@ def command(machine, address, folder, fault, other, own):
     script = ["  cd /srv/lobby", *["  rm -rf /data"] * (fault == "script"), f"  greet a {machine}"]
     details = ["\n".join(["script:", *script])] if fault == "script" else []
     room = f" --in {own}" if own else ""
-    message = f"would run enrol --as {machine}{room} --hub k1{' --wipe' * (fault == 'command')}"
-    return finished(machine, module="shell", message=message, outlook=Outlook(details=details))
+    line = f"enrol --as {machine}{room} --hub k1{' --wipe' * (fault == 'command')}"
+    facts = MessageFacts(outcome="would_run", command=line)
+    return finished(
+        machine,
+        module="shell",
+        message=f"would run {line}",
+        message_facts=facts,
+        outlook=Outlook(details=details),
+    )
 
 
 def own_value(rng):
@@ -327,7 +341,10 @@ def test_hidden_content_is_never_called_alike(form):
 def test_the_place_where_a_summary_is_cut_is_no_difference(form):
     def waiting(name):
         command = f"show {name} " + "and then some more words " * 20
-        return Outlook(waits_for=["earlier"], intent=f"run {command[:80]}…", details=[command])
+        cut = MessageFacts(is_cut=True)
+        return Outlook(
+            waits_for=["earlier"], intent=f"run {command[:80]}", intent_facts=cut, details=[command]
+        )
 
     names = ["a1", "a2", "a3", "a4", "a-much-longer-name"]
     events = [finished(name, module="shell", outlook=waiting(name)) for name in names]
@@ -361,9 +378,11 @@ def test_hidden_content_in_another_folder_is_not_both_there_and_missing(form):
 
 @pytest.mark.parametrize("form", FORMS)
 def test_a_command_that_waits_on_one_machine_is_the_same_command(form):
-    waiting = Outlook(waits_for=["earlier"], intent="run echo restart")
-    events = [finished(name, module="shell", message="would run echo restart") for name in "ab"]
-    events.append(finished("k3", module="shell", message="would run echo restart", outlook=waiting))
+    facts = MessageFacts(outcome="would_run", command="echo restart")
+    said = {"message": "is about to run echo restart", "message_facts": facts}
+    waiting = Outlook(waits_for=["earlier"], intent="run echo restart", intent_facts=facts)
+    events = [finished(name, module="shell", **said) for name in "ab"]
+    events.append(finished("k3", module="shell", outlook=waiting, **said))
     text = form(whole_run(["a", "b", "k3"], events))
     assert "run echo restart" in text
     assert not departures(text), text

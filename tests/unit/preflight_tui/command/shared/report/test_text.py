@@ -21,7 +21,6 @@ from preflight.events import (
     TargetUnreachableEvent,
     TaskFinished,
 )
-from preflight.plan.review import NOT_CHECKED_YET
 from preflight.request import Request
 from preflight_tui.command.shared.formats.review import markdown_sink
 from preflight_tui.command.shared.report.results import Results
@@ -175,7 +174,8 @@ def test_an_action_says_what_it_found_and_why_it_waits():
         TaskFinished(
             task="Screen/s",
             status="ignored",
-            error=f"{NOT_CHECKED_YET}: found is false: no desktop (sh ended with exit code 1)",
+            error="in any words",
+            error_so_far="found is false: no desktop (sh ended with exit code 1)",
             **step,
         ),
     ]
