@@ -124,6 +124,7 @@ class TextView:
         self._background_names: dict[tuple[str, str], str] = {}
         self._last_output: dict[tuple[str, str], str] = {}  # by target and task
         self._failures: list[tuple[str, ...]] = []  # a status, then the pieces of a line
+        self._unhealthy: dict[tuple[str, ...], tuple[str, str]] = {}  # by failure: target, finding
         self._failed_items: dict[tuple[str, str], int] = {}  # by target and task
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
         self._verifying: set[tuple[str, str]] = set()  # their last report would add nothing
@@ -300,6 +301,8 @@ class TextView:
             failure = (kind, f"{event.target}: ", event.reason)
             if failure not in self._failures:  # a rollout checks a target many times
                 self._failures.append(failure)
+            if event.verdict == "unhealthy":
+                self._unhealthy[failure] = event.target, event.reason
 
     def _task_output(self, event: TaskOutput) -> None:
         for line in event.lines:
@@ -509,8 +512,8 @@ class TextView:
 
     def _list_failures(self, event: RunFinished) -> None:
         """Write one line for each failure, which ``quiet`` has in place of the report."""
-        told = self._waves.status.reason if self._waves.is_halted else ""
-        for label, *pieces in (each for each in self._failures if not _is_told(each, told)):
+        told = [line for line, found in self._unhealthy.items() if self._waves.halt_quotes(*found)]
+        for label, *pieces in (each for each in self._failures if each not in told):
             self._write(self._join([(label, "failed"), "  ", *pieces]))
         for error in self._results.loose_errors.lines():
             self._write(self._join([("error", "failed"), "  ", error]))
@@ -576,12 +579,6 @@ def _seconds(elapsed_ms: float) -> str:
 
 
 def _discard(_line: str) -> None: ...
-
-
-def _is_told(failure: tuple[str, ...], halt_reason: str) -> bool:
-    """Return whether the reason for a halt already quotes a target's verdict."""
-    status, target, *pieces = failure
-    return f" {target.removesuffix(': ')} is {status}: {''.join(pieces)}" in f" {halt_reason}"
 
 
 def _format_counts(counts: Counts | TargetCounts, *, dry_run: bool = False) -> str:
