@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable
 from typing import Literal
 
 import msgspec
@@ -84,12 +84,13 @@ def _only_password(host: Host) -> bool:
     return bool(host.password) and not host.private_key
 
 
-def _causes(error: BaseException | None) -> Iterator[PreflightError]:
-    """Yield our errors among ``error`` and those that it was raised from."""
-    while error is not None:
-        if isinstance(error, PreflightError):
-            yield error
+def _causes(error: BaseException | None) -> list[PreflightError]:
+    """Return our errors among ``error`` and those that it was raised from."""
+    chain: list[BaseException] = []
+    while error is not None and error not in chain:  # an error can be raised from itself
+        chain.append(error)
         error = error.__cause__
+    return [each for each in chain if isinstance(each, PreflightError)]
 
 
 class StepResult(msgspec.Struct, frozen=True):

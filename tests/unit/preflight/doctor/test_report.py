@@ -27,3 +27,8 @@ async def test_a_limitation_has_the_reason_of_its_cause():
     refusal = TargetError("other words", Reason.SUDO_PASSWORD_REQUIRED)
     result = await result_of(LimitationError(refusal.message), refusal)
     assert (result.status, result.reason) == ("warning", Reason.SUDO_PASSWORD_REQUIRED)
+
+
+async def test_an_error_may_be_its_own_cause():
+    error = TargetError("refused")
+    assert (await result_of(error, error)).detail == "refused"
