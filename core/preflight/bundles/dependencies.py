@@ -62,6 +62,8 @@ class SourceParams(NamedTuple):
     optional: tuple[str, ...] = ()
     list_folder: ListFolder | None = None  # see Builtin
     installers: Callable[[dict[str, object]], Iterable[str]] = lambda _: ()
+    templates: tuple[str, ...] = ()
+    guards_others_files: Callable[[Mapping[str, object]], bool] = lambda _: False
 
 
 class Dependencies:
@@ -85,6 +87,7 @@ class Dependencies:
         plugin_folder: Path,
         configs: Mapping[str, Mapping[str, object]] | None = None,
     ) -> None:
+        self._sources = sources
         self._configs = configs or {}
         self.files: set[Path] = set()
         self.external: dict[str, Path] = {}
@@ -248,7 +251,7 @@ class Dependencies:
         folders = task.folders(self._playbook)
         path = _absolute(name, folders)
         if not packed.exists(path):
-            hint = missing_source_hint(task.module, param, name, folders)
+            hint = missing_source_hint(param, name, folders, self._sources[task.module].templates)
             return self._reject(task, scope, f"cannot add {path} to the bundle: no such file{hint}")
         if external := bundled_name(name):
             self.external[external] = path
@@ -276,8 +279,8 @@ class Dependencies:
         except (OSError, PreflightError) as exc:
             # With part of a folder missing, the task could delete those files on the target.
             raise ConfigError([task.problem(f"cannot add {folder} to the bundle: {exc}")]) from exc
-        is_plain_sync = task.module == "sync" and task.params.get("build") is not True
-        if is_plain_sync and Warn.OTHERS_FILES_DELETED not in task.ignored_warnings:
+        guards_files = self._sources[task.module].guards_others_files(task.params)
+        if guards_files and Warn.OTHERS_FILES_DELETED not in task.ignored_warnings:
             self.synced.add(folder)
         self.folders.setdefault(folder, {""}).update(name for name in names if not names[name])
         if links := {name: link for name, link in names.items() if link}:

@@ -56,7 +56,12 @@ def source_params(modules: Iterable[str], plugins: Collection[str]) -> dict[str,
     builtins = {name: BUILTINS[name] for name in modules if is_builtin(name, plugins)}
     return {
         name: SourceParams(
-            builtin.sources, builtin.optional_sources, builtin.list_folder, builtin.installers
+            builtin.sources,
+            builtin.optional_sources,
+            builtin.list_folder,
+            builtin.installers,
+            builtin.templates,
+            builtin.guards_others_files,
         )
         for name, builtin in builtins.items()
     }

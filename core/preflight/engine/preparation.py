@@ -70,7 +70,6 @@ from preflight.run.state.digests import Digests
 from preflight.run.state.files import StatePaths
 from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
-from preflight.secrets.usage import world_readable_warnings
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
@@ -78,6 +77,7 @@ from preflight.validation.ansible_vault import encrypted_variables
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
 from preflight.validation.lint import lint_playbook
+from preflight.validation.readable_secrets import world_readable_warnings
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
 from preflight.validation.template_files import TemplateFiles, template_files
@@ -455,6 +455,7 @@ def plan_request(
         tags=request.tags,
         skip_tags=request.skip_tags,
         known=module_kind,
+        builtins=builtins_without(names),
         with_tasks=request.health != "only",
         with_health=request.health != "auto" or not request.dry_run,
     )

@@ -126,6 +126,8 @@ class Effects(NamedTuple):
     """The links that it sets, each with the path to which it then leads."""
     shares_file: bool = False
     """Whether it manages only some lines of its file, which any other write to that may undo."""
+    owns_file: bool = False
+    """Whether it enforces the content that it claims. A download may accept any existing file."""
     only_adds: bool = False
     """Whether its change can alter nothing that exists, even if that appeared after the check."""
     is_single_file: bool = False

@@ -3,3 +3,8 @@
 Each lies beside the built-in action that installs it: ``linux-desktop/preflight-app.sh`` and
 ``windows-launcher/preflight-app.ps1``. Both follow ``docs/reference/apps.md``.
 """
+
+
+def is_launcher(program: str) -> bool:
+    """Return whether ``program`` is a launcher, whose last line says all about a failure."""
+    return program.endswith("preflight-app")

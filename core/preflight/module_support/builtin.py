@@ -6,7 +6,7 @@ with a one-line summary and an example, and that of each field of ``params`` des
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Literal, NamedTuple
 
@@ -21,6 +21,23 @@ from preflight.sources.digests import ListFolder
 from preflight.warnings import NamedWarning
 
 Category = Literal["files", "commands", "software", "accounts", "system", "checks"]
+
+
+class NewPath(NamedTuple):
+    """A file or folder that a task may create, with the ``mode`` that the task gives it."""
+
+    path: str
+    mode: object = None
+    is_folder: bool = False
+    can_set_mode: bool = True  # if not, that is left to another task
+
+
+class PathResult(NamedTuple):
+    """The fields of a result that describes a path. As in Ansible, ``alias`` holds them again."""
+
+    alias: str
+    flags: tuple[str, ...]  # defined even for a missing path; one of them is ``exists``
+    details: tuple[str, ...]
 
 
 class Builtin(NamedTuple):
@@ -47,12 +64,20 @@ class Builtin(NamedTuple):
     """Has the patterns for what is not read in those folders."""
     accepts_file: Callable[[Args], bool] = lambda _: False
     """Whether a task may name a single file in place of such a folder."""
+    guards_others_files: Callable[[Args], bool] = lambda _: False
+    """Whether a task warns before it deletes what a colleague has applied from such a folder."""
+    spares_owned_files: bool = False
+    """Whether it copies a folder, except for other tasks' files: see ``Effects.owns_file``."""
+    new_path: Callable[[Args], NewPath | None] = lambda _: None
+    """What a task may create, for the warning about readable secrets. Params are unrendered."""
     category: Category = "system"
     """Its group in the manual's list of modules."""
     elevation: Elevation | None = None
     """The tasks that need administrator rights on Windows."""
     lint: Callable[[TaskSpec], Iterable[NamedWarning]] | None = None
     """Yields warnings about a task, whose params are unrendered and may be invalid."""
+    lint_with_reads: Callable[[TaskSpec, Sequence[TaskSpec]], Iterable[NamedWarning]] | None = None
+    """Like ``lint``, but also gets the tasks whose results the task reads."""
     effects: Callable[[Args], Effects] = undeclared
     """What a task reads, writes, deletes and sets. Params may be invalid, unrendered or absent."""
     intent: Callable[[Args], str] | None = None
@@ -82,6 +107,10 @@ class Builtin(NamedTuple):
     """Whether a task is pending again right after its apply. Some params may be unrendered."""
     read_only: bool = False
     """Whether it only reads. The ``state`` of its check holds more fields for ``register``."""
+    path_result: PathResult | None = None
+    """Those fields, if they describe a path, for the warnings about conditions."""
+    health_defaults: Mapping[str, object] = {}
+    """The params whose default is different in a health check."""
     only_waits: bool = False
     """Whether its apply only waits, up to the param ``timeout``, so it can be a health check."""
     stages: bool = False
@@ -89,6 +118,8 @@ class Builtin(NamedTuple):
     before its change, or else ``ctx.pipeline.before_change``."""
     expressions: tuple[str, ...] = ()
     """The params written like ``when``. The module gets a map from each expression to its value."""
+    conditions: tuple[str, ...] = ()
+    """Those of them that are tested like ``when``, and so get the same warnings."""
     libraries: tuple[str, ...] = ()
     """The dependencies that the engine of a bundle includes only if a task uses this module."""
     in_bundle: Callable[[Path], Module] | None = None

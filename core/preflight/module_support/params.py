@@ -81,7 +81,9 @@ def describe_violations(
 
 
 @contextmanager
-def source_file(param: str, name: str, ctx: TaskContext, *, module: str = "") -> Generator[Path]:
+def source_file(
+    param: str, name: str, ctx: TaskContext, *, templates: tuple[str, ...] = ()
+) -> Generator[Path]:
     """Yield the path of a file on the controller, and report read errors as an invalid param."""
     try:
         yield ctx.source_path(name)
@@ -89,7 +91,7 @@ def source_file(param: str, name: str, ctx: TaskContext, *, module: str = "") ->
         folders = ctx.source_folders or [ctx.folder]
         source = f"{param} {name!r} on the controller (relative to {users_folder(folders)})"
         is_missing = not packed.exists(resolve_source(name, folders))
-        hint = missing_source_hint(module, param, name, folders) if is_missing else ""
+        hint = missing_source_hint(param, name, folders, templates) if is_missing else ""
         raise invalid(f"cannot read {source}: {exc.strerror or exc}{hint}") from exc
 
 

@@ -632,4 +632,5 @@ BUILTIN = Builtin(
     ansible={"unarchive unzip": "{src: player.zip, dest: /opt/player}"},
     param_hints={"delete_archive": "remove it: later runs compare the folder with the archive"},
     trial=_trial,
+    spares_owned_files=True,
 )

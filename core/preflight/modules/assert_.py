@@ -104,4 +104,5 @@ BUILTIN = Builtin(
     param_hints={"msg": "write `fail_msg: the reason`", "quiet": "remove it: success is quiet"},
     read_only=True,
     expressions=("that",),
+    conditions=("that",),
 )

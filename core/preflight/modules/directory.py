@@ -40,7 +40,7 @@ from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.base import Applied, Diff, PosixModule
-from preflight.module_support.builtin import Builtin
+from preflight.module_support.builtin import Builtin, NewPath
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.module_support.effects import claims_on, ensured, is_absent, with_permissions
 from preflight.module_support.elevation import in_protected_folder
@@ -252,6 +252,10 @@ def _trial(machine: Machine) -> Trial:
     return ensure_trial("directory", folder, {"mode": "0700"}, {"mode": "0750"})
 
 
+def _new_path(args: Args) -> NewPath:
+    return NewPath(str(args.get("path")), args.get("mode"), is_folder=True)
+
+
 def _intent(args: Args) -> str:
     if is_absent(args):
         return f"remove {args.get('path')} with everything in it"
@@ -290,4 +294,5 @@ BUILTIN = Builtin(
         "and give that an 'unless', or every apply shows a change",
         "recurse=false": "remove it: the folder's contents are left alone",
     },
+    new_path=_new_path,
 )

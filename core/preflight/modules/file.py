@@ -103,7 +103,7 @@ from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import LARGE_BYTES, Savings
 from preflight.module_support.base import Applied, Diff, PosixModule, StateModule, changed
-from preflight.module_support.builtin import Builtin
+from preflight.module_support.builtin import Builtin, NewPath
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
 from preflight.module_support.effects import (
     claims_on,
@@ -633,7 +633,7 @@ def folder_path_advice(params: FileParams) -> str:
 async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | None:
     """Return the desired content, or ``None`` if the task does not specify any."""
     if params.src is not None:
-        with source_file("src", params.src, ctx, module="file") as source:
+        with source_file("src", params.src, ctx, templates=BUILTIN.templates) as source:
             return await content_at(source)
     if params.remote_src is not None:
         return await remote_content(params.remote_src, ctx)
@@ -741,7 +741,11 @@ def _effects(args: Args) -> Effects:
         claims = claims_on(args, "path", "dest")
     else:
         claims = content_claims(args, "src remote_src content content_template")
-    return Effects(touches, claims=claims, is_single_file=True)
+    return Effects(touches, claims=claims, owns_file=True, is_single_file=True)
+
+
+def _new_path(args: Args) -> NewPath:
+    return NewPath(str(args.get("dest")), args.get("mode"))
 
 
 def _intent(args: Args) -> str:
@@ -811,4 +815,5 @@ BUILTIN = Builtin(
     },
     trial=_trial,
     creates_files=True,
+    new_path=_new_path,
 )

@@ -101,7 +101,7 @@ from preflight.interfaces.module import (
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.base import Applied, Diff, StateModule
-from preflight.module_support.builtin import Builtin
+from preflight.module_support.builtin import Builtin, NewPath
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
 from preflight.module_support.effects import is_absent
 from preflight.module_support.elevation import in_protected_folder
@@ -467,6 +467,11 @@ def _effects(args: Args) -> Effects:
     return Effects(touches, claims=tuple(_claims(args)), shares_file=True)
 
 
+def _new_path(args: Args) -> NewPath | None:
+    creates = args.get("create") not in (None, False, "no") and args.get("ensure") != "absent"
+    return NewPath(str(args.get("path")), can_set_mode=False) if creates else None
+
+
 def _intent(args: Args) -> str:
     path, line = args.get("path"), args.get("line")
     pattern, replacement = args.get("like") or args.get("regex"), args.get("replace")
@@ -525,4 +530,5 @@ BUILTIN = Builtin(
         "backrefs=false firstmatch=false": "remove it: that is the default",
     },
     trial=_trial,
+    new_path=_new_path,
 )

@@ -381,7 +381,7 @@ BUILTIN = Builtin(
         "if its `script` has the line `#Requires -RunAsAdministrator`",
         lambda args: bool(_REQUIRES_ADMINISTRATOR.search(str(args.get("script")))),
     ),
-    lint=lint_command,
+    lint=lambda task: lint_command(task, guard="check_script"),
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",
@@ -392,4 +392,5 @@ BUILTIN = Builtin(
     creates_files=True,
     is_command=True,
     always_changes=_always_changes,
+    health_defaults={"stop_on_error": True},  # a failed cmdlet does not change the exit code
 )

@@ -35,7 +35,7 @@ from __future__ import annotations
 import asyncio
 import shlex
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -298,8 +298,15 @@ def _own_boot_id() -> str:
         return ""
 
 
-def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
-    is_triggered = task.on_change or (task.reads and task.when is not None)
+def _tests_restart_marker(task: TaskSpec) -> bool:
+    """Return whether a task looks for the file that a reboot would look for anyway."""
+    markers = ("/run/reboot-required", "/var/run/reboot-required")
+    return task.module == "stat" and task.params.get("path") in markers
+
+
+def _lint(task: TaskSpec, reads: Sequence[TaskSpec]) -> Iterator[NamedWarning]:
+    has_own_reason = not all(map(_tests_restart_marker, reads))
+    is_triggered = task.on_change or (has_own_reason and task.when is not None)
     if is_triggered and "condition" not in task.params:
         problem = "by default, reboot restarts only if the system itself requires it"
         yield Warn.ON_CHANGE_WITHOUT_RESTART.saying(
@@ -323,7 +330,7 @@ BUILTIN = Builtin(
     effects=_effects,
     always_changes=_always_changes,
     elevation=ALWAYS,
-    lint=_lint,
+    lint_with_reads=_lint,
     ansible={"reboot": "{condition: always}"},
     param_hints={
         "reboot_timeout": "write a duration, such as 'timeout: 10m'",

@@ -90,6 +90,7 @@ from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
 from preflight.interfaces.target import KILLED_CHILDREN, SHARES_SHELL, ExecResult
+from preflight.launchers import is_launcher
 from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.module_support.discards import with_discards
@@ -350,7 +351,7 @@ def _failure(params: ShellParams, result: ExecResult, ctx: TaskContext) -> Modul
         fix = "install that, or save the script with LF line endings"
         return command_error(f"{params.cmd} is {problem}: {fix}", result)
     name = params.cmd or "the script"
-    if last and name.endswith("preflight-app"):  # its exit code would be taken for the app's
+    if last and is_launcher(name):  # its exit code would be taken for the app's
         return command_error(last, result)
     ended = f"{name} ended with exit code {result.exit_code}{_signal_suffix(result)}"
     return command_error(ended, result, last, session_hint(last, ctx.become))
@@ -416,10 +417,9 @@ def result_of_run(
     return ApplyResult(message=f"ran {quoted.command or unquoted}", message_facts=facts)
 
 
-def lint_command(task: TaskSpec) -> Iterator[NamedWarning]:
+def lint_command(task: TaskSpec, guard: str) -> Iterator[NamedWarning]:
     """Warn about expansions that the params of a command module do not get."""
     if "*" in _untemplated(creates := task.params.get("creates")):
-        guard = "unless" if task.module == "shell" else "check_script"
         message = f"creates: {creates!r} is a literal path, so * is not expanded"
         yield Warn.LITERAL_WILDCARD.saying(f"{message}: write {guard!r} for a pattern")
     env = task.params.get("env")
@@ -434,7 +434,7 @@ def lint_command(task: TaskSpec) -> Iterator[NamedWarning]:
 
 
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
-    yield from lint_command(task)
+    yield from lint_command(task, guard="unless")
     cmd, script = task.params.get("cmd"), task.params.get("script")
     args = [str(arg) for arg in as_list(task.params.get("args"))]
     if not (isinstance(script, str) or _INTERPRETER.fullmatch(str(cmd))):

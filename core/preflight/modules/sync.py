@@ -450,4 +450,6 @@ BUILTIN = Builtin(
         "executable; for private files, write `mode: '0600'`",
     },
     trial=_trial,
+    spares_owned_files=True,
+    guards_others_files=lambda args: not _is_build(args),
 )

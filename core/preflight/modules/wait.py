@@ -206,4 +206,5 @@ BUILTIN = Builtin(
         "path": "write `{condition: file_exists, target: /run/ready}`",
         "sleep": "write `interval: 5s`",
     },
+    health_defaults={"timeout": "30s"},  # an unhealthy target sits it out in every evaluation
 )

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import lru_cache
+from typing import Protocol
 
 import msgspec
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import Basis
+from preflight.interfaces.effects import Effects
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
@@ -20,6 +22,16 @@ from preflight.project.variables import parse_override
 from preflight.templating.ansible_names import mentioned_facts
 
 _FACTS = re.compile(r"\b(facts|env)\b")
+
+
+class PlannedModule(Protocol):
+    """The part of a built-in module's declaration that planning needs."""
+
+    @property
+    def spares_owned_files(self) -> bool: ...
+
+    @property
+    def effects(self) -> Callable[[Mapping[str, object]], Effects]: ...
 
 
 class CompletedTask(msgspec.Struct, frozen=True, kw_only=True):
@@ -76,6 +88,7 @@ def plan(
     tags: Sequence[str] = (),
     skip_tags: Sequence[str] = (),
     known: Callable[[str], str | None],
+    builtins: Mapping[str, PlannedModule],
     with_tasks: bool = True,
     with_health: bool = True,
 ) -> tuple[list[TargetPlan], list[Problem]]:
@@ -113,7 +126,7 @@ def plan(
             skipped_by_tag=skipped,
             modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
             needs_facts=_tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)
-            or _spares_by_facts(running, tasks),
+            or any(map(_file_depends_on_facts, _file_owners(running, tasks, builtins))),
             own_facts=project.facts,
             has_become=playbook.has_become,
         )
@@ -128,7 +141,7 @@ def plan(
         tasks, variables = targets.share(host)
         if (common := by_tasks.get(id(tasks))) is None:
             common = by_tasks[id(tasks)] = common_plan(host, tasks)
-            ansible_texts[id(tasks)] = _texts_with_ansible_names(common, playbook.plugins)
+            ansible_texts[id(tasks)] = _texts_with_ansible_names(common, playbook.plugins, builtins)
         scope = merge_vars(project, host, variables, valid, role_defaults)
         templates = [text for text in map(joiner.of, scope.values()) if "{{" in text]
         needs_facts = common.needs_facts or any(map(_mentions_facts, templates))
@@ -166,11 +179,12 @@ def _tasks_use_facts(tasks: Sequence[TaskSpec], plugin_configs: object) -> bool:
     return from_files or any(map(_uses_facts, texts)) or any(map(_FACTS.search, conditions))
 
 
-def _texts_with_ansible_names(plan: TargetPlan, plugin_configs: object) -> str:
+def _texts_with_ansible_names(
+    plan: TargetPlan, plugin_configs: object, builtins: Mapping[str, PlannedModule]
+) -> str:
     """Return the templates and conditions that may read Ansible's facts, as one text."""
     tasks = _evaluated(plan.all_tasks, plan.skipped_by_tag)
-    if any(task.module in ("sync", "archive") for task in tasks):  # see _spares_by_facts
-        tasks += [task for task in plan.all_tasks if task.module == "file" and task.action is None]
+    tasks += _file_owners(tasks, plan.all_tasks, builtins)
     texts, conditions = _texts_and_conditions(tasks, plugin_configs)
     templates = (text for text in texts if "{{" in text)
     return "\n".join(text for text in (*templates, *conditions) if "ansible_" in text)
@@ -189,13 +203,19 @@ def _texts_and_conditions(
     return texts, conditions
 
 
-def _spares_by_facts(running: Sequence[TaskSpec], tasks: Sequence[TaskSpec]) -> bool:
-    """Return whether a folder's copy needs facts to tell what skipped ``file`` tasks write."""
-    return any(task.module in ("sync", "archive") for task in running) and any(
-        _mentions_facts(str(task.when)) or any(map(_uses_facts, texts_in(task.params)))
-        for task in tasks
-        if task.module == "file" and task.action is None
-    )
+def _file_owners(
+    running: Sequence[TaskSpec], tasks: Sequence[TaskSpec], builtins: Mapping[str, PlannedModule]
+) -> list[TaskSpec]:
+    """Return the tasks whose files a folder's copy spares. It renders even the skipped ones."""
+    modules = (builtins[task.module] for task in running if task.module in builtins)
+    if not any(module.spares_owned_files for module in modules):
+        return []
+    direct = (task for task in tasks if task.action is None and task.module in builtins)
+    return [task for task in direct if builtins[task.module].effects(task.params).owns_file]
+
+
+def _file_depends_on_facts(task: TaskSpec) -> bool:
+    return _mentions_facts(str(task.when)) or any(map(_uses_facts, texts_in(task.params)))
 
 
 def _uses_facts(text: str) -> bool:

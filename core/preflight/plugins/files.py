@@ -170,13 +170,14 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
     if rules.is_bundled and not packed.exists(source):
         fix = "name it, or its folder with a slash, in a param of the task, and stage again"
         raise RpcError(OP_FAILED, f"{name} is not in the bundle: {fix}", NOT_FOUND)
-    module = "sync" if _is_folder(source) else "file"
     args = {"src": str(source), "dest": params.path, **permissions_of(params)}
-    if module == "sync":
+    if _is_folder(source):
+        module = "sync"
         args["delete"] = params.delete
         if params.delete:
             rules.note_mirror(params.path, source, ctx)
     else:
+        module = "file"
         args["show_diff"] = rules.show_diff(ctx.item_index)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
     check = await ctx.run.call_builtin(module, args, _for_builtin(ctx), apply)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import stat
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import islice
@@ -12,7 +11,6 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError, PreflightError, Problem
-from preflight.parsing.modes import fixed_bits, leaves_reading_open
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
@@ -22,16 +20,8 @@ from preflight.secrets.hosts import names_in_host, resolve_credentials
 from preflight.secrets.vault import Vault
 from preflight.templating.scope import SECRET_NAME, Scope
 from preflight.templating.secret_names import secret_names
-from preflight.warnings import NamedWarning, Warn
 
 _SECRET_WORD = "secret"
-_DRIVE = re.compile(r"[A-Za-z]:|\\\\")
-_WORLD_READABLE = (
-    "the task writes a secret, and a new file's default mode lets every account read it: "
-    "set mode: '0600', or another explicit mode"
-)
-_LINE_HINT = ", in an earlier file task with create_only: true"
-_WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"
 _CONTENT_PARAMS = ("content", "line", "block", "replace")
 _MAX_ITEMS = 1000  # secrets that only later loop items name are decrypted on use
 
@@ -66,7 +56,7 @@ def used_names(
     users: dict[str, TaskSpec | None] = {}
     texts = TaskTexts(playbook)
     joiner = TextJoiner()
-    scanners = [_UsageScanner(plan, entries, texts, joiner) for plan in plans]
+    scanners = [UsageScanner(plan, entries, texts, joiner) for plan in plans]
     for scanner in scanners:
         users.update(dict.fromkeys(names_in_host(scanner.plan.host)))
     candidates: dict[tuple[int, object], list[TaskSpec]] = {}  # mostly the same for all targets
@@ -84,80 +74,13 @@ def used_names(
     return users
 
 
-def world_readable_warnings(
-    plans: Iterable[TargetPlan], entries: Collection[str], playbook: Playbook
-) -> list[NamedWarning]:
-    """Report tasks that write a secret to a file without setting its mode.
-
-    Windows is exempt: files inherit their directory's permissions, and ``mode`` is rejected.
-    """
-    plans = list(plans)
-    if not entries:
-        return []
-    hint = _WINDOWS_HINT if any(plan.host.transport == "winrm" for plan in plans) else ""
-    with_mode = {
-        str(task.params.get("dest"))
-        for task in playbook.tasks
-        if not leaves_reading_open(task.params.get("mode") or None)
-    }
-    private = tuple(_private_folders(playbook))
-    remaining = [
-        task
-        for task in playbook.tasks
-        if _has_default_mode(task, with_mode)
-        and not str(task.params.get("dest") or task.params.get("path")).startswith(private)
-    ]
-    exposed: list[TaskSpec] = []
-    texts, joiner = TaskTexts(playbook), TextJoiner()
-    for plan in plans:
-        if plan.host.transport == "winrm" or not remaining:
-            continue
-        scanner = _UsageScanner(plan, entries, texts, joiner)
-        for task in list(remaining):
-            if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
-                exposed.append(task)
-                remaining.remove(task)
-    return [
-        task.warning(
-            Warn.READABLE_SECRET.saying(
-                _WORLD_READABLE + ("" if task.module == "file" else _LINE_HINT) + hint
-            )
-        )
-        for task in exposed
-    ]
-
-
-def _private_folders(playbook: Playbook) -> Iterator[str]:
-    """Yield the folders that the playbook always closes to other accounts, each with a slash.
-
-    In a loop or an action, the same template may name another folder than it does elsewhere.
-    """
-    for task in playbook.tasks:
-        is_plain = task.when is None and task.for_each is None and task.action is None
-        denied = fixed_bits(task.params.get("mode"), is_folder=True).denied
-        is_private = denied & stat.S_IRWXO == stat.S_IRWXO
-        if task.module == "directory" and is_plain and is_private:
-            yield str(task.params.get("path")).rstrip("/") + "/"
-
-
-def _has_default_mode(task: TaskSpec, with_mode: Collection[str]) -> bool:
-    """Return whether a task may create a world-readable file, given the paths that get a mode."""
-    if task.module == "file_line":
-        path, create = str(task.params.get("path")), task.params.get("create")
-        creates = create not in (None, False, "no") and task.params.get("ensure") != "absent"
-        return creates and path not in with_mode and not _DRIVE.match(path)
-    dest = str(task.params.get("dest"))
-    is_open = leaves_reading_open(task.params.get("mode"))
-    return task.module == "file" and is_open and not _DRIVE.match(dest)
-
-
 def is_mandatory(task: TaskSpec) -> bool:
     """Return whether a task always runs and its failure is not ignored."""
     conditions = [step.when for step in (task, *task.actions)]
     return all(when in (None, True) for when in conditions) and not task.tolerates_failure
 
 
-class _UsageScanner:
+class UsageScanner:
     """Renders one target's templates to see which secrets they read.
 
     A template that needs facts takes its defaults. If it has none, it counts as reading the

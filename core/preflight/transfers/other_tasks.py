@@ -133,9 +133,9 @@ def _may_change_content(effects: Effects) -> bool:
 
 
 def _is_certain(effects: Effects) -> bool:
-    """Return whether each whole apply sets the content. A download may accept any existing file."""
+    """Return whether each whole apply sets the content."""
     task = effects.task.spec if effects.task else None
-    if task is None or task.module != "file" or task.on_change or task.tolerates_failure:
+    if task is None or not effects.owns_file or task.on_change or task.tolerates_failure:
         return False
     return _sets_content(effects) and _is_enabled(effects, if_unknown=False)
 

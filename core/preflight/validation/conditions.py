@@ -13,6 +13,7 @@ from functools import lru_cache
 from jinja2 import nodes
 
 from preflight.errors import PreflightError
+from preflight.module_support.builtin import PathResult
 from preflight.modules import BUILTINS
 from preflight.parsing.suggest import did_you_mean
 from preflight.project.playbook.used_vars import Text
@@ -30,8 +31,6 @@ from preflight.templating.results import OUTPUT_FIELDS, STATUS_FIELDS
 from preflight.templating.template import mentioned_vars
 
 _BOOLEAN_WORDS = ("", "true", "false", "yes", "no", "on", "off", "0", "1")
-_STAT_FLAGS = ("exists", "isreg", "isdir", "islnk")
-_STAT_FIELDS = (*_STAT_FLAGS, "size", "checksum", "mtime", "mode", "owner", "group")
 _RESULT_NAMES = (
     *(*STATUS_FIELDS, *OUTPUT_FIELDS, "results"),
     *("message", "data"),  # a plugin may have the name of a built-in
@@ -75,10 +74,11 @@ def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[str]:
     paths = read_paths(text) if text.condition else filter(None, required_paths(_tree(text)))
     for name, *fields in sorted(paths):
         module = results.get(name, "")
-        if module == "stat":
-            fields = fields[1:] if fields[:1] == ["stat"] else fields
-            if fields and fields[0] not in (*_STAT_FIELDS, *_RESULT_NAMES):
-                hint = did_you_mean(fields[0], _STAT_FIELDS) or ": see preflight help stat"
+        if declared := _path_result(name, results):
+            known = (*declared.flags, *declared.details)
+            fields = fields[1:] if fields[:1] == [declared.alias] else fields
+            if fields and fields[0] not in (*known, *_RESULT_NAMES):
+                hint = did_you_mean(fields[0], known) or f": see preflight help {module}"
                 yield f"the result {name} has no field {fields[0]}{hint}"
         elif module not in BUILTINS or BUILTINS[module].read_only:  # a reader has its own fields
             continue
@@ -92,10 +92,16 @@ def _operands(condition: str, names: tuple[str, ...]) -> tuple[nodes.Node, ...]:
     return tuple(operands(_tree(Text(condition, names, condition=True))))
 
 
+def _path_result(name: str, results: Mapping[str, str]) -> PathResult | None:
+    builtin = BUILTINS.get(results.get(name, ""))
+    return builtin.path_result if builtin else None
+
+
 def _whole_result(path: tuple[str, ...], results: Mapping[str, str]) -> Iterator[str]:
     match path:
-        case ("vars", name) | ("vars", name, "stat") if results.get(name) == "stat":
-            yield f"{'.'.join(path[1:])} is always true: test {name}.exists"
+        case ("vars", name, *fields) if declared := _path_result(name, results):
+            if fields in ([], [declared.alias]):
+                yield f"{'.'.join(path[1:])} is always true: test {name}.exists"
         case ("vars", name) if name in results:
             yield f"the result {name} is always true: test a field, such as {name}.changed"
         case _:
@@ -124,8 +130,10 @@ def _compared_result(
 def _defined_flag(path: tuple[str, ...], results: Mapping[str, str]) -> Iterator[str]:
     """Warn about Ansible's test for a missing path, where the flags are undefined."""
     match path:
-        case ("vars", name, "stat", flag) if results.get(name) == "stat" and flag in _STAT_FLAGS:
-            yield f"{name}.stat.{flag} is defined even for a missing path: test {name}.exists"
+        case ("vars", name, alias, flag) if declared := _path_result(name, results):
+            if alias == declared.alias and flag in declared.flags:
+                field = f"{name}.{alias}.{flag}"
+                yield f"{field} is defined even for a missing path: test {name}.exists"
         case _:
             pass
 

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from preflight.module_support.effects import is_absent
+from preflight.modules import BUILTINS
 from preflight.parsing.text_file import decode, read_limited
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
@@ -26,7 +27,8 @@ _TEMPLATE_SYNTAX = re.compile(r"\{\{|\{%|#\}")  # "{#" is also in the shell's ${
 def copied_templates(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
     """Warn about each ``src`` that is in the ``templates`` of a role and has template syntax."""
     for task in playbook.tasks:
-        if task.module != "file" or "src" not in task.params or is_absent(task.params):
+        can_render = task.module in BUILTINS and BUILTINS[task.module].templates
+        if not can_render or "src" not in task.params or is_absent(task.params):
             continue
         if not (folders := _template_folders(task)):
             continue

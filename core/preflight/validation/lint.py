@@ -64,22 +64,16 @@ def lint_playbook(
         inputs = [action.inputs.given for action in task.actions]
         yield from map(task.warning, _lost_backslashes([task.params, *inputs]))
         yield from map(task.warning, _login_environment(task))
-        if _reboots_when_required(task, playbook):
-            continue
-        if task.module in BUILTINS and (lint := BUILTINS[task.module].lint):
-            yield from map(task.warning, lint(task))
+        yield from map(task.warning, _module_warnings(task, playbook))
 
 
-def _reboots_when_required(task: TaskSpec, playbook: Playbook) -> bool:
-    """Return whether a reboot depends only on the file that it would look for anyway."""
-    if task.module != "reboot" or task.on_change:
-        return False
-    return all(
-        read.module == "stat"
-        and read.params.get("path") in ("/run/reboot-required", "/var/run/reboot-required")
-        for read in playbook.tasks
-        if read.key in task.reads
-    )
+def _module_warnings(task: TaskSpec, playbook: Playbook) -> Iterator[NamedWarning]:
+    builtin = BUILTINS.get(task.module)
+    if builtin and builtin.lint:
+        yield from builtin.lint(task)
+    if builtin and builtin.lint_with_reads:
+        reads = [other for other in playbook.tasks if other.key in task.reads]
+        yield from builtin.lint_with_reads(task, reads)
 
 
 def inline_tags(texts: Iterable[str], module: str) -> Iterator[NamedWarning]:
@@ -87,8 +81,8 @@ def inline_tags(texts: Iterable[str], module: str) -> Iterator[NamedWarning]:
     tags = (_BLOCK_TAG.search(_TEMPLATE.sub("", text)) for text in texts if "{%" in text)
     if tag := next(filter(None, tags), None):
         fix = "write an expression, such as {{ 'a' if condition else 'b' }}"
-        if module == "file":
-            fix = "move the text to a file, and name that in content_template"
+        if module in BUILTINS and (templates := BUILTINS[module].templates):
+            fix = f"move the text to a file, and name that in {templates[0]}"
         yield Warn.INLINE_TEMPLATE_TAG.saying(
             f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
         )
@@ -106,6 +100,11 @@ def _never_tags(playbook: Playbook) -> Iterator[NamedWarning]:
             yield step.warning(warning)
 
 
+def condition_params(task: TaskSpec) -> tuple[str, ...]:
+    """Return the params that the task's module tests like ``when``."""
+    return BUILTINS[task.module].conditions if task.module in BUILTINS else ()
+
+
 def _expression_warnings(
     step: TaskSpec | Action, modules: Mapping[str, str]
 ) -> Iterator[NamedWarning]:
@@ -115,7 +114,8 @@ def _expression_warnings(
     results: dict[str, str] = {}
     if isinstance(step, TaskSpec):
         conditions += step.result_conditions
-        conditions += as_dict(step.params.get("that")) if step.module == "assert" else ()
+        for param in condition_params(step):
+            conditions += as_dict(step.params.get(param))
         names = step.item_names
         results = {name: modules.get(key, "") for key, name in step.reads.items()}
     if not (conditions or results):

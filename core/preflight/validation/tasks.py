@@ -361,11 +361,13 @@ def _param_error(task: TaskSpec) -> str:
 def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Path]) -> str:
     """Return why ``source`` cannot be used, or an empty string."""
     path = resolve_source(source, folders).absolute()
+    builtin = BUILTINS[task.module]
     in_actions = (
-        "" if os.path.exists(path) else missing_source_hint(task.module, param, source, folders)
+        ""
+        if os.path.exists(path)
+        else missing_source_hint(param, source, folders, builtin.templates)
     )
     is_file = os.path.isfile(path)  # also False if permission is denied
-    builtin = BUILTINS[task.module]
     if builtin.list_folder is not None and os.path.isdir(path):
         return ""
     if builtin.list_folder is not None and not builtin.accepts_file(task.params):

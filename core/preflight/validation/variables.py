@@ -38,6 +38,7 @@ from preflight.templating import ansible_names
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.template import check_template, has_template, required_vars
 from preflight.validation.enabled import is_enabled, role_values_read
+from preflight.validation.lint import condition_params
 from preflight.validation.template_files import TemplateFile, TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
@@ -276,10 +277,10 @@ def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> 
 
 def _undefined_operands(task: TaskSpec, plans: Sequence[TargetPlan]) -> Iterator[tuple[str, str]]:
     """Yield each condition with its undefined names, unless they are guarded or reported."""
-    is_assert = task.module == "assert"
-    if not (task.when or task.result_conditions or task.action or is_assert):
+    tests_params = bool(condition_params(task))
+    if not (task.when or task.result_conditions or task.action or tests_params):
         return
-    conditions = [text for text in texts_of(task) if text.condition or is_assert]
+    conditions = [text for text in texts_of(task) if text.condition or tests_params]
     if not conditions:
         return
     from preflight.validation.conditions import guarded_names, read_paths
@@ -467,7 +468,7 @@ def _needed_if_enabled(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
     if isinstance(step, Action):
         return paths
     for text in texts_of(step):
-        if text.condition or step.module == "assert":
+        if text.condition or condition_params(step):
             paths -= required_vars(text.text, condition=text.condition, names=text.names)
     return paths
 

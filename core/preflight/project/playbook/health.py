@@ -6,16 +6,12 @@ from msgspec.structs import replace
 
 from preflight.project.playbook.model import Builtins, TaskSpec
 
-_DEFAULTS: dict[str, dict[str, object]] = {
-    "wait": {"timeout": "30s"},  # an unhealthy target sits it out in every evaluation
-    "powershell": {"stop_on_error": True},  # a failed cmdlet does not change the exit code
-}
 _GUARDS = ("creates", "unless", "check_script")
 
 
 def with_health_defaults(task: TaskSpec, builtins: Builtins) -> TaskSpec:
     """Fill in the params whose default is different in a health check."""
-    defaults = _DEFAULTS.get(task.module, {}) if task.module in builtins else {}
+    defaults = builtins[task.module].health_defaults if task.module in builtins else {}
     unset = {name: value for name, value in defaults.items() if task.params.get(name) is None}
     return replace(task, params=task.params | unset)
 

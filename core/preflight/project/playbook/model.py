@@ -68,6 +68,11 @@ class ModuleSyntax(Protocol):
         ...
 
     @property
+    def health_defaults(self) -> Mapping[str, object]:
+        """The params whose default is different in a health check."""
+        ...
+
+    @property
     def only_waits(self) -> bool:
         """Whether its apply only waits."""
         ...

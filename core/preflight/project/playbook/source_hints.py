@@ -14,13 +14,18 @@ from preflight.project.playbook.model import (
 )
 
 
-def missing_source_hint(module: str, param: str, name: str, folders: Sequence[Path]) -> str:
-    """Return the end of a message about a source that is in none of a task's ``folders``."""
+def missing_source_hint(
+    param: str, name: str, folders: Sequence[Path], templates: Sequence[str]
+) -> str:
+    """Return the end of a message about a source that is in none of a task's ``folders``.
+
+    ``templates`` are the params whose files the task's module renders.
+    """
     if is_only_in_templates(name, folders):
         cause = "; it is in templates/, which is searched only for files to render"
-        if (module, param) == ("file", "src"):
-            fix = f"write content_template instead of src, or `src: templates/{name}` to copy it"
-            return f"{cause}: {fix} as it is"
+        if templates and param not in templates:
+            fix = f"write {templates[0]} instead of {param}, or `{param}: templates/{name}`"
+            return f"{cause}: {fix} to copy it as it is"
         return f"{cause}: write templates/{name} to use it as it is"
     if isinstance(folders, TaskFolders) and name == os.path.basename(folders.hosts_file):
         start = next(iter(folders.actions), users_folder(folders))

@@ -1,9 +1,11 @@
 """Warnings about tasks that mean something else in Ansible."""
 
+from pathlib import Path
+
 import pytest
 
-from preflight.modules import BUILTINS
-from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.model import Playbook, TaskSpec
+from preflight.validation.lint import lint_playbook
 
 HANDLER = {"on_change": ["Setting"]}
 
@@ -21,4 +23,7 @@ HANDLER = {"on_change": ["Setting"]}
 )
 def test_warning(module, params, keys, warning):
     task = TaskSpec(key="task", name="Task", module=module, params=params, **keys)
-    assert [warning in each.text for each in BUILTINS[module].lint(task)] == [True] * bool(warning)
+    earlier = TaskSpec(key="a", name="Setting", module="shell", params={"cmd": "true"})
+    playbook = Playbook(name="p", path=Path("p.yml"), vars={}, tasks=[earlier, task])
+    found = lint_playbook(playbook, own_facts=(), secrets=())
+    assert [warning in each.text for each in found] == [True] * bool(warning)

@@ -7,6 +7,7 @@ import msgspec
 import pytest
 
 from preflight.errors import ConfigError
+from preflight.modules import builtins_without
 from preflight.plan.planner import TargetPlan, plan
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project
@@ -47,6 +48,7 @@ def plans(
         tags=tags or [],
         skip_tags=skip or [],
         known=known,
+        builtins=builtins_without(["sync"]),
     )
     problems += unknown_tags(playbook, [*(tags or []), *(skip or [])])
     if problems:
@@ -113,7 +115,14 @@ def test_all_planning_problems_are_reported_together() -> None:
         task("c", module="shel", line=6),
         task("d", module="frobnicate", line=8),
     )
-    _, problems = plan(playbook, Project(folder=Path()), HOSTS, overrides=["x"], known=known)
+    _, problems = plan(
+        playbook,
+        Project(folder=Path()),
+        HOSTS,
+        overrides=["x"],
+        known=known,
+        builtins=builtins_without(["sync"]),
+    )
     problems += unknown_modules(playbook, known, explain_missing)
     message = str(ConfigError(problems))
     assert "p.yml:6: task 'c': unknown module 'shel'; did you mean 'shell'?" in message
@@ -202,3 +211,19 @@ def test_undefined_variable_may_have_any_name():
 def test_disabled_task_needs_no_variables():
     playbook = make_playbook(task("a", params={"x": "{{ gone }}"}, when=False))
     assert undefined_vars(playbook, plans(playbook)) == []
+
+
+@pytest.mark.parametrize(
+    ("running", "skipped", "is_needed"),
+    [
+        ("archive", "file", True),
+        ("archive", "download", False),
+        ("shell", "file", False),
+        ("sync", "file", False),  # a plugin here
+    ],
+)
+def test_copy_of_a_folder_needs_the_facts_of_the_files_it_spares(running, skipped, is_needed):
+    params = {"dest": "/srv/{{ facts.hostname }}/{{ ansible_hostname }}"}
+    other = task("b", module=skipped, params=params, tags=["other"])
+    actual = plans(make_playbook(task("a", module=running), other), skip=["other"])[0]
+    assert (actual.needs_facts, bool(actual.ansible_facts)) == (is_needed, is_needed)

@@ -11,7 +11,8 @@ from preflight.engine.preparation import Prepared, prepare
 from preflight.errors import ConfigError
 from preflight.plugins.discovery import PluginSearch
 from preflight.request import Request
-from preflight.secrets.usage import decrypt_plan_secrets, secret_files, world_readable_warnings
+from preflight.secrets.usage import decrypt_plan_secrets, secret_files
+from preflight.validation.readable_secrets import world_readable_warnings
 
 NAMES = "a b c my-db"
 

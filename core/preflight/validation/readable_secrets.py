@@ -1,0 +1,86 @@
+"""Warn about a secret that is written to a file which every account may read."""
+
+from __future__ import annotations
+
+import re
+import stat
+from collections.abc import Collection, Iterable, Iterator
+
+from preflight.module_support.builtin import NewPath
+from preflight.modules import BUILTINS
+from preflight.parsing.modes import fixed_bits, leaves_reading_open
+from preflight.parsing.nested import TextJoiner
+from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import Playbook, TaskSpec
+from preflight.project.playbook.task_texts import TaskTexts
+from preflight.secrets.usage import UsageScanner
+from preflight.warnings import NamedWarning, Warn
+
+_DRIVE = re.compile(r"[A-Za-z]:|\\\\")
+_WORLD_READABLE = (
+    "the task writes a secret, and a new file's default mode lets every account read it: "
+    "set mode: '0600', or another explicit mode"
+)
+_OTHER_TASK_HINT = ", in an earlier file task with create_only: true"
+_WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"
+
+
+def world_readable_warnings(
+    plans: Iterable[TargetPlan], entries: Collection[str], playbook: Playbook
+) -> list[NamedWarning]:
+    """Report tasks that write a secret to a file without setting its mode.
+
+    Windows is exempt: files inherit their directory's permissions, and ``mode`` is rejected.
+    """
+    plans = list(plans)
+    if not entries:
+        return []
+    hint = _WINDOWS_HINT if any(plan.host.transport == "winrm" for plan in plans) else ""
+    with_mode = {
+        str(task.params.get("dest"))
+        for task in playbook.tasks
+        if not leaves_reading_open(task.params.get("mode") or None)
+    }
+    private = tuple(_private_folders(playbook))
+    remaining = [
+        (task, new)
+        for task, new in _new_paths(playbook)
+        if _has_default_mode(new, with_mode) and not new.path.startswith(private)
+    ]
+    warnings: list[NamedWarning] = []
+    texts, joiner = TaskTexts(playbook), TextJoiner()
+    for plan in plans:
+        if plan.host.transport == "winrm" or not remaining:
+            continue
+        scanner = UsageScanner(plan, entries, texts, joiner)
+        for task, new in list(remaining):
+            if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
+                message = _WORLD_READABLE + ("" if new.can_set_mode else _OTHER_TASK_HINT) + hint
+                warnings.append(task.warning(Warn.READABLE_SECRET.saying(message)))
+                remaining.remove((task, new))
+    return warnings
+
+
+def _new_paths(playbook: Playbook) -> Iterator[tuple[TaskSpec, NewPath]]:
+    for task in playbook.tasks:
+        if task.module in BUILTINS and (new := BUILTINS[task.module].new_path(task.params)):
+            yield task, new
+
+
+def _private_folders(playbook: Playbook) -> Iterator[str]:
+    """Yield the folders that the playbook always closes to other accounts, each with a slash.
+
+    In a loop or an action, the same template may name another folder than it does elsewhere.
+    """
+    for task, new in _new_paths(playbook):
+        is_plain = task.when is None and task.for_each is None and task.action is None
+        is_private = fixed_bits(new.mode, is_folder=True).denied & stat.S_IRWXO == stat.S_IRWXO
+        if new.is_folder and is_plain and is_private:
+            yield new.path.rstrip("/") + "/"
+
+
+def _has_default_mode(new: NewPath, with_mode: Collection[str]) -> bool:
+    """Return whether it may be a world-readable file, given the paths that get a mode."""
+    if new.is_folder or _DRIVE.match(new.path):
+        return False
+    return leaves_reading_open(new.mode) if new.can_set_mode else new.path not in with_mode
