@@ -9,9 +9,9 @@ from hypothesis import HealthCheck, example, given, settings
 
 from preflight.errors import PreflightError
 from preflight.interfaces.transfers import Transfers
-from preflight.modules.windows import patcher
-from preflight.modules.windows.patcher import WindowsPatcher
+from preflight.transfers.delta import windows as patcher
 from preflight.transfers.delta.patcher import Step
+from preflight.transfers.delta.windows import WindowsPatcher
 from tests.support.delta import (
     CUT_COPY,
     SEEDED,

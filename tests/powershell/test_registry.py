@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from preflight.errors import ModuleError, TargetError
-from preflight.modules.windows.support import scripted
+from preflight.module_support.windows.loading import SHARED, load_script
 from tests.support.waiting import eventually
 from tests.support.windows.machine import KIOSK_SID
 from tests.support.windows.scripts import assert_responds, script
@@ -184,7 +184,7 @@ async def test_account_named_like_the_computer(bench, machine):
 
 async def test_cancel_unloads_the_hive(bench, machine):
     machine.add_default_profile()
-    body = scripted.script("lib/user-hive").text + "Use-UserKey kiosk App { Start-Sleep 600 }"
+    body = load_script(SHARED, "lib/user-hive").text + "Use-UserKey kiosk App { Start-Sleep 600 }"
     call = asyncio.ensure_future(bench.target.call(script("hold-hive", body), {}))
     await eventually(lambda: machine["mounts"])
     call.cancel()

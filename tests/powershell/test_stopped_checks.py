@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from preflight.interfaces.target import Script
-from preflight.modules.windows.support import scripted
+from preflight.module_support.windows.loading import SHARED, load_script
 from preflight.run.task import check_batching
 from tests.powershell.test_batches import Borrowed, setting
 from tests.powershell.test_batches import patient_batches as patient_batches
@@ -70,7 +70,7 @@ async def test_only_a_signed_out_account_costs_calls(target, machine, tmp_path, 
 
 async def test_batch_does_not_start_the_compiler(target):
     """The simulated PC has the type from the start, so this asks for another one."""
-    library = scripted.script("lib/win32").text.replace("Preflight.Win32", "Preflight.Missing")
+    library = load_script(SHARED, "lib/win32").text.replace("Preflight.Win32", "Preflight.Missing")
     check = script("compile", library + "Get-NativeApi")
     batch = Script(name="batch", text=check_batching._batch_text(), uses=(check,))
     reply = await target.call(batch, {"calls": [{"name": check.name, "params": {}}]})
@@ -86,7 +86,7 @@ async def test_cancel_during_the_unload_still_unloads(target, machine):
         }
         Use-UserKey kiosk Show {}
     """
-    body = scripted.script("lib/user-hive").text + hang_once
+    body = load_script(SHARED, "lib/user-hive").text + hang_once
     call = asyncio.ensure_future(target.call(script("slow-unload", body), {}))
     await eventually(machine.path("C:/unloading").exists)
     call.cancel()

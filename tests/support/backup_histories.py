@@ -9,8 +9,8 @@ from types import SimpleNamespace
 
 from preflight.errors import PreflightError, TargetUnreachable
 from preflight.modules.folders import saving
-from preflight.modules.windows.folders import WindowsFolders
 from preflight.transfers import posix
+from preflight.transfers.windows.folders import WindowsFolders
 from tests.support.folders import read_tree, write_tree
 
 DAY_S = 86400

@@ -19,9 +19,9 @@ from hypothesis import strategies as st
 from preflight.errors import TargetUnreachable
 from preflight.interfaces.transfers import Transfers
 from preflight.module_support.by_runtime import is_windows
-from preflight.modules.windows.patcher import WindowsPatcher
 from preflight.transfers import content, staging
 from preflight.transfers.delta import bases, patches, posix, sender
+from preflight.transfers.delta.windows import WindowsPatcher
 from tests.support.folders import read_tree, write_tree
 
 _SIZE = 600_000

@@ -1,4 +1,4 @@
-"""Choose between the POSIX and the Windows implementation of a module or an interface."""
+"""Choose between the POSIX and the Windows implementation of a module, or of a part of it."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ from preflight.module_support.web.http import Request, Response, fetch
 from preflight.text import format_bytes
 from preflight.transfers.content import content_at
 from preflight.transfers.staging import folders_of
-from preflight.transfers.target_files import FILES
+from preflight.transfers.target_files import files_of
 from preflight.transfers.tree import Tree
 
 _GZIP = ("gzip", "x-gzip")
@@ -59,7 +59,7 @@ class TargetSpool(Spool):
         self._read(staging)
 
     async def send(self, request: Request) -> Response:
-        return await FILES.of(self._ctx).send(request, self._ctx)
+        return await files_of(self._ctx).send(request, self._ctx)
 
     async def measure(self) -> None:
         self._read(await self._folders.scan(self._root))

@@ -28,7 +28,7 @@ from preflight.interfaces.transfers import (
     Savings,
     StagingTarget,
 )
-from preflight.module_support.by_runtime import ByRuntime, is_windows
+from preflight.module_support.by_runtime import is_windows
 from preflight.module_support.paths.inspection import PathState
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.listing import first_few
@@ -65,7 +65,11 @@ class OvertakenError(ModuleError):
 
 def folders_of(ctx: TaskContext) -> Folders:
     """Return the folder operations for the task's target."""
-    return ByRuntime(PosixFolders, "folders", "WindowsFolders").of(ctx)(ctx)
+    if not is_windows(ctx):
+        return PosixFolders(ctx)
+    from preflight.transfers.windows.folders import WindowsFolders
+
+    return WindowsFolders(ctx)
 
 
 def staged_name(name: str, sha256: str) -> str:

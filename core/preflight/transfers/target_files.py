@@ -13,7 +13,7 @@ from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.module_support.by_runtime import ByRuntime
+from preflight.module_support.by_runtime import is_windows
 from preflight.module_support.params import is_windows_path
 from preflight.module_support.paths.inspection import (
     PathState,
@@ -76,7 +76,13 @@ class _PosixFiles(TargetFiles):
         return await send_with_curl(request, ctx)
 
 
-FILES = ByRuntime[TargetFiles](_PosixFiles(), "target_files", "FILES")
+def files_of(ctx: TaskContext) -> TargetFiles:
+    """Return the file operations for the task's target."""
+    if not is_windows(ctx):
+        return _PosixFiles()
+    from preflight.transfers.windows.target_files import WindowsFiles
+
+    return WindowsFiles()
 
 
 async def inspect_path(
@@ -84,7 +90,7 @@ async def inspect_path(
 ) -> PathState:
     """Inspect a path. If ``sha256`` is expected, also hash it or reuse its remembered digest."""
     known = known_digest(path, ctx) if sha256 else None
-    return await FILES.of(ctx).inspect(path, sha256, known, guard, ctx)
+    return await files_of(ctx).inspect(path, sha256, known, guard, ctx)
 
 
 async def remote_content(path: str, ctx: TaskContext) -> Content:

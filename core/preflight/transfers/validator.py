@@ -12,7 +12,7 @@ from preflight.module_support.script_output import error_lines, expect
 from preflight.scripting.posix import STAT, TRY_CHMOD
 from preflight.transfers.content import Content, put_content
 from preflight.transfers.staging import split_path
-from preflight.transfers.target_files import FILES, open_staging_beside, remove_staging
+from preflight.transfers.target_files import files_of, open_staging_beside, remove_staging
 
 _COPY_PERMISSIONS = (
     TRY_CHMOD
@@ -54,7 +54,7 @@ async def expect_valid(
             script = f"{STAT}path={quote(path)} candidate={quote(candidate)}{_COPY_PERMISSIONS}"
             script += (permissions or Permissions()).apply_script(candidate)
             expect(await ctx.exec(script, short=True), f"cannot set the permissions of {path}")
-        result = await FILES.of(ctx).run(argv, ctx)
+        result = await files_of(ctx).run(argv, ctx)
     finally:
         await remove_staging(root, ctx)
     if result.exit_code:

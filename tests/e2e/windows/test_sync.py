@@ -12,8 +12,8 @@ from preflight.errors import ModuleError
 from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.modules import BUILTINS
 from preflight.modules.folders import comparison
-from preflight.modules.windows.folders import WindowsFolders
 from preflight.transfers.excludes import Excludes
+from preflight.transfers.windows.folders import WindowsFolders
 from tests.support.content import write_raw_zip
 from tests.support.folders import read_tree, write_tree
 from tests.support.tcp_proxy import proxy

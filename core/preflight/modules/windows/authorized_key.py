@@ -11,11 +11,11 @@ from preflight.module_support.base import Applied, Diff
 from preflight.module_support.params import invalid
 from preflight.module_support.paths.inspection import ANY, PathState
 from preflight.module_support.script_output import expect
+from preflight.module_support.windows.accounts import GROUP_SIDS, SYSTEM_SID
+from preflight.module_support.windows.processes import run_program
 from preflight.modules.authorized_key import AuthorizedKeyModule, AuthorizedKeyParams, KeyFile
-from preflight.modules.windows.support.accounts import GROUP_SIDS, SYSTEM_SID
-from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import run_check
-from preflight.modules.windows.target_files import inspect_file
+from preflight.transfers.windows.target_files import inspect_file
 
 _SYSTEM_AND_ADMINISTRATORS = (SYSTEM_SID, GROUP_SIDS["administrators"])
 

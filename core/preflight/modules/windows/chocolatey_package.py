@@ -27,12 +27,12 @@ from preflight.module_support.elevation import (
     ALWAYS,
 )
 from preflight.module_support.params import Scalar, as_text, bind, invalid
+from preflight.module_support.windows.processes import run_program
 from preflight.modules.windows.support.installers import (
     InstallerModule,
     remember_restart,
     version_parts,
 )
-from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check
 
 # Success, nothing to do, and two codes for a product that was already removed.

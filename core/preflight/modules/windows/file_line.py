@@ -5,7 +5,7 @@ from __future__ import annotations
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.paths.inspection import ANY
 from preflight.modules.file_line import FileLineModule, FileLineParams, TextFile, text_file
-from preflight.modules.windows.target_files import inspect_file
+from preflight.transfers.windows.target_files import inspect_file
 
 
 class WindowsFileLine(FileLineModule):

@@ -8,8 +8,8 @@ from preflight.errors import ModuleError
 from preflight.interfaces.module import Args
 from preflight.module_support.base import Diff, changed
 from preflight.module_support.params import bind, unsupported_on_windows
+from preflight.module_support.windows.accounts import group_identity
 from preflight.modules.group import GroupParams
-from preflight.modules.windows.support.accounts import group_identity
 from preflight.modules.windows.support.scripted import ScriptedModule
 
 

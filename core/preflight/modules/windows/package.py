@@ -53,8 +53,8 @@ from preflight.module_support.elevation import (
     ALWAYS,
 )
 from preflight.module_support.params import Scalar, as_text, bind, invalid
+from preflight.module_support.windows.processes import run_program
 from preflight.modules.windows.support.installers import InstallerModule
-from preflight.modules.windows.support.programs import run_program
 from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check, script
 from preflight.parsing.nested import as_dict, as_list
 from preflight.project.playbook.model import OtherModule

@@ -7,8 +7,10 @@ import subprocess
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.params import as_text
+from preflight.module_support.windows.processes import run_isolated
 from preflight.modules.powershell import PowershellModule, PowershellParams, env_of, start_script
-from preflight.modules.windows.support.programs import path_exists, run_isolated
+from preflight.modules.windows.support import scripted
+from preflight.modules.windows.support.programs import path_exists
 
 
 class WindowsPowershell(PowershellModule):
@@ -32,7 +34,8 @@ class WindowsPowershell(PowershellModule):
             "folder": params.working_dir or "",
             "mark": mark,
         }
-        return await run_isolated("run-script", data, ctx, env=env_of(params), stream=not mark)
+        runner = scripted.script("run-script")
+        return await run_isolated(runner, data, ctx, env=env_of(params), stream=not mark)
 
 
 MODULE = WindowsPowershell()

@@ -70,7 +70,7 @@ from preflight.module_support.elevation import (
 )
 from preflight.module_support.params import bind, invalid
 from preflight.module_support.trial import HARMLESS_PROGRAM, Machine, Trial, ensure_trial
-from preflight.modules.windows.support.accounts import SERVICE_SIDS, USERS_SID, builtin_name
+from preflight.module_support.windows.accounts import SERVICE_SIDS, USERS_SID, builtin_name
 from preflight.modules.windows.support.scripted import BATCHABLE_ON_WINDOWS, ScriptedModule
 from preflight.modules.windows.support.task_times import (
     WEEKDAYS,

@@ -11,12 +11,12 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
 from preflight.module_support.base import Diff, changed
 from preflight.module_support.params import bind, invalid, unsupported_on_windows
+from preflight.module_support.windows.accounts import builtin_name
 from preflight.modules.service import (
     ServiceParams,
     wait_for_earlier_tasks,
     without_earlier_state,
 )
-from preflight.modules.windows.support.accounts import builtin_name
 from preflight.modules.windows.support.scripted import ScriptedModule
 
 _STARTUP = {"automatic": "Automatic", "manual": "Manual", "disabled": "Disabled"}

@@ -8,10 +8,11 @@ from subprocess import list2cmdline
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.params import as_text
+from preflight.module_support.windows.processes import run_program
 from preflight.modules.powershell import PowershellParams
 from preflight.modules.shell import ShellModule, ShellParams
 from preflight.modules.windows.powershell import WindowsPowershell
-from preflight.modules.windows.support.programs import path_exists, run_program
+from preflight.modules.windows.support.programs import path_exists
 
 
 class WindowsShell(ShellModule):

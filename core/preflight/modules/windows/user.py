@@ -11,8 +11,8 @@ from preflight.events import Change
 from preflight.interfaces.module import Args, TaskContext
 from preflight.module_support.base import Diff, changed
 from preflight.module_support.params import unsupported_on_windows
+from preflight.module_support.windows.accounts import GROUP_SIDS, USERS_SID, group_identity
 from preflight.modules.user import UserParams, bind_user
-from preflight.modules.windows.support.accounts import GROUP_SIDS, USERS_SID, group_identity
 from preflight.modules.windows.support.scripted import ScriptedModule
 from preflight.warnings import NamedWarning, Warn
 

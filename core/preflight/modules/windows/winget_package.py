@@ -51,12 +51,13 @@ from preflight.module_support.elevation import (
     unless_all_scopes_are,
 )
 from preflight.module_support.params import Scalar, as_text, bind
+from preflight.module_support.windows.processes import run_program
 from preflight.modules.windows.support.installers import (
     InstallerModule,
     remember_restart,
     version_parts,
 )
-from preflight.modules.windows.support.programs import call_as_system, run_program
+from preflight.modules.windows.support.programs import call_as_system
 from preflight.modules.windows.support.scripted import ON_WINDOWS, run_check
 from preflight.warnings import Warn
 

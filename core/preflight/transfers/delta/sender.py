@@ -21,7 +21,7 @@ from preflight.interfaces.transfers import (
     StagingTarget,
     current_meter,
 )
-from preflight.module_support.by_runtime import ByRuntime
+from preflight.module_support.by_runtime import is_windows
 from preflight.system.cancellation import unwrap_exception_group
 from preflight.system.threads import run_in_thread
 from preflight.transfers.delta import bases, blocks
@@ -59,7 +59,7 @@ class Sender:
         self._old = old
         self._folders = folders
         self._ctx = ctx
-        self._patcher: Patcher = ByRuntime(PosixPatcher, "patcher", "WindowsPatcher").of(ctx)(ctx)
+        self._patcher = _patcher_of(ctx)
         self._cache = Cache()
         self._lists = Lists(self._files, self._cache)
         self._old_digests: dict[str, str] = {}
@@ -340,3 +340,11 @@ class Sender:
         with current_meter().uploading([rest]):
             await target.put_parts(root, [rest], become=self._ctx.become)
         return (rest.size - rest.offset) / (time.perf_counter() - start)
+
+
+def _patcher_of(ctx: TaskContext) -> Patcher:
+    if not is_windows(ctx):
+        return PosixPatcher(ctx)
+    from preflight.transfers.delta.windows import WindowsPatcher
+
+    return WindowsPatcher(ctx)

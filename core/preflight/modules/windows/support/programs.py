@@ -1,4 +1,4 @@
-"""Run programs on a Windows target, each in its own process."""
+"""Run programs and scripts as SYSTEM, and test the path that guards a command."""
 
 from __future__ import annotations
 
@@ -11,32 +11,11 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.target import ExecResult
-from preflight.modules.windows.support.accounts import SYSTEM_SID
+from preflight.module_support.windows.accounts import SYSTEM_SID
 from preflight.modules.windows.support.scripted import run_check, script
 from preflight.modules.windows.support.task_xml import Task, write_task
 
 _POWERSHELL_OPTIONS = ("-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass", "-File")
-
-
-async def run_program(
-    file: str,
-    arguments: Sequence[str],
-    ctx: TaskContext,
-    *,
-    line: str | None = None,
-    folder: str = "",
-    env: Mapping[str, str] | None = None,
-    stream: bool = True,
-) -> ExecResult:
-    """Run ``file`` with ``arguments``. With ``stream``, its output becomes the task's output.
-
-    ``line`` replaces the quoted arguments, for programs with their own quoting rules. Exit code 126
-    with a ``preflight:`` line on stderr means that it could not start, and 127 that it is missing.
-    """
-    quoted = subprocess.list2cmdline(arguments) if line is None else line
-    request = {"file": file, "arguments": list(arguments), "line": quoted, "folder": folder}
-    return await run_isolated("run-program", request, ctx, env=env, stream=stream)
 
 
 async def run_as_system(file: str, line: str, ctx: TaskContext) -> int:
@@ -89,16 +68,3 @@ class _Path(msgspec.Struct, frozen=True, kw_only=True):
 async def path_exists(path: str, folder: str | None, ctx: TaskContext) -> bool:
     """Return whether ``path`` exists. A relative path is resolved against ``folder``."""
     return (await run_check("path", {"path": path, "folder": folder or ""}, _Path, ctx)).exists
-
-
-async def run_isolated(
-    name: str,
-    data: Mapping[str, object],
-    ctx: TaskContext,
-    *,
-    env: Mapping[str, str] | None = None,
-    stream: bool = True,
-) -> ExecResult:
-    """Run a bundled script in its own process, passing ``data`` as JSON on stdin."""
-    stdin = json.dumps(data).encode("ascii")  # ASCII is the same in every code page
-    return await ctx.exec(script(name).text, stdin=stdin, env=env, stream=stream)

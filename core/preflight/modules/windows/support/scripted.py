@@ -2,25 +2,22 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache
-from importlib.resources import files
 from typing import TypeVar
 
 import msgspec
 
-from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.interfaces.module import Args, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import Script
 from preflight.module_support.base import Applied, Diff, StateModule
 from preflight.module_support.by_runtime import WINDOWS
+from preflight.module_support.windows.loading import convert_result, load_script
 
 ON_WINDOWS = Requirements(runtimes=frozenset({WINDOWS}))
 BATCHABLE_ON_WINDOWS = Requirements(runtimes=frozenset({WINDOWS}), batchable=True)
-_INCLUDE = re.compile(r"^# include: ([\w-]+)$", re.MULTILINE)
 
 P = TypeVar("P")
 S = TypeVar("S", bound=msgspec.Struct)
@@ -103,13 +100,8 @@ async def run_check(name: str, query: Mapping[str, object], state: type[S], ctx:
     return convert_result(name, await ctx.call(script(f"{name}-check"), query), state)
 
 
-@cache
 def script(name: str) -> Script:
-    """Return ``scripts/<name>.ps1``. A line ``# include: x`` inserts ``scripts/lib/x.ps1``."""
-    # Read as a resource, because the package may be inside a zip file.
-    path = files("preflight.modules.windows") / "scripts" / f"{name}.ps1"
-    text = path.read_text(encoding="utf-8")
-    return Script(name=name, text=_INCLUDE.sub(lambda line: script(f"lib/{line[1]}").text, text))
+    return load_script("preflight.modules.windows", name)
 
 
 @cache
@@ -118,10 +110,3 @@ def _apply_and_check(name: str) -> Script:
     for phase in ("apply", "check"):
         text = text.replace(f"'<{phase} script>'", script(f"{name}-{phase}").text)
     return Script(name=f"{name}-apply-and-verify", text=text)
-
-
-def convert_result(name: str, result: object, state: type[S]) -> S:
-    try:
-        return msgspec.convert(result, state, strict=False)
-    except msgspec.ValidationError as exc:
-        raise ModuleError(f"{name}: unexpected result from the target: {exc}") from exc

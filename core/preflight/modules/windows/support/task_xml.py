@@ -9,7 +9,7 @@ from xml.etree.ElementTree import Element
 import msgspec
 
 from preflight.errors import ModuleError
-from preflight.modules.windows.support.accounts import SERVICE_SIDS, builtin_name
+from preflight.module_support.windows.accounts import SERVICE_SIDS, builtin_name
 from preflight.modules.windows.support.task_times import WEEKDAYS, iso_duration
 
 _NAMESPACE = "http://schemas.microsoft.com/windows/2004/02/mit/task"

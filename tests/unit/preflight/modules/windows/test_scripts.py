@@ -11,7 +11,7 @@ ROOT = Path(__file__).parents[5]
 SCRIPTS = sorted([*ROOT.glob("core/**/*.ps1"), *ROOT.glob("tests/real_windows/*.ps1")])
 CALLED = sorted(
     path
-    for path in ROOT.glob("core/preflight/modules/windows/scripts/*.ps1")
+    for path in ROOT.glob("core/preflight/*/windows/scripts/*.ps1")
     if not path.name.startswith("run-")
 )
 

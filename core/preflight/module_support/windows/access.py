@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from preflight.errors import ModuleError
 from preflight.events import Change
 from preflight.module_support.params import Access
-from preflight.modules.windows.support.accounts import GROUP_SIDS, SERVICE_SIDS, builtin_name
+from preflight.module_support.windows.accounts import GROUP_SIDS, SERVICE_SIDS, builtin_name
 
 # FileSystemRights without Synchronize, from the highest level to the lowest.
 _MASKS = {"full": 0xF01FF, "modify": 0x301BF, "read": 0x200A9}

@@ -10,10 +10,10 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.transfers import Part
-from preflight.modules.windows.support.scripted import run_check, script
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.folders import Commit, batches, unpack_listing
 from preflight.transfers.tree import STAGING_NAME, Entry, Kind, Tree
+from preflight.transfers.windows.scripted import run_check, script
 
 _KINDS: dict[str, Kind] = {"f": "file", "d": "directory", "l": "link"}
 _LOCK_PATIENCE_S = 10  # for a virus scanner, or a program that is exiting

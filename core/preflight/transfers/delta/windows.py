@@ -9,7 +9,6 @@ from itertools import groupby
 import msgspec
 
 from preflight.interfaces.module import TaskContext
-from preflight.modules.windows.support.scripted import run_check, script
 from preflight.transfers.delta.patcher import (
     DIGEST_CHARS,
     HEAD_BYTES,
@@ -19,6 +18,7 @@ from preflight.transfers.delta.patcher import (
     Survey,
 )
 from preflight.transfers.folders import batches
+from preflight.transfers.windows.scripted import run_check, script
 
 _PIECE_BYTES = 1024 * 1024  # of a chunk list, so that a request stays within PowerShell's limit
 

@@ -12,10 +12,11 @@ from preflight.interfaces.target import Call, ExecResult
 from preflight.module_support.params import Access
 from preflight.module_support.paths.inspection import MAX_SHOWN_BYTES, PathState
 from preflight.module_support.web.http import Request, Response
-from preflight.modules.windows.support.access import grants
-from preflight.modules.windows.support.programs import run_program
-from preflight.modules.windows.support.scripted import convert_result, script
+from preflight.module_support.windows.access import grants
+from preflight.module_support.windows.loading import convert_result
+from preflight.module_support.windows.processes import run_program
 from preflight.transfers.digests import remember_digest
+from preflight.transfers.windows.scripted import script
 
 
 class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
@@ -78,7 +79,7 @@ def parse_inspection(path: str, answer: dict[str, object], ctx: TaskContext) -> 
     )
 
 
-class _WindowsFiles:
+class WindowsFiles:
     """Implements :class:`TargetFiles` with PowerShell."""
 
     async def inspect(
@@ -93,6 +94,3 @@ class _WindowsFiles:
         params = request._asdict()
         params["headers"] = [f"{name}:{value}" for name, value in request.headers.items()]
         return msgspec.convert(await ctx.call(script("http-get"), params), Response)
-
-
-FILES = _WindowsFiles()

@@ -1,0 +1,1 @@
+"""What the Windows modules share with the transfer engine."""

@@ -1,0 +1,1 @@
+"""The operations on Windows targets, with their PowerShell in ``scripts``."""
