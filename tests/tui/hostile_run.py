@@ -9,6 +9,7 @@ import unicodedata
 
 import msgspec
 
+from preflight.errors import ErrorParts
 from preflight.events import (
     CancelFinished,
     CancelRequested,
@@ -131,6 +132,8 @@ def _beginning() -> list[Event]:
             path=bad("/failed"),
             reason="plugin_start",
             error=bad("startfailed"),
+            error_parts=ErrorParts(cause=bad("lastwords"), ending=bad("startfailed")),
+            has_facts=True,
             stderr_tail=[bad("lastwords")],
         ),
         _at(0, TaskStarted(name=bad("task1"), module="shell", index=0, phase="check")),

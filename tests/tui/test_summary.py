@@ -170,5 +170,5 @@ def test_a_plugins_stack_is_left_out_of_the_reason() -> None:
     scene.spawn("motd", "pc", 4200)
     reason = "exited (status 1): ImportError: no lib"
     error = f"{reason}; stderr:\nTraceback (most recent call last):\n    import lib"
-    scene.end("pc", 0, "failed", error=error)
+    scene.end("pc", 0, "failed", reason="plugin_start", error=error)
     assert [problem.reason for problem in find_problems(store_from(scene.lines))] == [reason]
