@@ -52,6 +52,7 @@ class Difference(msgspec.Struct, kw_only=True):
     targets: dict[str, str]
     message_facts: MessageFacts = NO_FACTS
     error_so_far: str | None = None
+    error_cause: str = ""
     outlook: Outlook = Outlook()
     is_conditional: bool = False
     errors: Sequence[str] = ()
@@ -314,6 +315,7 @@ class Differences:
                 message=message,
                 message_facts=event.message_facts,
                 error_so_far=event.error_so_far,
+                error_cause=event.error_parts.cause if event.error_parts else "",
                 errors=errors,
                 targets={},
                 outlook=outlook,

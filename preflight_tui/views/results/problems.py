@@ -390,8 +390,3 @@ class _Progress(msgspec.Struct):
         output = [f"| {plain_output(line)}" for line in self.failed_tail[-_TAIL_LINES:]]
         count = f"{self.items['failed']} of {pluralize(self.items.total(), 'item')} failed"
         return "\n".join([first or self.errors[0], *output, *self.errors[1:], count])
-
-
-def without_condition(error: str) -> str:
-    """Reduce a failed ``assert`` of a built-in action to its advice."""
-    return error.partition(" is false: ")[2] or error

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from itertools import groupby, islice, takewhile
 from typing import NamedTuple
@@ -27,14 +26,13 @@ from preflight_tui.views.changes.variant_text import (
     sample_note,
 )
 from preflight_tui.views.changes.variants import Comparer
-from preflight_tui.views.results.problems import without_condition
 from preflight_tui.views.text.parts import Parts, text_of
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.text.wording import pluralize
 
 _MANY_MACHINES = 50
 _FEW_TASKS = 3  # a longer report only counts the lines of added and removed files
-_EXIT_CODE = re.compile(r" \([^()]* ended with exit code \d+\)$")
+
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
 
 
@@ -157,8 +155,8 @@ class ChangeText:
         elif group.has_no_diff and (text := self._summary(task, group)):
             lines += layout.wrap(text)
         if group.waits and group.error_so_far:
-            cause = plain_lines(group.error_so_far)[0]
-            cause = _EXIT_CODE.sub("", without_condition(cause)) if task.is_action else cause
+            brief = group.error_cause if task.is_action else ""  # its command is not the user's
+            cause = plain_lines(brief or group.error_so_far)[0]
             lines += layout.wrap(f"waits for earlier changes; so far: {cause}", "changed")
         if (self._for_review or not lines) and group.has_no_diff and not task.is_action:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])

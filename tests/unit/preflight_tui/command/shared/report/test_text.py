@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from preflight.errors import ErrorParts
 from preflight.events import (
     CancelRequested,
     Change,
@@ -176,6 +177,7 @@ def test_an_action_says_what_it_found_and_why_it_waits():
             status="ignored",
             error="in any words",
             error_so_far="found is false: no desktop (sh ended with exit code 1)",
+            error_parts=ErrorParts(cause="no desktop"),
             **step,
         ),
     ]
@@ -202,6 +204,7 @@ def test_a_shortened_diff_still_shows_what_differs():
 
 def test_output_that_differs_is_shown_with_its_machines():
     failure = {"task": "t", "status": "failed", "error": "Aborted (exit code 1)"}
+    failure["error_parts"] = ErrorParts(cause="Aborted", ending="exit code 1")
     causes = {"a": "disk full", "b": "no network"}
     events = [
         TaskFinished(target=name, output_tail=[text, "Aborted"], **failure)
