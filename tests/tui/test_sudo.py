@@ -14,6 +14,7 @@ from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
 from preflight_tui.console.actions.store_sudo import SudoStore
 from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home.fetch_files import ask_path
 from preflight_tui.console.home.health import check_health
 from preflight_tui.console.screens.sudo import SudoDialog
 from preflight_tui.views.run_screens.sudo_question import describe
@@ -161,6 +162,11 @@ async def test_the_log_viewer_asks_and_a_later_command_uses_the_answer(servers, 
         worker.cancel()
         fetched = await ui.app.jobs.run_command(["fetch", "-t", "one", "--become", str(log)])
         assert fetched.code == 0, fetched.output
+        ask_path(ui.app.home, ["one"])
+        await ui.sees("fetch from one")
+        ui.app.screen.dismiss(str(log))
+        await ui.sees("Fetch from one: failed", "Fetch as root")
+        assert "--become" not in ui.text
     assert files_with_password(project) == []
 
 
