@@ -303,7 +303,9 @@ class PosixModule(StateModule[P, S]):
         return self.parse(params, msgspec.structs.replace(result, stdout=stdout, stderr=stderr))
 
 
-def changed(path: str, before: object, after: object, *, attribute: str = "") -> list[Change]:
+def changed(
+    path: str, before: object, after: object, *, attribute: str | None = None
+) -> list[Change]:
     """Return the change of one field, or an empty list if both values are equal."""
     if before == after:
         return []

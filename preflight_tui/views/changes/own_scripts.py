@@ -95,7 +95,7 @@ def describe_file(change: Change) -> Change:
     title = f"(a built-in script of {len(code) + len(values)} lines)"
     old_title = title if old_code == code else "(another version of the script)"
     before = None if change.before is None else "\n".join([old_title, *old_values])
-    return replace(change, before=before, after="\n".join([title, *values]))
+    return Change(path=change.path, before=before, after="\n".join([title, *values]))
 
 
 def _split(text: str, prefixes: tuple[str, ...]) -> tuple[list[str], list[str]]:
