@@ -124,3 +124,6 @@ class Builtin(NamedTuple):
     """The dependencies that the engine of a bundle includes only if a task uses this module."""
     in_bundle: Callable[[Path], Module] | None = None
     """Returns the module to use in a bundle, given the path of the journal of restarts."""
+
+    def owns_file(self, args: Args) -> bool:
+        return self.effects(args).owns_file

@@ -30,6 +30,7 @@ import json
 import re
 import secrets
 import shlex
+from functools import partial
 from itertools import takewhile
 from typing import cast
 
@@ -381,7 +382,7 @@ BUILTIN = Builtin(
         "if its `script` has the line `#Requires -RunAsAdministrator`",
         lambda args: bool(_REQUIRES_ADMINISTRATOR.search(str(args.get("script")))),
     ),
-    lint=lambda task: lint_command(task, guard="check_script"),
+    lint=partial(lint_command, guard="check_script"),
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",

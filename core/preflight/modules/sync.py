@@ -430,6 +430,10 @@ def _intent(args: Args) -> str:
     return with_permissions(intent + deletion + backup, args)
 
 
+def _guards_others_files(args: Args) -> bool:
+    return not _is_build(args)
+
+
 BUILTIN = Builtin(
     SyncParams,
     ByRuntime(SyncModule(), "sync"),
@@ -451,5 +455,5 @@ BUILTIN = Builtin(
     },
     trial=_trial,
     spares_owned_files=True,
-    guards_others_files=lambda args: not _is_build(args),
+    guards_others_files=_guards_others_files,
 )

@@ -12,7 +12,6 @@ from msgspec.structs import replace
 
 from preflight.errors import ConfigError, Problem
 from preflight.events import Basis
-from preflight.interfaces.effects import Effects
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
@@ -30,8 +29,7 @@ class PlannedModule(Protocol):
     @property
     def spares_owned_files(self) -> bool: ...
 
-    @property
-    def effects(self) -> Callable[[Mapping[str, object]], Effects]: ...
+    def owns_file(self, args: Mapping[str, object]) -> bool: ...
 
 
 class CompletedTask(msgspec.Struct, frozen=True, kw_only=True):
@@ -211,7 +209,7 @@ def _file_owners(
     if not any(module.spares_owned_files for module in modules):
         return []
     direct = (task for task in tasks if task.action is None and task.module in builtins)
-    return [task for task in direct if builtins[task.module].effects(task.params).owns_file]
+    return [task for task in direct if builtins[task.module].owns_file(task.params)]
 
 
 def _file_depends_on_facts(task: TaskSpec) -> bool:

@@ -11,7 +11,9 @@ _GUARDS = ("creates", "unless", "check_script")
 
 def with_health_defaults(task: TaskSpec, builtins: Builtins) -> TaskSpec:
     """Fill in the params whose default is different in a health check."""
-    defaults = builtins[task.module].health_defaults if task.module in builtins else {}
+    if task.module not in builtins:
+        return task
+    defaults = builtins[task.module].health_defaults
     unset = {name: value for name, value in defaults.items() if task.params.get(name) is None}
     return replace(task, params=task.params | unset)
 

@@ -166,7 +166,7 @@ async def check_batch(
     fails.
     """
     if known is not None and len(batch) == 1:
-        return [await _check_or_error(batch[0], SharedTrip(known, []) if known else None)]
+        return [await _check_or_error(batch[0], SharedTrip(known, []))]
     try:
         async with asyncio.timeout(_TIMEOUT_S):
             outcomes = await _run_batch(batch, known)
