@@ -65,6 +65,8 @@ def comparable(event, expected):
             key: {field: value for field, value in task.items() if field != "read_only"}
             for key, task in found["tasks"].items()
         }
+    if "changes" in found:
+        found["changes"] = [(c["path"], c["before"], c["after"]) for c in found["changes"]]
     if "message" in found:
         found["message"] = found["message"].removesuffix(NEW_ADVICE)
     if "difference" in found:
