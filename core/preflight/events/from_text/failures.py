@@ -23,6 +23,7 @@ _PLUGIN_EXIT = re.compile(
     r"(?:exited \(status (?P<code>\d+)\)|killed by (?P<signal>SIG\w+)|closed its stdout) "
     r"(?:before responding to \w+(?:; (?P<diagnosis>.+))?|during \w+ after [\d.]+ s)"
 )
+_PLUGIN_REJECTION = re.compile(r" rejected \w+: .*? \(-?\d+\)(?=: |$)")
 _PLUGIN_HINT = re.compile(r" \((its Python ignores|put the module beside|the Python in the) .*")
 _UNCAUGHT = re.compile(r"(panic|fatal error|[\w.]*(Error|Exception)( \[\w+\])?): ")
 _STORED_SIGNAL = re.compile(r"crashed during a run \((SIG\w+)\)")
@@ -90,10 +91,12 @@ def _plugin_parts(error: str) -> ErrorParts:
         parts = replace(parts, exit_code=code, signal=ended["signal"] or "")
         if cause := ended["diagnosis"]:
             return replace(parts, cause=cause, ending=summary.removesuffix(f"; {cause}"))
+    opening = ended or _PLUGIN_REJECTION.search(summary)
     without_hint = _PLUGIN_HINT.sub("", summary)
-    for colon in re.finditer(": ", without_hint):
+    for colon in re.compile(": ").finditer(without_hint, opening.end() if opening else 0):
         cause = without_hint[colon.end() :]
-        follows_exit = ended is not None and ended.end() == colon.start()
-        if follows_exit or _UNCAUGHT.match(cause) or cause in parts.stderr.split("\n"):
-            return replace(parts, cause=cause, ending=summary.replace(f": {cause}", "", 1))
+        follows_opening = opening is not None and opening.end() == colon.start()
+        if follows_opening or _UNCAUGHT.match(cause) or cause in parts.stderr.split("\n"):
+            ending = summary[: colon.start()] + summary[len(without_hint) :]
+            return replace(parts, cause=cause, ending=ending)
     return parts

@@ -14,6 +14,7 @@ from preflight.events.from_text.failures import error_parts
 from preflight.history.target_history import summarize_runs, summary_path
 from preflight.plugins.descriptors import LastStart
 from preflight.plugins.failures import crash_error, start_error
+from preflight.plugins.rpc.messages import RpcError
 from preflight.records.run_folders import list_runs
 from preflight.request import Request
 from tests.support.site import Site, sh
@@ -83,6 +84,7 @@ def test_a_plugin_that_has_died(returncode, stderr):
     end = {"method": "check", "returncode": returncode, "noise": "", "stderr": stderr}
     for exc in (
         start_error(EOFError(), Path("/p/preflight-plugin-x"), timeout_s=1, pid=7, **end),
+        start_error(RpcError(-32603, "no: TypeError: x"), Path("/p"), timeout_s=1, pid=7, **end),
         crash_error("x", close_reason="eof", elapsed_s=1, **end),
     ):
         assert error_parts(exc.reason, exc.message) == exc.parts
