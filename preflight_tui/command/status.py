@@ -148,7 +148,7 @@ def _without(value: Struct | None, *internal: str) -> dict[str, object] | None:
 
 
 def _reason(uncertainty: Uncertainty) -> dict[str, object]:
-    fields = _without(uncertainty, "is_tolerated", "action") or {}
+    fields = _without(uncertainty, "is_tolerated", "action", "waits") or {}
     return {name: None if value == "" else value for name, value in fields.items()}
 
 

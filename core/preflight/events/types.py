@@ -466,6 +466,9 @@ Verdict: TypeAlias = Literal["healthy", "unhealthy", "unknown"]
 
 HealthPhase: TypeAlias = Literal["before", "after", "soak"]
 
+UNREACHABLE = "unreachable: "
+"""Begins the reason of a verdict that is unknown because the target could not be reached."""
+
 
 class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The result of one health check. An ``ignored`` failure does not affect the verdict.

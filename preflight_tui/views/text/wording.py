@@ -11,7 +11,6 @@ from typing import NamedTuple
 from preflight.system.listing import first_few as first_few
 from preflight.text import format_bytes as format_bytes
 
-"""The advice of ``fetch``, which the console replaces by a question."""
 _FEW_MACHINES = 3
 
 

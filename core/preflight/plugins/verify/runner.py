@@ -34,7 +34,6 @@ from preflight.plugins.verify.targets import KitTarget, MemoryTarget
 
 Status = Literal["passed", "failed", "n/a"]
 
-"""The prefix of the reason given when a prerequisite failed."""
 
 _POLL_S = 0.05
 

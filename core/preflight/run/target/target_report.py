@@ -21,6 +21,7 @@ from preflight.events import (
     TargetUnreachableEvent,
     Violation,
 )
+from preflight.events.types import UNREACHABLE
 from preflight.events.warning_gate import WarningError, warning_event, was_left_alone
 from preflight.interfaces.target import Target
 from preflight.notes.changes import ChangeTracker, last_change
@@ -154,7 +155,7 @@ class TargetReport:
                 target=self._name,
                 phase=phase,
                 verdict="unknown",
-                reason=f"unreachable: {reason}" if is_unreachable else reason,
+                reason=UNREACHABLE + reason if is_unreachable else reason,
                 cause=reason if is_unreachable else "",
                 is_unreachable=is_unreachable,
             )

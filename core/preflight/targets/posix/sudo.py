@@ -11,8 +11,6 @@ from preflight.interfaces.sudo import PasswordSource
 from preflight.interfaces.target import Become
 from preflight.targets.posix.shell import new_token
 
-"""How the error for a missing password begins."""
-
 _AUTH_S = 60.0  # sudo may wait 30 s for a fingerprint before it asks for the password
 _MAX_STDERR_BYTES = 64 * 1024
 
