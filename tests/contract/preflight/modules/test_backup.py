@@ -3,15 +3,19 @@
 import time
 
 import pytest
+from msgspec.structs import replace
 
 from preflight.errors import ModuleError
-from preflight.modules.folders.saving import SavedFolder
+from preflight.module_support.paths.permissions import Permissions
+from preflight.modules.folders.saving import SavedFolder, plan_savings
 from preflight.transfers.goal import Goal
+from preflight.transfers.plan import SyncPlan
 from preflight.transfers.posix import PosixFolders
-from preflight.transfers.tree import Tree
+from preflight.transfers.tree import Entry, Tree
 from tests.support.backup_histories import check_history, contents, set_clock
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
+from tests.support.listings import listing
 from tests.support.site import Site
 
 
@@ -117,3 +121,18 @@ def test_mirror_of_the_outer_folder_spares_the_backups(tmp_path):
     )
     site.apply()
     assert contents(outer / "films.saved") == {b"old"}
+
+
+async def test_only_an_update_that_makes_a_backup_lets_others_expire(bench, player, saved):
+    write_tree(saved, {"2020-01-01T000000Z/a.mp4": b"2020"})
+    dest = replace(listing("a.mp4"), root=str(player), free_bytes=0)
+
+    async def expired(upload, *, backup, edits=()):
+        goal = Goal(dest.root, dict, [], [], False, None, "", "films", backup=backup)
+        plan = SyncPlan(dest.root, dest, Permissions(), "")
+        plan.add(upload, Entry(kind="file", size=1, sha256="new"), f"films/{upload}")
+        return (await plan_savings(goal, dest, plan, edits, bench.ctx)).expired
+
+    assert not await expired("b.mp4", backup=True)  # although the disk is full
+    assert not await expired("a.mp4", backup=False, edits=["a.mp4"])
+    assert await expired("a.mp4", backup=True)

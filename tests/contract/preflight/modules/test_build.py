@@ -427,3 +427,19 @@ async def test_packed_build_sends_only_what_is_new(app, monkeypatch):
         await app.bench.apply("archive", **app.task, src=src, build=True)
         assert read_tree(app.dest) == files
     assert 0 < sum(sent) < 1_000_000
+
+
+async def test_edit_of_the_same_size_and_a_redirected_link_are_saved_beside_a_backup(app):
+    (app.build({"settings": b"1", "old.dll": b"1"}) / "media").symlink_to("start")
+    task = {**app.task, "src": "build", "build": True, "backup": True}
+    await app.bench.apply("sync", **task)
+    write_tree(app.dest, {"settings": b"2"})
+    (app.dest / "media").unlink()
+    (app.dest / "media").symlink_to("elsewhere")
+    (app.dest / "own").symlink_to("start")
+    app.build({})
+    await app.bench.apply("sync", **task)
+    (edits,) = app.saved.glob("001_*")
+    assert sorted(os.listdir(edits)) == ["media", "settings"]
+    assert [file.name for file in app.saved.glob("*Z/*")] == ["old.dll"]
+    assert sorted(os.listdir(app.dest)) == ["own", "start"]

@@ -936,3 +936,31 @@ def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     bob.run("apply", "site.yml", "--ignore-warning", "others_files_deleted")
     assert files(player) == {"list", "a.mp4"}
     assert "delete leaves a.mp4" in anna.run("check", "site.yml")
+
+
+async def test_checkout_does_not_delete_a_colleagues_version_of_its_film(sync, tmp_path, player):
+    anna, bob = clone(tmp_path / "anna", "a.mp4"), clone(tmp_path / "bob")
+    await sync(anna)
+    await sync(write_tree(bob, {"films/a.mp4": b"new cut"}))
+    (anna / "films/a.mp4").unlink()
+    await sync(anna)
+    assert read_tree(player) == {"list": b"", "a.mp4": b"new cut"}
+
+
+async def test_film_that_moved_to_lfs_is_set_aside_with_an_unknown_one(sync, tmp_path, player):
+    await sync(clone(tmp_path / "anna", "a.mp4", "b.mp4"))
+    job = clone(tmp_path / "job", ignore=BY_NAME + b"!b.mp4\n")
+    write_tree(job, {".gitattributes": b"b.mp4 filter=lfs\n"})
+    write_tree(player, {"by hand.mp4": b"the only copy"})
+    assert await sync(job) == {"a.mp4"}
+    assert saved_files(player) == {"b.mp4": b"b.mp4", "by hand.mp4": b"the only copy"}
+
+
+async def test_wholly_ignored_source_spares_the_films_of_both_kinds_of_note(
+    sync, bench, tmp_path, player
+):
+    write_tree(player, {"b.mp4": b"b.mp4"})
+    await sync(clone(tmp_path / "anna", "a.mp4"))
+    await sync(clone(tmp_path / "bob", "b.mp4", ignore=b"films/"), delete=False)
+    forbid(bench, "others_files_deleted")
+    assert await sync(clone(tmp_path / "job", ignore=b"films/")) == {"a.mp4", "b.mp4"}

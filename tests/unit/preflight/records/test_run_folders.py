@@ -19,9 +19,10 @@ from preflight.records.run_folders import (
 )
 
 
-def _run(project: Path, run_id: str, *, at: str, path: str = "x.yml") -> None:
+def _run(project: Path, run_id: str, *, at: str, path: str = "x.yml", **fields) -> None:
     history = History(create_run_folder(project, run_id))
-    history(RunStarted(mode="apply", playbook="x", path=path, targets=[], version="0", ts=at))
+    fields.setdefault("mode", "apply")
+    history(RunStarted(playbook="x", path=path, targets=[], version="0", ts=at, **fields))
     history(RunFinished(status="ok", targets=TargetCounts(), tasks=Counts(), exit_code=0, ts=at))
     history.close()
 
@@ -84,3 +85,13 @@ def test_run_id_uses_utc(monkeypatch) -> None:
         monkeypatch.undo()
         time.tzset()
     assert before <= run_id[:15] <= after
+
+
+def test_applies_checks_and_health_runs_do_not_push_each_other_out(tmp_path: Path) -> None:
+    _run(tmp_path, "apply", at="2020-01-01T00:00:00.000000Z")
+    _run(tmp_path, "check", at="2020-01-02T00:00:00.000000Z", mode="check")
+    for day in 3, 4:
+        at = f"2020-01-0{day}T00:00:00.000000Z"
+        _run(tmp_path, f"health-{day}", at=at, mode="check", health_only=True)
+    prune(tmp_path, 1)
+    assert [run.run_id for run in list_runs(tmp_path)] == ["health-4", "check", "apply"]

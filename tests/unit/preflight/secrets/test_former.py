@@ -10,7 +10,7 @@ from preflight.engine import Engine, prepare
 from preflight.errors import ConfigError
 from preflight.events.masking import MASK
 from preflight.request import Request
-from preflight.secrets.former import MAX_VALUES
+from preflight.secrets.former import MAX_VALUES, copies_in, keep_copy
 from preflight.secrets.prompts import no_prompt
 from preflight.secrets.store import SecretStore
 
@@ -114,3 +114,11 @@ def test_a_project_without_a_key_is_told_how_to_create_one(tmp_path):
     assert "secret identity generate" in store(tmp_path).vault.not_found_message("sudo")
     with pytest.raises(ConfigError, match="secret identity generate"):
         store(tmp_path).add("sudo", b"x")
+
+
+def test_copies_of_one_secret_do_not_push_out_those_of_another(tmp_path):
+    for name in ["wifi", *["db"] * (MAX_VALUES + 1)]:
+        (tmp_path / f"{name}.age").write_text(name)
+        keep_copy(tmp_path / f"{name}.age", tmp_path / "former")
+    kept = sorted(copy.read_text() for copy in copies_in(tmp_path / "former"))
+    assert kept == [*["db"] * MAX_VALUES, "wifi"]
