@@ -362,6 +362,22 @@ class SyncPlan:
             return []
         return shown_owner(self._path, "owner of new files", self._dest.heir, self._dest.heir_name)
 
+    def implied_mode(self) -> list[Change]:
+        """Return the task's mode, if a file gets it together with new content."""
+        mode = self._permissions.mode
+        if mode is None:
+            return []
+        old_modes = {
+            f"{old.mode:04o}"
+            for name in self.steps.moves.keys() & self.steps.access.keys()
+            if (old := self._dest.entries.get(name))
+            and old.kind == "file"
+            and old.mode != self.steps.access[name].mode
+        }
+        before, after = ", ".join(sorted(old_modes)), f"{mode:04o}"
+        change = Change.of(self._path, "mode of replaced files", before=before, after=after)
+        return [change] if old_modes else []
+
     def owner_warnings(self, after: Tree) -> list[NamedWarning]:
         """Warn about the replaced files that have lost their owner, given the folder afterwards."""
         lost = [

@@ -398,3 +398,15 @@ async def test_dangling_link_in_the_source_is_named_as_one(bench):
     (write_tree(bench.folder / "films", {"list": b""}) / "a.mp4").symlink_to("gone.mp4")
     with pytest.raises(ModuleError, match=r"a\.mp4 is a link to gone\.mp4, which cannot be found"):
         await bench.check("sync", src="films", dest=str(bench.folder / "player"))
+
+
+@pytest.mark.parametrize(
+    ("params", "shown"),
+    [({"mode": "0644"}, [("0600", "0644")]), ({"mode": "0600"}, []), ({}, [])],
+)
+async def test_diff_shows_the_new_mode_of_a_replaced_file(bench, dest, task, params, shown):
+    write_tree(dest, {"a.mp4": b"old"})
+    (dest / "a.mp4").chmod(0o600)
+    check = await bench.check("sync", **task, **params)
+    assert [(change.before, change.after) for change in check.implied] == shown
+    assert not any(change.attribute for change in check.changes)  # which stored reviews have hashed
