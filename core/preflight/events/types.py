@@ -475,6 +475,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
 
     A loop has ``items``, whose ``key`` is a digest of the item and whose ``name`` is its label.
     ``is_premature``: before a rollout's change, its command could not be started at all.
+    ``exit_code`` is that of its command, if that has failed.
     ``digest`` identifies the check with its values. Only records of 0.5 have it, and ``is_new``.
     """
 
@@ -487,6 +488,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     digest: str = ""
     is_new: bool = False
     is_premature: bool = False
+    exit_code: int | None = None
 
 
 class HealthStarted(Event, frozen=True, kw_only=True, tag="health_started"):

@@ -157,6 +157,7 @@ async def _run_check(
         verdict=verdict,
         message=_one_line(context.mask(message)),
         ignored=status == "ignored",
+        exit_code=_exit_code(finished[0]) if finished else None,
     )
     if phase == "before" and isinstance(task_run.failure, NotStartedError):
         return replace(outcome, message="its command is not on the target yet", is_premature=True)
@@ -184,6 +185,10 @@ def _verdict_of(event: TaskFinished | ItemFinished, is_command: bool) -> Verdict
     return "unhealthy" if is_finding else "unknown"
 
 
+def _exit_code(event: TaskFinished | ItemFinished) -> int | None:
+    return event.error_parts.exit_code if event.error_parts else None
+
+
 def _item_outcomes(
     check: CheckOutcome,
     entries: Sequence[Result],
@@ -205,6 +210,7 @@ def _item_outcomes(
                 name=mask(event.label) or str(index),
                 verdict=_verdict_of(event, is_command),
                 message=_one_line(mask(event.error)),
+                exit_code=_exit_code(event),
             )
 
 
