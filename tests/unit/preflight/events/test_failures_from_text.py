@@ -122,7 +122,7 @@ def test_the_parts_are_masked():
 
 async def test_a_health_check_has_the_exit_code_of_its_command(tmp_path):
     loop = {"name": "Loop", "for_each": [0, 5], **sh("exit {{ item }}")}
-    checks = [{"name": "One", **FAILS}, loop]
+    checks = [{"name": "One", "ignore_errors": True, **FAILS}, loop]
     events = await events_of(tmp_path, {"name": "T", **sh("true")}, health=checks)
     ((one, many),) = [event.checks for event in events if isinstance(event, HealthChecked)]
     assert [each.exit_code for each in (one, many, *many.items)] == [3, 5, None, 5]
