@@ -67,7 +67,8 @@ def _whose_turn(
             choices.setdefault(name, []).append(path)
     due: dict[str, list[str]] = {}
     for name, paths in choices.items():
-        if (turn := turns[name] % (len(paths) + (name in with_apps))) < len(paths):
+        turns_per_round = len(paths) + 1 if name in with_apps else len(paths)
+        if (turn := turns[name] % turns_per_round) < len(paths):
             due.setdefault(paths[turn], []).append(name)
     turns.update(choices.keys())
     return due

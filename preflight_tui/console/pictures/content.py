@@ -45,7 +45,7 @@ def _corners_by_square(image: Image.Image, side: int) -> dict[tuple[int, int], i
         return {}
     inside = 1, 1, image.width - 1, image.height - 1  # the filter skips the outermost pixels
     corners = image.convert("L").filter(_CORNERS).crop(inside)
-    threshold = [255 * (level >= _MIN_CONTRAST) for level in range(256)]
+    threshold = [255 if level >= _MIN_CONTRAST else 0 for level in range(256)]
     grid = corners.point(threshold).reduce(side)  # pyright: ignore[reportUnknownMemberType]
     return {(at % grid.width, at // grid.width): n for at, n in enumerate(grid.tobytes()) if n}
 

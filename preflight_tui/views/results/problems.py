@@ -352,7 +352,8 @@ class Problems:
         output: Sequence[str] = (),
     ) -> None:
         key, name = task
-        problem = self._problems.setdefault((kind, key), Problem(kind, key, *kind.wording(name)))
+        headline, subject = kind.wording(name)
+        problem = self._problems.setdefault((kind, key), Problem(kind, key, headline, subject))
         problem.reports.append(_Report(event.target, text, tuple(output)))
         problem.causes = {}
         self._kinds.setdefault(event.target, set()).add(kind)
