@@ -83,10 +83,20 @@ def chromium(url, profile, env):
             kill_and_wait(browser.pid, *(child.pid for child in browser.children(recursive=True)))
 
 
+def dump_screen(env):
+    """Run xwd, and again if a window has closed while it walked through them."""
+    command = ["xwd", "-root", "-silent"]
+    for _ in range(10):
+        done = subprocess.run(command, env=env, capture_output=True, check=False)
+        if b"BadWindow" not in done.stderr:
+            break
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
 def colours_on(env):
     """Return the colours on a screen, without its edge."""
-    dump = subprocess.check_output(["xwd", "-root", "-silent"], env=env)
-    image = decode_image(gzip.compress(dump, 0)).crop((20, 20, 1260, 700))
+    image = decode_image(gzip.compress(dump_screen(env), 0)).crop((20, 20, 1260, 700))
     return {colour for _, colour in image.getcolors(image.width * image.height)}
 
 
