@@ -51,6 +51,7 @@ def observe(folder, output_of, edit_review=lambda path: None):
     return steps + step("apply", "site.yml")
 
 
+NEW_FIELDS_OF_CHANGES = ("attribute", "before_kind", "after_kind", "sizes", "omitted")
 NEW_ADVICE = "; check ignores changed_when: if this only reads, write 'read_only: true' instead"
 
 
@@ -66,7 +67,10 @@ def comparable(event, expected):
             for key, task in found["tasks"].items()
         }
     if "changes" in found:
-        found["changes"] = [(c["path"], c["before"], c["after"]) for c in found["changes"]]
+        found["changes"] = [
+            {key: value for key, value in change.items() if key not in NEW_FIELDS_OF_CHANGES}
+            for change in found["changes"]
+        ]
     if "message" in found:
         found["message"] = found["message"].removesuffix(NEW_ADVICE)
     if "difference" in found:
