@@ -47,4 +47,8 @@ def crash_cause(reason: str, parts: ErrorParts | None, stderr: Sequence[str]) ->
 
 def without_stack(error: str, parts: ErrorParts | None) -> str:
     """Return an error without the lines of stderr that it quotes, if it names their cause."""
-    return without_stderr(error, parts) if parts and parts.cause else error
+    if parts is None:
+        return error
+    uncaught = find_cause(parts.stderr.splitlines())  # one in the last line is not quoted again
+    names_uncaught = _CAUSE.search(parts.cause) or (uncaught and uncaught in parts.cause)
+    return without_stderr(error, parts) if names_uncaught else error

@@ -27,6 +27,12 @@ def test_kill_is_not_blamed_on_an_earlier_error():
 
 def test_the_wording_of_an_error_decides_nothing():
     error = "it died of KeyError, and said:\none\ntwo"
-    parts = ErrorParts(cause="KeyError", summary="it died of KeyError", stderr="one\ntwo")
+    parts = ErrorParts(cause="KeyError: 1", summary="it died of KeyError", stderr="one\ntwo")
     assert first_line(error, parts) == without_stack(error, parts) == parts.summary
-    assert crash_cause("plugin_start", parts, ["one", "two"]) == "KeyError"
+    assert crash_cause("plugin_start", parts, ["one", "two"]) == "KeyError: 1"
+
+
+def test_a_diagnosis_keeps_the_stderr_that_it_explains():
+    error = "exited; save it again; stderr:\none\ntwo"
+    parts = ErrorParts(cause="save it again", summary="exited; save it again", stderr="one\ntwo")
+    assert without_stack(error, parts) == error
