@@ -49,3 +49,8 @@ def test_plugin_cannot_state_facts():
 def test_only_a_whole_hash_proves_that_a_side_is_no_content():
     assert has_only_hashes(Change(path="/key", after=f"sha256 {'a' * 64}, 3 bytes"))
     assert not has_only_hashes(Change(path="/key", after="sha256 hunter2", after_kind="digest"))
+
+
+def test_hidden_value_does_not_survive_as_a_size():
+    change = Change(path="/key", before="7373 bytes", after="1 bytes", sizes=(7373, 1))
+    assert "7373" not in repr(change.with_old_value_hidden())
