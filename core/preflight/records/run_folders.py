@@ -249,22 +249,51 @@ def read_run(folder: Path) -> PastRun:
 def prune(project: Path, keep: int) -> None:
     """Remove all but the newest ``keep`` finished runs of each kind.
 
-    Applies, checks, ad-hoc commands and runs of ``health`` do not push each other out.
-    The passes of ``watch`` are not counted.
+    Applies that changed something, other applies, checks, ad-hoc commands and runs of ``health``
+    do not push each other out. The passes of ``watch`` are not counted.
     """
     with contextlib.suppress(OSError):
         if len(os.listdir(runs_folder(project))) <= keep:
             return
     runs = list_runs(project, include=lambda folder: not is_pass(folder))
     finished = [run for run in runs if run.finished is not None]
-    groups: dict[tuple[bool, bool, bool], list[PastRun]] = {}
+    kinds: dict[str, list[PastRun]] = {}
     for run in finished:
-        is_health = run.started is not None and run.started.health_only
-        is_check = run.started is not None and run.started.mode == "check"
-        groups.setdefault((run.is_script, is_health, is_check), []).append(run)
-    for group in groups.values():
-        for run in group[max(0, keep) :]:
+        kinds.setdefault(_kind(run), []).append(run)
+    kept = {run.run_id for kind in kinds.values() for run in kind[: max(0, keep)]}
+    kept |= _superseding([run for run in finished if _kind(run) in ("apply", "idle apply")], kept)
+    for run in finished:
+        if run.run_id not in kept:
             shutil.rmtree(run.folder, ignore_errors=True)
+
+
+def _kind(run: PastRun) -> str:
+    mode = run.started.mode if run.started else "apply"
+    if run.is_script:
+        return f"{mode} of a command"
+    if run.started and run.started.health_only:
+        return "health"
+    if mode == "apply" and run.finished and not run.finished.tasks.changed:
+        return "idle apply"
+    return mode
+
+
+def _superseding(applies: list[PastRun], kept: set[str]) -> set[str]:
+    """Return each playbook's latest apply to each target, if it follows a ``kept`` failure.
+
+    The two kinds of apply are pruned at different rates. If a halted rollout outlived the apply
+    that settled it, the next rollout would take it up again. ``applies`` are the newest first.
+    """
+    unsettled: set[str] = set()
+    latest: dict[tuple[str, str], str] = {}
+    for run in reversed(applies):
+        if run.started is None or run.finished is None:
+            continue
+        for target in unsettled.intersection(run.started.targets):
+            latest[run.started.path, target] = run.run_id
+        if run.run_id in kept and run.finished.status != "ok":
+            unsettled.update(run.started.targets)
+    return set(latest.values())
 
 
 def new_run_id() -> str:

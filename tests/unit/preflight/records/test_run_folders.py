@@ -22,8 +22,10 @@ from preflight.records.run_folders import (
 def _run(project: Path, run_id: str, *, at: str, path: str = "x.yml", **fields) -> None:
     history = History(create_run_folder(project, run_id))
     fields.setdefault("mode", "apply")
-    history(RunStarted(playbook="x", path=path, targets=[], version="0", ts=at, **fields))
-    history(RunFinished(status="ok", targets=TargetCounts(), tasks=Counts(), exit_code=0, ts=at))
+    status, tasks = fields.pop("status", "ok"), Counts(changed=fields.pop("changed", 0))
+    fields.setdefault("targets", ["a"])
+    history(RunStarted(playbook="x", path=path, version="0", ts=at, **fields))
+    history(RunFinished(status=status, targets=TargetCounts(), tasks=tasks, exit_code=0, ts=at))
     history.close()
 
 
@@ -51,6 +53,30 @@ def test_console_commands_are_pruned_separately(tmp_path: Path) -> None:
         _run(tmp_path, f"script-{day}", at=f"2020-01-0{day}T00:00:00.000000Z", path=script)
     prune(tmp_path, 2)
     assert [run.run_id for run in list_runs(tmp_path)] == ["script-4", "script-3", "night"]
+
+
+def _kept_of(project: Path, *runs: dict) -> list[int]:
+    for number, fields in enumerate(runs):
+        _run(project, str(number), at=f"2020-01-01T00:00:0{number}.000000Z", **fields)
+        prune(project, 1)
+    return sorted(int(run.run_id) for run in list_runs(project))
+
+
+@pytest.mark.parametrize("status", ["ok", "failed"])  # as when one machine is always off
+def test_idle_applies_do_not_push_out_a_change(tmp_path: Path, status: str) -> None:
+    idle, change = {"status": status}, {"status": status, "changed": 1}
+    assert _kept_of(tmp_path, change, change, idle, idle, idle) == [1, 4]
+
+
+def test_checks_are_one_kind_whatever_they_find(tmp_path: Path) -> None:
+    assert _kept_of(tmp_path, {"mode": "check", "changed": 1}, {"mode": "check"}) == [1]
+
+
+@pytest.mark.parametrize("changed", [0, 1])
+@pytest.mark.parametrize("other", [{"path": "other.yml"}, {"targets": ["b"]}])
+def test_a_failure_does_not_outlive_the_apply_that_settled_it(tmp_path, changed, other) -> None:
+    failure, repair = {"status": "failed", "changed": changed}, {"changed": 1 - changed}
+    assert _kept_of(tmp_path, failure, repair, repair | other, repair | other) == [0, 1, 3]
 
 
 def test_git_ignores_runs_and_state(tmp_path: Path) -> None:
