@@ -43,7 +43,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="exit with 4 if changes are pending, else with 1 if a target is unhealthy or unknown",
     )
     add_plugin_flags(parser)
-    add_output_flags(parser, outputs=("text", "json", "csv", "prometheus"))
+    add_output_flags(parser, outputs=("text", "json", "csv", "html", "prometheus"))
 
 
 def run(args: Namespace) -> int:
@@ -61,6 +61,10 @@ def run(args: Namespace) -> int:
     elif args.output == "csv":
         rows = [_csv_row(status, time.time()) for status in targets]
         print_csv([*rows[0]] if rows else ["target"], rows)
+    elif args.output == "html":
+        from preflight_tui.command.shared.formats.status_page import status_page
+
+        sys.stdout.buffer.write(status_page(project, targets, time.time()))
     elif args.output == "prometheus":
         from preflight.watch.metrics import exposition
 

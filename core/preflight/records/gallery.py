@@ -15,26 +15,12 @@ from pathlib import Path
 import msgspec
 
 from preflight.errors import ConfigError, Reason
+from preflight.records import sheet
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory, make_private_directory
-from preflight.text import escape_controls
 
-_SHEET_HEAD = """\
-<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width">
-<title>Screens</title>
-<style>
-:root { color-scheme: light dark; font: 15px system-ui, sans-serif; }
-body { display: grid; grid-template-columns: repeat(auto-fill, minmax(320px, 1fr)); gap: 1em; }
-figure { margin: 0; padding: .5em; border: 2px solid #8886; overflow-wrap: anywhere; }
-img { width: 100%; aspect-ratio: 16 / 9; object-fit: contain; background: #8882; }
-.flat { border-color: #d90; }
-.failed { border-color: #d33; }
-</style>
-"""
+_TONES: dict[str, sheet.Tone] = {"ok": "good", "flat": "doubtful", "failed": "bad"}
 
 
 def _now() -> str:
@@ -138,23 +124,20 @@ class Gallery:
                 automatic.unlink(missing_ok=True)
             shots = list((self.read() | {shot.target: shot}).values())
             atomic_write(self._index, msgspec.json.encode(shots))
-            atomic_write(self.sheet, self._render_sheet(shots).encode())
+            atomic_write(self.sheet, self._render_sheet(shots))
 
-    def _render_sheet(self, shots: Iterable[Screenshot]) -> str:
-        figures: list[str] = []
-        for shot in sorted(shots, key=lambda shot: (shot.status == "ok", shot.target)):
-            name = _html(shot.target)
-            file = self.image_path(shot.target).relative_to(self.folder).as_posix()
-            image = f'<a href="{file}"><img src="{file}" alt="{name}" loading="lazy"></a>'
-            figures.append(
-                f'<figure class="{shot.status}">{"" if shot.error else image}<figcaption>'
-                f"<b>{name}</b> {_html(shot.summary)}<br><time>{_html(shot.taken_at)}</time>"
-                "</figcaption></figure>\n"
-            )
-        return _SHEET_HEAD + "".join(figures)
+    def _render_sheet(self, shots: Iterable[Screenshot]) -> bytes:
+        ordered = sorted(shots, key=lambda shot: (shot.status == "ok", shot.target))
+        return sheet.page("Screens", sheet.grid(map(self._card, ordered)))
 
-
-def _html(text: str) -> str:
-    from html import escape  # slow import, which most runs do not need
-
-    return escape(escape_controls(text))
+    def _card(self, shot: Screenshot) -> str:
+        file = self.image_path(shot.target).relative_to(self.folder).as_posix()
+        link = f'<a href="{file}">{sheet.image(file, shot.target)}</a>'
+        return sheet.card(
+            name=shot.target,
+            tone=_TONES[shot.status],
+            word="" if shot.status == "ok" else shot.status,  # "ok" would pass for its health
+            detail=shot.summary,
+            screen_html="No picture" if shot.error else link,
+            time_html=f"<time>{sheet.escape(shot.taken_at)}</time>",
+        )

@@ -19,6 +19,7 @@ _OUTPUTS = {
     "text": "plain text",
     "json": "machine-readable",
     "csv": "a table for a spreadsheet",
+    "html": "a page for a browser",
     "junit": "a report for CI",
     "markdown": "what would change, for a pull request",
     "github": "annotations for a pull request",
@@ -158,7 +159,7 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         "--keep-runs",
         type=_int_at_least(0),
         metavar="N",
-        help="keep the last N applies, and as many checks (default: 20; 0: all)",
+        help="keep the last N runs of each kind (default: 20; 0: all)",
     )
     add(
         "--max-message-bytes",
