@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from preflight.watch.watcher import PassReport, Watcher
 
 _REMARKS = {
+    "checking": "it is slow, and reports in a later pass",
     "up": "it has no playbook, so only the login is watched: apply one",
     "not_set_up": "it has never answered and has no playbook, so it raises no alert",
 }
@@ -79,6 +80,7 @@ def run(args: Namespace) -> int:
         plugins=plugin_search(args),
         settings=settings(args),
         timeout_s=args.target_timeout,
+        every_s=args.every,
     )
     watcher = Watcher(request, make_prompter(args))
     if args.test_alerts:
@@ -122,6 +124,7 @@ async def _watch(watcher: Watcher, args: Namespace) -> int:
             waiting = asyncio.create_task(stopped.wait())
             await asyncio.wait([waiting], timeout=max(0, start + args.every - time.monotonic()))
             waiting.cancel()
+        await watcher.close()
     return EXIT_CANCELLED
 
 

@@ -71,6 +71,7 @@ from preflight.run.rollout.planning import (
     untested_handlers,
 )
 from preflight.run.runner import Runner, RunOptions
+from preflight.run.scheduling.limiter import SlotPool
 from preflight.run.state.digests import Digests, ensure_key, random_key
 from preflight.run.state.recorder import StateRecorder
 from preflight.run.sudo.link import Consoles
@@ -106,7 +107,8 @@ class Engine:
 
     A program that does nothing but this run passes ``owns_process``. A large run then gets workers
     without the setting ``processes``, and they may be forks of this process. A check whose report
-    nobody reads is cheaper without ``estimates_uploads``.
+    nobody reads is cheaper without ``estimates_uploads``. Runs with the same ``slots`` share one
+    concurrency.
     """
 
     def __init__(
@@ -116,6 +118,7 @@ class Engine:
         id_prefix: str = "",
         owns_process: bool = False,
         estimates_uploads: bool = True,
+        slots: SlotPool | None = None,
     ) -> None:
         request, vault, project = prepared.request, prepared.vault, prepared.project.folder
         if request.trace_wire is not None and request.cluster:
@@ -124,6 +127,7 @@ class Engine:
         self._request = request
         self._owns_process = owns_process
         self._estimates_uploads = estimates_uploads
+        self._slots = slots
         self.bus = Bus()
         self.control = RunControl(self.bus)
         if debug_log.is_enabled():
@@ -271,6 +275,7 @@ class Engine:
                 at_start=partial(wait_for_runs, self._other_runs) if waits else None,
                 at_end=self._finish,
                 create_run=TargetRun if self._workers is None else self._workers.create_run,
+                slots=self._slots,
             ).run()
 
     async def __aexit__(
@@ -483,6 +488,8 @@ class Engine:
 
     async def _settle_warnings(self) -> None:
         """Complete the warnings of the start. Raises :class:`ConfigError` if any is an error."""
+        if self._request.health == "only" and any(plan.in_pass for plan in self._plans):
+            self._warnings = []  # watch reports them for the tasks, and they must not stop health
         suffix = "; waiting for it to finish" if self._request.if_busy == "wait" else ""
         self._warnings += [
             Warn.TARGET_BUSY.saying(f"{other}{suffix}") for other in self._other_runs

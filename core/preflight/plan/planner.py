@@ -70,6 +70,7 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     health_of_apply: list[TaskSpec] = []  # what a review binds, even if this run leaves them out
     in_waves: bool = False
     runs_all_checks: bool = False  # and not only those up to the first unhealthy one
+    in_pass: bool = False  # of watch: its health checks come first, and no barrier waits for it
 
     @property
     def all_tasks(self) -> list[TaskSpec]:

@@ -41,6 +41,13 @@ _NO_FACTS = msgspec.Raw(b"{}")
 _log = logging.getLogger(__name__)
 
 
+class Unjudged(msgspec.Struct, frozen=True):
+    """Why, and when, a pass of ``watch`` could not judge a target's health."""
+
+    reason: str
+    at: str
+
+
 class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The known state of one target. Times are RFC 3339, or empty for never.
 
@@ -51,7 +58,7 @@ class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     first one after it changed: anything older may be about another machine.
 
     ``newer_commit`` is what the last check, apply or refresh has found. It may have been pulled
-    since.
+    since. ``unjudged`` is keyed by playbook. No record has that, since there may have been no run.
     """
 
     checked_at: str = ""
@@ -65,6 +72,7 @@ class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     moved_at: str = ""
     last_change: LastChange | None = None
     newer_commit: NewerCommit | None = None
+    unjudged: dict[str, Unjudged] = {}
     facts_at: str = ""
     raw_facts: msgspec.Raw = msgspec.field(default=_NO_FACTS, name="facts")
 
@@ -162,6 +170,9 @@ class LastSeenRecorder:
 
     def record_newer_commit(self, target: str, commit: NewerCommit | None) -> None:
         self._update(target, newer_commit=commit)
+
+    def record_unjudged(self, target: str, unjudged: Mapping[str, Unjudged]) -> None:
+        self._update(target, unjudged=dict(unjudged))
 
     def record_failure(self, target: str, error: str, *, login_failed: bool = False) -> None:
         self._update(target, login_failed=login_failed)

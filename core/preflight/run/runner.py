@@ -38,7 +38,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.checkout import Checkout
 from preflight.run.context import RunContext
 from preflight.run.scheduling.barriers import barriers_for
-from preflight.run.scheduling.limiter import CapacityLimiter, Slot, connection_limiter
+from preflight.run.scheduling.limiter import SlotPool
 from preflight.run.target.target_run import TargetRun
 from preflight.system.open_files import connections_that_fit
 from preflight.warnings import NamedWarning
@@ -93,14 +93,14 @@ class Runner:
         at_start: Callable[[], Awaitable[None]] | None = None,
         at_end: Callable[[], Awaitable[None]] | None = None,
         create_run: TargetRunFactory = TargetRun,
+        slots: SlotPool | None = None,
     ) -> None:
         self._at_start = at_start
         self._at_end = at_end
         self._runs = {plan.host.name: create_run(plan, context) for plan in plans}
         self._context = context
         self._options = options
-        self._running = CapacityLimiter(max(1, options.concurrency))
-        self._connections = connection_limiter(max(1, options.concurrency))
+        self._slots = slots or SlotPool(options.concurrency)
         self._barriers = barriers_for(plans)
         self._statuses: dict[str, str] = {}
         self._crashed = False
@@ -162,7 +162,7 @@ class Runner:
     async def _run_in_slot(self, name: str) -> str:
         run = self._runs[name]
         strict = self._options.fail_fast or connections_that_fit(len(self._runs)) < len(self._runs)
-        async with Slot(self._running, self._connections, strict=strict) as slot:
+        async with self._slots.slot(strict=strict) as slot:
             is_admitted = self._rollout is None or await self._rollout.admit(name, "connect")
             request = self._context.control.request_for(name)
             if request is not None or not is_admitted:

@@ -22,7 +22,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import Project, select
 from preflight.project.playbook.discovery import find_playbooks, guess_targets
-from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.request import Request
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -77,11 +77,15 @@ class LoadedPlaybook:
 
 
 class BrokenPlaybook(NamedTuple):
-    """A playbook with errors. ``targets`` are those that it names, or ``None`` without that key."""
+    """A playbook with errors. ``targets`` are those that it names, or ``None`` without that key.
+
+    ``prepared`` is set if all errors are in its tasks, so that its health checks can still run.
+    """
 
     name: str
     problem: Problem
     targets: Collection[str] | None = None
+    prepared: Prepared | None = None
 
 
 class _Past(NamedTuple):
@@ -210,13 +214,29 @@ def _load(
         return LoadedPlaybook(name, prepared, digests)
     files = prepared.playbook.files if prepared is not None else []
     selectors = files[-1].targets if files else guess_targets(path)
+    if prepared and not all(_is_in_a_task(each, prepared.playbook) for each in problems):
+        prepared = None
     if not selectors:
-        return BrokenPlaybook(name, problems[0])
+        return BrokenPlaybook(name, problems[0], None, prepared)
     named: set[str] = set()
     for selector in selectors:
         with suppress(ConfigError):
             named.update(host.name for host in select(project, [selector], allow_empty=True))
-    return BrokenPlaybook(name, problems[0], named)
+    return BrokenPlaybook(name, problems[0], named, prepared)
+
+
+def _is_in_a_task(problem: Problem, playbook: Playbook) -> bool:
+    """Return whether a problem is certainly in a task. An action's file may serve health too."""
+    if problem.pointer:
+        files = {str(file.path) for file in playbook.files}
+        return problem.file in files and problem.pointer.startswith("/tasks/")
+    there = [
+        task
+        for task in playbook.tasks
+        for step in (task, *task.actions)
+        if (str(step.file), step.line) == (problem.file, problem.line)
+    ]
+    return bool(there) and not any(task.is_health for task in there)
 
 
 def meant_playbooks(

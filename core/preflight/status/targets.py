@@ -230,6 +230,9 @@ def fleet_status(
     folder = runs_folder(project).resolve()
     runs = [run for run in runs if run.folder.parent == folder]
     sightings, histories = read_last_seen(project), summarize_runs(project, runs)
+    for target, sighting in sightings.items():
+        if sighting.unjudged:
+            _add_unjudged(histories.setdefault(target, TargetHistory()), sighting)
     playbooks = {name for history in histories.values() for name in history.health}
     for removed in (name for name in playbooks if not os.path.isfile(project / name)):
         for history in histories.values():
@@ -261,6 +264,17 @@ def fleet_status(
         )
         for host in hosts
     ]
+
+
+def _add_unjudged(history: TargetHistory, sighting: Sighting) -> None:
+    """Make the health unknown where a pass could not judge it, until a later verdict.
+
+    A playbook that has never had a verdict may have no health checks, so any later run counts.
+    """
+    for playbook, unjudged in sighting.unjudged.items():
+        latest = history.health.get(playbook) or next(iter(history.results), None)
+        if latest is None or latest.at < unjudged.at:
+            history.health[playbook] = Health("unknown", unjudged.reason, unjudged.at, "", playbook)
 
 
 def _has_finished(history: TargetHistory | None, run_id: str) -> bool:

@@ -2,7 +2,8 @@
 
 :mod:`.watcher` drives each pass through these steps:
 
-1. :mod:`.survey` runs the checks, and :mod:`.observation` reads their events.
+1. :mod:`.schedule` decides who gets a :mod:`.visit`, and how long the pass waits. :mod:`.survey`
+   makes the visits, in runs that :mod:`.playbook_check` turns into an :mod:`.observation`.
 2. :mod:`.problems` follows each problem from pass to pass, as a state machine.
 3. :mod:`.alerts` decides who is told what, in the words of :mod:`.messages`.
 4. :mod:`.store` saves all that, and :mod:`.outbox` hands the messages to :mod:`.delivery`.

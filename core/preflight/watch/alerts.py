@@ -58,6 +58,16 @@ class AlertState(msgspec.Struct):
         causes = {problem.cause for problems in self.problems.values() for problem in problems}
         return sorted({cause.partition("#")[0] for cause in causes - {LOGIN, CHECKOUT}})
 
+    def would_alert(self, target: str, observation: Observation, alert_after: int) -> bool:
+        """Return whether counting an observation would confirm a problem."""
+        known = {(each.cause, each.finding.kind): each for each in self.problems.get(target, ())}
+        for cause, found in observation.examined.items():
+            if found is not None:
+                problem = known.get((cause, found.kind)) or Problem(cause, found, "")
+                if not problem.is_reported and problem.bad_passes + 1 >= alert_after:
+                    return True
+        return False
+
     def record(
         self,
         observations: Mapping[str, Observation],

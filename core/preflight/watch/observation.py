@@ -20,6 +20,7 @@ from __future__ import annotations
 import hashlib
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
+from copy import copy
 from typing import Literal, TypeAlias, get_args
 
 import msgspec
@@ -73,8 +74,9 @@ class Observation:
     def __init__(self) -> None:
         self.examined: dict[str, Finding | None] = {}
         self.has_newer_commit = False  # than this checkout, so its drift cannot be judged
+        self.is_partial = False  # so all that it has not examined is hidden
         self._hidden: set[str] = set()  # each with all causes below it
-        self._with_health: set[str] = set()  # the playbooks whose health checks have run
+        self._with_health: set[str] = set()  # the playbooks with no health check left to run
         self._follows: dict[str, str] = {}
 
     @property
@@ -102,8 +104,10 @@ class Observation:
         return "hidden" if found.kind in _NO_ANSWER else "absent"
 
     def _is_hidden(self, cause: str) -> bool:
-        return self.is_unreachable or any(
-            cause == hidden or cause.startswith(f"{hidden}#") for hidden in self._hidden
+        return (
+            self.is_partial
+            or self.is_unreachable
+            or any(cause == hidden or cause.startswith(f"{hidden}#") for hidden in self._hidden)
         )
 
     def _followed(self, cause: str) -> str:
@@ -117,6 +121,17 @@ class Observation:
     def follow(self, causes: Mapping[str, str]) -> None:
         """Note that each of ``causes`` is the same as the one that it maps to."""
         self._follows |= causes
+
+    def without(self, counted: Mapping[str, Finding | None]) -> Observation:
+        """Return a copy from which the results that an earlier pass has ``counted`` are hidden."""
+        news = copy(self)
+        news.examined = {
+            cause: found
+            for cause, found in self.examined.items()
+            if cause not in counted or counted[cause] != found
+        }
+        news._hidden = self._hidden | counted.keys()
+        return news
 
     def has_settled(self, playbook: str, causes: Collection[str]) -> bool:
         """Return whether a playbook was checked to its end, and none of ``causes`` is hidden."""
@@ -140,9 +155,14 @@ class Observation:
             kind, _one_line(detail, _MAX_DETAIL_CHARS), _one_line(subject, _MAX_SUBJECT_CHARS)
         )
 
+    def needs_no_verdict(self, playbook: str) -> None:
+        """Note that a playbook has no health checks, so its faults say nothing about health."""
+        self._with_health.add(playbook)
+
     def gave_up(self, playbook: str, detail: str) -> None:
-        """Note that a playbook could not be checked to its end."""
-        self.found(playbook, "unknown", detail, playbook)
+        """Note that a playbook could not be checked to its end. A verdict on its health stands."""
+        kind = "check_failed" if playbook in self._with_health else "unknown"
+        self.found(playbook, kind, detail, playbook)
         self._hidden.add(playbook)
 
     def add_task(self, playbook: str, event: TaskFinished) -> None:

@@ -34,8 +34,9 @@ from preflight.watch.delivery import check_address, ping, reveal, send, with_sec
 from preflight.watch.messages import Message, Notice
 from preflight.watch.observation import CHECKOUT, LOGIN, Finding, Observation
 from preflight.watch.outbox import DeliveryError, deliver
+from preflight.watch.schedule import Outcome, Schedule
 from preflight.watch.store import StoredState, read_alert_state, state_path, write_alert_state
-from preflight.watch.survey import Survey
+from preflight.watch.survey import SurveyOptions
 
 DEFAULT_TIMEOUT_S = 600.0
 _MAX_NAMES = 5
@@ -52,6 +53,7 @@ STATES: Mapping[str, State | None] = {
     "cancelled": State.UNCHECKED,
     "not_set_up": State.OFFLINE,
     "busy": State.RUNNING,
+    "checking": None,
     "closed": None,
     "newer": None,
 }
@@ -66,13 +68,14 @@ class WatchRequest(msgspec.Struct, frozen=True, kw_only=True):
     plugins: PluginSearch = PluginSearch()
     settings: Mapping[str, float | int | bool] = {}
     timeout_s: float = DEFAULT_TIMEOUT_S
+    every_s: float | None = None
 
 
 class TargetReport(msgspec.Struct, frozen=True):
     """A target after a pass. ``status`` is its worst problem, or why it was left out.
 
     Without a problem it is ``ok``, or only ``up`` if no playbook is meant for the target, or
-    ``newer`` if it has a commit that this checkout lacks.
+    ``newer`` if it has a commit that this checkout lacks, or ``checking`` if it is slow.
     """
 
     name: str
@@ -121,20 +124,13 @@ class _Setup(msgspec.Struct, frozen=True):
         await send(self.destinations[destination], message, name, folder, self.secrets)
 
 
-def _report(name: str, survey: Survey, *, is_open: bool) -> TargetReport:
-    if not is_open:
-        return TargetReport.of(name, "closed")
-    if name in survey.skipped:
-        return TargetReport.of(name, survey.skipped[name])
-    if problems := survey.observations[name].summary():
-        return TargetReport.of(name, problems[0].kind, problems)
-    if survey.observations[name].has_newer_commit:
-        return TargetReport.of(name, "newer")
-    return TargetReport.of(name, "up" if name in survey.without_playbook else "ok")
+def _report(name: str, outcome: Outcome) -> TargetReport:
+    problems = outcome.problems
+    return TargetReport.of(name, problems[0].kind if problems else outcome.status, problems)
 
 
-def _behind(survey: Survey) -> str:
-    names = sorted(name for name, seen in survey.observations.items() if seen.has_newer_commit)
+def _behind(observations: Mapping[str, Observation]) -> str:
+    names = sorted(name for name, seen in observations.items() if seen.has_newer_commit)
     if not names:
         return ""
     return (
@@ -176,7 +172,7 @@ class Watcher:
         self._state = StoredState()
         self._has_made_pass = False
         self._errors: list[str] = []
-        self._survey: Survey | None = None
+        self._schedule = Schedule(request.every_s)
         self._last_runs: list[str] = []
 
     def _load(self) -> _Setup:
@@ -227,8 +223,12 @@ class Watcher:
 
     def stop(self) -> None:
         """Cancel the current pass, which then counts for nothing."""
-        if self._survey is not None:
-            self._survey.stop()
+        self._schedule.stop()
+
+    async def close(self) -> None:
+        """Withdraw from the slow targets of earlier passes, so that no check stays behind."""
+        self.stop()
+        await self._schedule.wait_for_all()
 
     async def send_tests(self) -> dict[str, str]:
         """Send a test message to each destination. Return their errors, which may be empty."""
@@ -251,25 +251,35 @@ class Watcher:
         started_at = time.time()
         opened = [host for host in hosts if config.is_open(host.name, host.groups, started_at)]
         names = [playbook_name(project.folder, path.absolute()) for path in request.playbooks]
-        self._survey = survey = Survey(
-            project, setup.vault, request.plugins, request.settings, request.timeout_s
+        options = SurveyOptions(
+            project=project,
+            vault=setup.vault,
+            plugins=request.plugins,
+            settings=request.settings,
+            timeout_s=request.timeout_s,
+            playbooks=names,
+            with_problems=self._state.playbooks_with_problems(),
         )
-        await survey.run(opened, names, self._state.playbooks_with_problems())
-        self._survey = None
-        self._remove_old_passes(survey.run_ids)
-        if survey.is_stopped:
+        would_alert = partial(self._state.would_alert, alert_after=config.alert_after)
+        outcomes = await self._schedule.make_pass(opened, options, would_alert)
+        shared = self._schedule.shared
+        self._remove_old_passes()
+        if shared.is_stopped:
             return None
 
         now = time.time()
-        still_open = {host.name for host in opened if config.is_open(host.name, host.groups, now)}
+        observations = {name: each.news for name, each in outcomes.items() if each.news}
+        for host in hosts:
+            if host.name not in outcomes or not config.is_open(host.name, host.groups, now):
+                outcomes[host.name] = Outcome("closed")
         report = PassReport(
             at=timestamp(now),
-            targets=[_report(host.name, survey, is_open=host.name in still_open) for host in hosts],
-            errors=[*self._errors, *survey.errors],
-            behind=_behind(survey),
+            targets=[_report(host.name, outcomes[host.name]) for host in hosts],
+            errors=[*self._errors, *dict.fromkeys(shared.errors)],
+            behind=_behind(observations),
         )
-        self._errors = []
-        self._record(hosts, survey, report, now)
+        self._errors, shared.errors = [], []
+        self._record(hosts, observations, report, now)
         self._save(report)
         await asyncio.gather(*(self._deliver(name, report) for name in self._state.outbox))
         # A watcher that cannot do its job must look dead.
@@ -281,7 +291,11 @@ class Watcher:
         return report
 
     def _record(
-        self, hosts: Sequence[Host], survey: Survey, report: PassReport, now: float
+        self,
+        hosts: Sequence[Host],
+        observations: dict[str, Observation],
+        report: PassReport,
+        now: float,
     ) -> None:
         """Count the pass for the alerts."""
         project = self._setup.project
@@ -292,7 +306,6 @@ class Watcher:
         self._has_made_pass = True
 
         closed = {target.name for target in report.targets if target.status == "closed"}
-        observations = dict(survey.observations)
         for target in report.targets:
             if target.status == "closed":
                 observations.pop(target.name, None)
@@ -340,8 +353,11 @@ class Watcher:
             report.errors.append(f"the message for {name} is kept for the next pass: {error}")
             self._save(report)
 
-    def _remove_old_passes(self, run_ids: Collection[str]) -> None:
+    def _remove_old_passes(self) -> None:
         """Keep the records of this pass, and of the last one, which a console may be reading."""
+        shared = self._schedule.shared
+        run_ids = [*shared.run_ids, *(engine.run_id for engine in shared.engines)]
+        shared.run_ids = []
         if not run_ids:
             return
         kept, self._last_runs = {*run_ids, *self._last_runs}, [*run_ids]

@@ -79,7 +79,7 @@ class Barriers:
 
 def barriers_for(plans: Sequence[TargetPlan]) -> Barriers:
     """Create the barriers. A target counts as having passed those that are not in its plan."""
-    barriers = Barriers(plan.host.name for plan in plans)
+    barriers = Barriers(plan.host.name for plan in plans if not plan.in_pass)
     keys = {task.key for plan in plans for task in plan.tasks if task.barrier}
     for plan in plans:
         for key in keys.difference(task.key for task in plan.tasks):

@@ -66,15 +66,38 @@ def connection_limiter(count: int) -> CapacityLimiter:
     return CapacityLimiter(count * _CONNECTIONS_PER_SLOT if count > 1 else 1)
 
 
+class SlotPool:
+    """The slots of one run, or of several that share a concurrency. See :class:`Slot`."""
+
+    def __init__(self, concurrency: int, max_hold_s: float | None = None) -> None:
+        self.concurrency = concurrency
+        self._max_hold_s = max_hold_s
+        self._running = CapacityLimiter(max(1, concurrency))
+        self._connections = connection_limiter(max(1, concurrency))
+
+    def slot(self, *, strict: bool) -> Slot:
+        return Slot(self._running, self._connections, strict=strict, max_hold_s=self._max_hold_s)
+
+
 class Slot:
     """One target's share of the run's concurrency, as an async context manager.
 
     A target holds a ``connections`` slot from the start, and a ``running`` slot from its first
     task. There are more of the former, because connecting is mostly waiting. With ``strict`` it
-    holds a ``running`` slot throughout, which preserves the order of targets.
+    holds a ``running`` slot throughout, which preserves the order of targets. After
+    ``max_hold_s`` it goes on without its slots, so that targets that hang cannot use them all up.
     """
 
-    def __init__(self, running: Limiter, connections: Limiter, *, strict: bool = False) -> None:
+    def __init__(
+        self,
+        running: Limiter,
+        connections: Limiter,
+        *,
+        strict: bool = False,
+        max_hold_s: float | None = None,
+    ) -> None:
+        self._max_hold_s = max_hold_s
+        self._expiry: asyncio.TimerHandle | None = None
         self._running = running
         self._connections = connections
         self._strict = strict
@@ -83,7 +106,8 @@ class Slot:
 
     async def __aenter__(self) -> Slot:
         await (self._running if self._strict else self._connections).acquire()
-        self._holds_running = self._strict
+        if self._strict:
+            self._begin_running()
         self._holds_connection = not self._strict
         return self
 
@@ -117,10 +141,17 @@ class Slot:
                 await self._connections.acquire(resuming=True)
                 self._holds_connection = True
             await self._running.acquire(resuming=True)
-            self._holds_running = True
+            self._begin_running()
+
+    def _begin_running(self) -> None:
+        self._holds_running = True
+        if self._max_hold_s is not None:
+            self._expiry = asyncio.get_running_loop().call_later(self._max_hold_s, self.release)
 
     def release(self) -> None:
         """Release all held slots."""
+        if self._expiry is not None:
+            self._expiry.cancel()
         if self._holds_connection:
             self._holds_connection = False
             self._connections.release()

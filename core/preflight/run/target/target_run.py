@@ -6,7 +6,8 @@
 A rollout visits the target twice, and holds no connection in between. The first visit has a silent
 check in place of the tasks, and is the only one if the target is up to date. So has the apply of a
 target that must not be changed, because a warning about it is set to ``error``. A plain apply that
-may bring a held change also begins with that check.
+may bring a held change also begins with that check. In a pass of ``watch``, health comes right
+after the login, so that no task can hold it up.
 """
 
 from __future__ import annotations
@@ -114,6 +115,8 @@ class TargetRun:
         self, context: TargetContext, slot: Slot, barriers: BarrierGroup, *, is_first: bool
     ) -> Ending | None:
         plan, report, turn = self._plan, self.report, self._turn
+        if plan.in_pass and not context.warning_gate.target_error(self.name):
+            await self._evaluate_health(context, "after")
         if refusal := await self._refusal(context):
             return refusal
 
@@ -291,6 +294,8 @@ class TargetRun:
     ) -> HealthChecked | None:
         if not self._plan.health:
             return None
+        if self._plan.in_pass and phase in self.health:  # it was judged ahead of the tasks
+            return self.health[phase]
         try:
             async with context.control.scope(self.name):
                 if has_new_facts:
