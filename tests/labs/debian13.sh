@@ -7,7 +7,7 @@ packages=(
   openssh-server sudo sudo-rs rust-coreutils dbus dbus-user-session iproute2 procps curl
   gnome-shell dconf-cli gjs pipewire wireplumber
   gstreamer1.0-tools gstreamer1.0-pipewire gstreamer1.0-plugins-good
-  labwc xwayland grim wlopm wlr-randr x11-xserver-utils libgl1-mesa-dri
+  labwc xwayland grim libjpeg-turbo-progs wlopm wlr-randr x11-xserver-utils libgl1-mesa-dri
   chromium firefox-esr fonts-dejavu-core
 )
 lab=${PREFLIGHT_LABS:-$HOME/.cache/preflight-labs}/debian13

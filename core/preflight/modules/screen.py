@@ -13,18 +13,17 @@ The task changes nothing, and is meant for [health checks](../../guides/health.m
 
 ## What fails
 
-A blank screen always fails. That is a screen of any single colour, apart from a thin edge and a
+A blank screen always fails: any single colour, apart from a thin edge and a
 pointer.
 
 A browser's error page is not blank, but it is nearly empty. So use `min_content: 5%` for a page or
 film that fills the screen. The smaller the screen, the more of it an error page covers: Firefox's
 reaches 7% at 800x480. With Firefox, or on a small or scaled screen, use `min_content: 10%`.
 
-An exhibit that shows only a logo or a line of text would also stay below these values, so test it
-with `like` instead. When the task fails, it reports the value that it measured.
+A lone logo or line of text also stays below these values, so test it with `like`. A failure reports
+the measured value.
 
-Players go black between clips, so the task fails only if every captured frame is bad. It stops
-capturing at the first good frame.
+Players go black between clips, so the task passes at the first good frame.
 
 With `motion`, the picture must change three times. That catches a player that freezes just after
 starting. The first change must come within `frames` captures. For slides that last 20 seconds, use
@@ -38,7 +37,7 @@ the picture from `.preflight/screenshots` to the playbook's folder, because the 
 replaces it.
 
 `like` compares only the layout and rough colours, and passes at a resemblance of 45%. A pointer, a
-clock or a pressed button does not fail the comparison. Another page or a moving logo does. List a
+clock or a pressed button does not fail it. Another page or a moving logo does. List a
 picture for each resolution, and for each page that a visitor may leave open. A new design needs a
 new picture.
 
@@ -47,20 +46,21 @@ new picture.
 The task does not notice:
 
 - wrong or outdated text, or a small dialog over the exhibit;
-- a frozen page (for an animated page, set `motion` to catch this);
+- a frozen page, unless you set `motion`;
 - a panel that is switched off or unplugged, because the picture comes from the computer;
 - one blank monitor beside another that shows something;
 - a desktop wallpaper, or an error page with a large picture, unless you set `like`.
 
 ## Capturing
 
-The target needs the same tools as for [screenshots](../../guides/fleet.md#screenshots). On Linux,
-capturing another account's session needs sudo. If a capture fails,
-so does the task, and the target's health is unknown.
+The target needs the same [tools and rights](../../guides/fleet.md#capture-methods) as for
+screenshots. If a capture fails, so does the task, and the target's health is unknown.
 
-If the target has several monitors, they are captured together as one frame. The console shows the
-latest frame. During a [rollout](../../guides/waves.md#in-the-console), a thumbnail is also saved in
-the run's record.
+A frame above 0.4 MB travels as a JPEG of full size, if the target can make a smaller one. That
+page gives the bytes and packages. A passing check usually takes one frame, or four with `motion`.
+
+The console shows the latest frame, and a [rollout](../../guides/waves.md#in-the-console) records a
+thumbnail.
 """
 
 from __future__ import annotations
@@ -261,7 +261,7 @@ def _read_picture(name: str, path: Path) -> _Picture:
 async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Picture]) -> _Frame:
     try:
         with bind_kill_event(ctx.scope.kill):
-            data = await capture(ctx.target, display=display, become=ctx.become)
+            data = await capture(ctx.target, display=display, become=ctx.become, allow_jpeg=True)
         return await asyncio.to_thread(_measure, data, pictures, ctx)
     except PreflightError as exc:
         # As a timeout, it would be a finding about the screen.

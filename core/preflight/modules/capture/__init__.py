@@ -13,28 +13,41 @@ from preflight.interfaces.target import Become, ExecResult, Target
 from preflight.modules.capture.blocks import unless_blocked
 
 MAX_BYTES = 32 * 1024 * 1024
+# JPEG blurs text, which would add content to an error page. Such pages are far smaller than this.
+JPEG_ABOVE_BYTES = 400_000
 _NO_ACCESS = 3  # an exit code of capture.sh
 
 
 async def capture(
-    target: Target, *, display: str = "", become: Become | None = None, retry_blocked: bool = False
+    target: Target,
+    *,
+    display: str = "",
+    become: Become | None = None,
+    retry_blocked: bool = False,
+    allow_jpeg: bool = False,
 ) -> bytes:
     """Return the target's screen as PNG or gzipped XWD. Raises :class:`PreflightError`.
 
     ``become``, by default root, is used only for a Linux session that the login cannot read.
     A ``display`` that ends in ``.png`` is a file on the target, which stands for its screen.
     ``retry_blocked`` tries even if antivirus software has recently blocked a capture.
+    With ``allow_jpeg``, a frame above ``JPEG_ABOVE_BYTES`` comes as a JPEG of full size, if the
+    target can make one and it is smaller. The choice depends only on the picture, so a frozen
+    screen always decodes to the same pixels.
     """
     if display.endswith(".png"):
         return await target.get_file(display, limit_bytes=MAX_BYTES)
+    env = {"PREFLIGHT_JPEG_ABOVE": str(JPEG_ABOVE_BYTES if allow_jpeg else 0)}
     if target.info.family == "windows":
-        return await unless_blocked(target, lambda: _capture_windows(target), retry=retry_blocked)
+        return await unless_blocked(
+            target, lambda: _capture_windows(target, env), retry=retry_blocked
+        )
     if target.info.family != "linux":
         raise TargetError(
             f"screenshots are not supported on {target.info.family}, only on Windows and Linux",
             Reason.UNSUPPORTED_ON_RUNTIME,
         )
-    env = {"PREFLIGHT_DISPLAY": display, "PREFLIGHT_GNOME_JS": _read("gnome.js")}
+    env |= {"PREFLIGHT_DISPLAY": display, "PREFLIGHT_GNOME_JS": _read("gnome.js")}
     result = await _run(target, "capture.sh", env)
     if result.exit_code == _NO_ACCESS and target.account.uid != 0:
         try:
@@ -47,8 +60,8 @@ async def capture(
     return _output(result)
 
 
-async def _capture_windows(target: Target) -> bytes:
-    result = await _run(target, "capture.ps1")
+async def _capture_windows(target: Target, env: dict[str, str]) -> bytes:
+    result = await _run(target, "capture.ps1", env)
     try:
         image = base64.b64decode(_output(result))
     except binascii.Error as exc:
@@ -59,7 +72,7 @@ async def _capture_windows(target: Target) -> bytes:
 
 
 async def _run(
-    target: Target, script: str, env: dict[str, str] | None = None, become: Become | None = None
+    target: Target, script: str, env: dict[str, str], become: Become | None = None
 ) -> ExecResult:
     """Run a capture script, and stop it if it sends too much."""
     too_large = TargetError(f"the screenshot exceeds the limit of {MAX_BYTES >> 20} MiB")

@@ -1,10 +1,13 @@
 # Print the signed-in desktop as a base64 PNG. A remote login cannot see that desktop, so a
 # temporary scheduled task captures it in the user's session and returns it through a named pipe.
+# Unless PREFLIGHT_JPEG_ABOVE is 0, a PNG of more bytes gives way to a smaller JPEG.
 $ErrorActionPreference = 'Stop'
 $startLimitMs = 60000
+$jpegAbove = [int]$env:PREFLIGHT_JPEG_ABOVE
 
 # Return the base64 image, or "!" and an error message.
 $capture = {
+    param([int]$JpegAbove)
     $ErrorActionPreference = 'Stop'
     try {
         Add-Type -AssemblyName System.Drawing
@@ -19,9 +22,15 @@ $capture = {
         $graphics = [Drawing.Graphics]::FromImage($bitmap)
         $graphics.CopyFromScreen($left, $top, 0, 0, $bitmap.Size)
         $graphics.Dispose()
-        $png = [IO.MemoryStream]::new()
-        $bitmap.Save($png, [Drawing.Imaging.ImageFormat]::Png)
-        [Convert]::ToBase64String($png.ToArray())
+        $image = [IO.MemoryStream]::new()
+        $bitmap.Save($image, [Drawing.Imaging.ImageFormat]::Png)
+        if ($JpegAbove -and $image.Length -gt $JpegAbove) {
+            # The default quality, 75, makes up for the third that base64 adds.
+            $jpeg = [IO.MemoryStream]::new()
+            $bitmap.Save($jpeg, [Drawing.Imaging.ImageFormat]::Jpeg)
+            if ($jpeg.Length -lt $image.Length) { $image = $jpeg }
+        }
+        [Convert]::ToBase64String($image.ToArray())
     }
     catch {
         "!cannot read the desktop, which may be locked: $($_.Exception.Message)"
@@ -31,11 +40,11 @@ $capture = {
 # The task's program. Anyone may read a pipe, but only administrators and its owner may write to
 # it, so nothing is captured until the client has written a byte.
 $serve = {
-    param([string]$Name, [scriptblock]$Capture)
+    param([string]$Name, [scriptblock]$Capture, [int]$JpegAbove)
     $pipe = [IO.Pipes.NamedPipeServerStream]::new($Name, 'InOut', 1, 'Byte', 'Asynchronous')
     if ($pipe.WaitForConnectionAsync().Wait(60000) -and $pipe.ReadByte() -eq 1) {
         $writer = [IO.StreamWriter]::new($pipe)
-        $writer.WriteLine((& $Capture))
+        $writer.WriteLine((& $Capture $JpegAbove))
         $writer.Flush()
         [void]$pipe.ReadByte()
     }
@@ -57,7 +66,7 @@ function Get-ConsoleCapture {
     }
     Remove-AbandonedTasks
     $name = 'preflight-screen-' + [Guid]::NewGuid().ToString('N') + "-$PID"
-    $command = "& {$serve} '$name' {$capture}" -replace '(?m)^\s+(#.*)?'
+    $command = "& {$serve} '$name' {$capture} $jpegAbove" -replace '(?m)^\s+(#.*)?'
     $program = (Get-Process -Id $PID).Path
     $arguments = '-NoProfile -NonInteractive -EncodedCommand ' + [Convert]::ToBase64String([Text.Encoding]::Unicode.GetBytes($command))
     if ([Environment]::OSVersion.Version.Build -ge 17763) {
@@ -93,7 +102,7 @@ if ((Get-Process -Id $PID).SessionId -eq 0) {
     $result = "$(Get-ConsoleCapture)"
 }
 else {
-    $result = & $capture
+    $result = & $capture $jpegAbove
 }
 if ($result.StartsWith('!')) {
     [Console]::Error.WriteLine($result.Substring(1))

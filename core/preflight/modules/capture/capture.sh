@@ -1,5 +1,6 @@
 # Write the screen to stdout, as PNG or as gzipped XWD. PREFLIGHT_DISPLAY may name the display.
 # PREFLIGHT_GNOME_JS holds the text of gnome.js.
+# Unless PREFLIGHT_JPEG_ABOVE is 0, a frame of more bytes gives way to a smaller JPEG.
 # Exit with 3 if root may find a session that this account cannot read, and otherwise fail with 4.
 
 has() { command -v "$1" >/dev/null 2>&1; }
@@ -62,6 +63,22 @@ owners_process() {
 # A compositor that has crashed leaves its socket behind.
 is_listening() { grep -qsF "${path%/}/$display" /proc/net/unix; }
 
+# Whether the command line $1 writes more than $2 bytes. It is cut off there, to save time.
+writes_more_than() { [ "$(in_session sh -c "$1" | head -c "$(($2 + 1))" | wc -c)" -gt "$2" ]; }
+
+# Send a JPEG and exit, if that pays. $1 and $2 are command lines that capture without and with loss.
+# After any failure this returns, and the lossless capture either works or explains the cause.
+try_jpeg() {
+  [ "$PREFLIGHT_JPEG_ABOVE" -gt 0 ] && writes_more_than "$1" "$PREFLIGHT_JPEG_ABOVE" || return
+  # No picture may be stored on the target, so it waits in a variable. A "!" marks a failure.
+  jpeg=$({ { in_session sh -c "$2" || echo ! >&8; } | base64 -w 0; } 8>&1)
+  case $jpeg in '' | *!*) return ;; esac
+  bytes=$((${#jpeg} * 3 / 4))
+  [ "$bytes" -le "$PREFLIGHT_JPEG_ABOVE" ] || writes_more_than "$1" "$bytes" || return
+  printf %s "$jpeg" | base64 -d
+  exit
+} 2>/dev/null
+
 # The next two functions exit after a capture. Otherwise they set $cause, if the session still runs.
 capture_gnome() {
   has gjs || fail 4 "gjs is missing: install it to capture GNOME"
@@ -74,6 +91,11 @@ capture_gnome() {
 }
 
 capture_wlroots() {
+  if has cjpeg; then
+    try_jpeg 'grim -' 'grim -t ppm - | cjpeg -baseline -optimize -quality 90'
+  elif grim -t jpeg -h >/dev/null 2>&1; then # fails if grim was built without JPEG, as on Debian
+    try_jpeg 'grim -' 'grim -t jpeg -q 90 -'
+  fi
   { error=$(in_session grim - 2>&1 >&9); } 9>&1 && exit
   is_listening || return
   if owners_process kwin_wayland >/dev/null; then
@@ -116,6 +138,11 @@ while IFS='|' read -r display owner path; do
     :*)
       [ "$display" = "${main_x:-$display}" ] || continue
       has xwd || fail 4 "xwd is missing: install x11-apps (Debian, Ubuntu) or xwd (Fedora)"
+      if has xwdtopnm && has pnmtojpeg; then
+        # The header has stray bytes. If they counted, a frozen frame could switch formats and "move".
+        try_jpeg 'xwd -root -silent | tail -c +4096 | gzip' \
+          'xwd -root -silent | xwdtopnm | pnmtojpeg -optimize -quality=90'
+      fi
       # A trial run, because the pipe below hides the exit status of xwd.
       if error=$(in_session xwd -root -silent 2>&1 >/dev/null); then
         in_session xwd -root -silent | gzip

@@ -1,4 +1,4 @@
-// Write all of GNOME's monitors to stdout as one PNG. capture.sh runs this with gjs.
+// Write all of GNOME's monitors to stdout as one PNG or JPEG. capture.sh runs this with gjs.
 //
 // GNOME Shell reserves its screenshot interface for its own programs. So this works as the shell's
 // screen recorder does, with the same packages: Mutter casts the desktop to PipeWire, and GStreamer
@@ -10,6 +10,7 @@ const CAST = "org.gnome.Mutter.ScreenCast", CAST_PATH = "/org/gnome/Mutter/Scree
 const DISPLAY = "org.gnome.Mutter.DisplayConfig", DISPLAY_PATH = "/org/gnome/Mutter/DisplayConfig";
 const PHYSICAL_LAYOUT = 2;
 const PATIENCE_S = 15;
+const JPEG_ABOVE = Number(GLib.getenv("PREFLIGHT_JPEG_ABOVE"));
 const PACKAGES = { // on Debian and on Fedora
   pipewiresrc: ["gstreamer1.0-pipewire", "pipewire-gstreamer"],
   videoconvert: ["gstreamer1.0-plugins-base", "gstreamer1-plugins-base"],
@@ -89,20 +90,42 @@ function startCast(width, height) {
   return node;
 }
 
-function writeFrame(Gst, node) {
+function takePng(Gst, node) {
   // If the cast ends early, PipeWire must not connect another source, such as a camera.
   const onlyThisNode = "props,node.dont-fallback=true,node.dont-reconnect=true";
   const pipeline = Gst.parse_launch(
     `pipewiresrc path=${node} stream-properties="${onlyThisNode}" ! videoconvert ` +
-    "! video/x-raw,format=RGB ! pngenc snapshot=true ! fdsink sync=false");
+    "! video/x-raw,format=RGB ! pngenc snapshot=true ! fakesink name=sink sync=false");
   // If nothing connects the node, starting blocks for PipeWire's own time limit of 30 seconds.
   const deadline = GLib.get_monotonic_time() + PATIENCE_S * GLib.USEC_PER_SEC;
   pipeline.set_state(Gst.State.PLAYING);
   const timeLeft = Math.max(0, deadline - GLib.get_monotonic_time()) * Gst.USECOND;
   const end = pipeline.get_bus().timed_pop_filtered(timeLeft, Gst.MessageType.EOS | Gst.MessageType.ERROR);
   if (!end) fail("PipeWire delivered no picture: is wireplumber running?");
+  const sample = pipeline.get_by_name("sink").last_sample; // stopping clears it
   pipeline.set_state(Gst.State.NULL);
   if (end.type == Gst.MessageType.ERROR) throw end.parse_error()[0];
+  if (!sample) fail("GNOME ended the capture without a picture");
+  const png = sample.get_buffer();
+  return png.extract_dup(0, png.get_size());
+}
+
+// Return a JPEG if that pays, or else the PNG. GNOME Shell itself depends on GdkPixbuf.
+function shrink(png) {
+  if (!JPEG_ABOVE || png.length <= JPEG_ABOVE) return png;
+  try {
+    const stream = Gio.MemoryInputStream.new_from_bytes(new GLib.Bytes(png));
+    const pixels = imports.gi.GdkPixbuf.Pixbuf.new_from_stream(stream, null);
+    const [, jpeg] = pixels.save_to_bufferv("jpeg", ["quality"], ["90"]);
+    return jpeg.length < png.length ? jpeg : png;
+  } catch {
+    return png;
+  }
+}
+
+function writeToStdout(bytes) {
+  const UnixOutputStream = Gio.UnixOutputStream ?? imports.gi.GioUnix.OutputStream; // moved in GLib 2.80
+  new UnixOutputStream({ fd: 1, close_fd: false }).write_all(bytes, null);
 }
 
 function explain(error) {
@@ -119,7 +142,8 @@ function explain(error) {
 try {
   const Gst = loadGStreamer();
   expectScreenOn();
-  writeFrame(Gst, startCast(...desktopSize()));
+  const png = takePng(Gst, startCast(...desktopSize()));
+  writeToStdout(shrink(png));
 } catch (error) {
   fail(explain(error));
 }

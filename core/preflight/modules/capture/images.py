@@ -7,6 +7,7 @@ import struct
 import zlib
 
 from PIL import Image
+from PIL.JpegImagePlugin import JpegImageFile
 from PIL.PngImagePlugin import PngImageFile
 
 from preflight.errors import TargetError
@@ -29,15 +30,18 @@ _XWD_MODES = {  # (bits per pixel, big-endian, red mask) to Pillow's raw mode
 
 
 def decode_image(data: bytes) -> Image.Image:
-    """Return the RGB pixels of a PNG or gzipped XWD file. Raises :class:`TargetError`."""
+    """Return the RGB pixels of a PNG, JPEG or gzipped XWD file. Raises :class:`TargetError`."""
     try:
         if data.startswith(b"\x1f\x8b"):
             gunzip = zlib.decompressobj(wbits=31)
             return _decode_xwd(gunzip.decompress(data, 4 * MAX_PIXELS + 65536))
-        png = PngImageFile(io.BytesIO(data))
-        _check_size(*png.size)
-        png.info.clear()  # keep none of the target's metadata
-        return png.convert("RGB")
+        reader = JpegImageFile if data.startswith(b"\xff\xd8") else PngImageFile
+        image = reader(io.BytesIO(data))
+        _check_size(*image.size)
+        if image.info.get("progressive"):  # its scans are unlimited, and each takes time to decode
+            raise ValueError("a progressive JPEG")
+        image.info.clear()  # keep none of the target's metadata
+        return image.convert("RGB")
     except (OSError, SyntaxError, ValueError, OverflowError, struct.error, zlib.error) as exc:
         raise TargetError(f"the target sent an invalid image: {exc}") from exc
 

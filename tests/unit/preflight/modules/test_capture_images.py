@@ -16,6 +16,12 @@ def png():
     return file.getvalue()
 
 
+def jpeg(**options):
+    file = io.BytesIO()
+    Image.new("RGB", (8, 8), "red").save(file, "JPEG", **options)
+    return file.getvalue()
+
+
 def xwd(pixel, *, order=0, red=0xFF0000, width=1):
     header = [100, 7, 2, 24, width, 1, 0, order, 32, 0, 32, 8 * len(pixel), 4, 4, red, *[0] * 10]
     return struct.pack(">25I", *header) + pixel.ljust(4)
@@ -36,15 +42,22 @@ def test_decodes_each_x11_pixel_format(dump):
     assert images.decode_image(gzip.compress(dump)).getcolors() == [(1, (255, 0, 0))]
 
 
+def test_refuses_a_progressive_jpeg():
+    with pytest.raises(TargetError, match="progressive"):
+        images.decode_image(jpeg(progressive=True))
+
+
 def test_refuses_too_many_pixels(monkeypatch):
     monkeypatch.setattr(images, "MAX_PIXELS", 63)
-    for data in (png(), gzip.compress(xwd(bytes(4), width=64))):
+    for data in (png(), jpeg(), gzip.compress(xwd(bytes(4), width=64))):
         with pytest.raises(TargetError, match="63 pixels"):
             images.decode_image(data)
 
 
 @pytest.mark.parametrize(
-    ("data", "pack"), [(png(), bytes), (xwd(bytes(4)), gzip.compress)], ids=["png", "xwd"]
+    ("data", "pack"),
+    [(png(), bytes), (jpeg(), bytes), (xwd(bytes(4)), gzip.compress)],
+    ids=["png", "jpeg", "xwd"],
 )
 def test_damaged_data_fails_only_its_target(data, pack):
     rng, failures = random.Random(1), 0
