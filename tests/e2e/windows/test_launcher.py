@@ -7,9 +7,10 @@ import socket
 import threading
 import time
 import uuid
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
+import psutil
 import pytest
 
 from tests.support.folders import write_tree
@@ -26,6 +27,8 @@ pytestmark = [pytest.mark.timeout(900), pytest.mark.xdist_group("launcher")]
 WINDOW = b"""
 import ctypes, os, signal, sys, time
 user32, (name, size, *kind) = ctypes.windll.user32, sys.argv[1:]
+def say(text):  # in one write, unlike print, because several programs share the log
+    os.write(1, f"{name} {text}{os.linesep}".encode())
 def create(kind, style, size, parent=0, id=0):
     return user32.CreateWindowExW(0, kind, name, style, 0, 0, size, size, parent, id, None, None)
 window = create("#32770" if kind else "STATIC", 0xC80000, int(size))
@@ -41,10 +44,10 @@ while not os.path.exists(name + ".end"):
     if os.path.exists(name + ".minimise"):
         os.remove(name + ".minimise")
         user32.ShowWindow(window, 6)
-        print(name, "is minimised")
+        say("is minimised")
         was_minimised = True
     elif was_minimised and not (was_minimised := user32.IsIconic(window)):
-        print(name, "is back")
+        say("is back")
     if os.path.exists(name + ".ghost"):  # Windows hides a hung window, and shows a copy
         os.remove(name + ".ghost")
         signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -54,7 +57,7 @@ while not os.path.exists(name + ".end"):
     if not user32.IsWindow(window):
         sys.exit()
     if not had_focus and (had_focus := user32.GetForegroundWindow() == window):
-        print(name, "has the focus")
+        say("has the focus")
     time.sleep(0.05)
 with open(name + ".end") as file:
     code = int(file.read())
@@ -62,6 +65,7 @@ os.remove(name + ".end")
 print("last words of", name, chr(0x2713), end="")
 os._exit(code)
 """
+PAGE = b"import os; print('fresh:', 'PREFLIGHT_FRESH_PAGE' in os.environ)" + WINDOW
 
 
 class Exhibit(WineApp):
@@ -78,7 +82,8 @@ class Exhibit(WineApp):
         settings |= {"folder": "C:/Show", "command": command, "args": args}
         files = {"settings.json": json.dumps(settings).encode(), "log/show.log": b""}
         if age_s:
-            files["log/first-start"] = f"{request} {int(time.time()) - age_s}".encode()
+            occasion = request + self.wait_status()["token"]
+            files["log/first-start"] = f"{occasion} {int(time.time()) - age_s}".encode()
         write_tree(self.folder, files)
         (self.folder / "held").unlink()
 
@@ -87,6 +92,13 @@ class Exhibit(WineApp):
         self.close()  # a running batch file would go on in the new one
         (self.dest / "start.bat").write_text(f"@echo off\n{text}\n", newline="\r\n")
         self.start("start.bat", **settings)
+
+    def start_beside_helper(self, **settings):
+        """Leave the window "show" and a program without one behind, as a browser's script does."""
+        helper = f'start /b {self.wine.python_exe} -c "import time; time.sleep(900)"'
+        self.start_batch(helper, "start /b WINDOW show 200", **settings)
+        self.wait_for("cmd ended")
+        self.wait_for("has a window")
 
     def end(self, name, code):
         (self.dest / "code").write_text(str(code))
@@ -105,6 +117,26 @@ class Exhibit(WineApp):
         wait_until(matches, lambda: f"{status}\n{self.log()}\n{self.screen}", TIMEOUT_S)
         return status
 
+    def processes(self, *last_words):
+        found = []
+        for process in self.wine.processes():
+            with suppress(psutil.Error):
+                if " ".join(process.cmdline()).strip().endswith(" ".join(last_words)):
+                    found.append(process)
+        return found
+
+    @contextmanager
+    def frozen_launcher(self):
+        launchers = self.processes("preflight-app.ps1", "run", "show")
+        assert launchers
+        for process in launchers:
+            process.suspend()
+        try:
+            yield
+        finally:
+            for process in launchers:
+                process.resume()
+
     def control(self, *args):
         return self.wine.run("cmd", "/c", "preflight-app", *args, "2>&1").stdout
 
@@ -114,8 +146,8 @@ def app(tmp_path_factory):
     prefix = tmp_path_factory.mktemp("launcher") / "prefix"
     with x_server(":94", "640x480"), wine_prefix(prefix, DISPLAY=":94") as wine:
         faults = {"Splash": 0, "Fault": 1, "Window": 6, "ProbeFail": 3, "SlowStart": 900}
-        app = Exhibit(wine, {}, Healthy=0, Server=1, Probe=1, Answer=3, **faults)
-        write_tree(app.dest, {"window.py": WINDOW})
+        app = Exhibit(wine, {}, Healthy=0, Server=8, IdleEnd=1, Probe=1, Answer=3, **faults)
+        write_tree(app.dest, {"window.py": WINDOW, "page.py": PAGE})
         write_tree(app.folder, {"held": b""})
         with app.launcher():
             yield app
@@ -137,6 +169,31 @@ def test_after_the_first_hour_only_a_second_crash_is_unhealthy(app):
     assert app.wait_status(token="font-1", crashes=0)["unhealthyUntil"] == 0
     app.end("show", 7)  # in a new first hour
     assert app.wait_status(crashes=1)["unhealthyUntil"]
+
+
+def test_crash_from_just_before_a_repair_does_not_count(app):
+    app.start(app.wine.python_exe, "window.py", "show", "200")
+    app.wait_for("has a window")
+    assert app.processes("show", "200")
+    with app.frozen_launcher():  # so it finds the crash and the repair at the same look
+        app.end("show", 7)
+        wait_until(lambda: not app.processes("show", "200"), app.log, TIMEOUT_S)
+        write_tree(app.folder.parent, {"changed": b"font-2\n"})
+    app.wait_for("has a window", 2)
+    status = app.wait_status(token="font-2")
+    assert (status["crashes"], status["forgiven"], status["unhealthyUntil"]) == (0, 1, 0)
+
+
+def test_window_that_was_lost_before_a_repair_does_not_count(app):
+    app.start_beside_helper()
+    app.end("show", 0)
+    app.wait_for("python ended")
+    write_tree(app.folder.parent, {"changed": b"font-3\n"})
+    app.wait_for("has a window", 2)
+    status = app.wait_status(token="font-3")
+    assert (status["crashes"], status["forgiven"], status["unhealthyUntil"]) == (0, 1, 0)
+    app.end("show", 0)
+    app.wait_status(crashes=1, cause="its window closed")
 
 
 def test_exhibit_gets_the_focus_and_is_restarted_beside_a_helper_and_its_script(app):
@@ -236,24 +293,35 @@ sys.exit(0 if os.path.exists(sys.argv[1]) else 4)
     assert app.wait_status(phase="loading")["crashes"] == 1
 
 
-def test_url_answers_with_a_status_below_400(app):
+@contextmanager
+def web_server(status):
+    """Yield a server that answers every request with its ``status``."""
+
     class Handler(BaseHTTPRequestHandler):
-        status = 503
+        timeout = 1
 
         def do_GET(self):
-            self.send_response(Handler.status)
+            self.send_response(server.status)
             self.send_header("Location", "/nowhere")
             self.end_headers()
 
     with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.status, server.address = status, f"127.0.0.1:{server.server_port}"
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        url = f"http://127.0.0.1:{server.server_port}/ready"
+        try:
+            yield server
+        finally:
+            server.shutdown()
+
+
+def test_url_answers_with_a_status_below_400(app):
+    with web_server(503) as server:
+        url = f"http://{server.address}/ready"
         app.start(app.wine.python_exe, "window.py", "show", "200", wait_for=url, probe=url)
         app.wait_status(phase="waiting", detail=f"waits for {url} (HTTP status 503)")
-        Handler.status = 302
+        server.status = 302
         app.wait_status(phase="running")
         app.close()
-        server.shutdown()
 
 
 def test_log_has_the_last_lines_of_a_program_that_buffers(app):
@@ -362,3 +430,49 @@ def test_browser_waits_for_its_server_and_restarts_when_that_comes_late(app):
         app.wait_for("has a window", 2)
     assert app.wait_status(phase="running")["crashes"] == 0
     assert app.log().count("waiting for") == 1
+
+
+@pytest.mark.parametrize("status", [502, 503, 504])
+def test_browser_keeps_its_cache_until_the_site_behind_a_gateway_is_back(app, status):
+    with web_server(status) as server:
+        page = f"http://{server.address}/?key=hunter2"
+        app.start(app.wine.python_exe, "page.py", "page", "200", page=page)
+        app.wait_status(detail=f"waits for {server.address} (HTTP status {status})")
+        app.wait_for("has a window")
+        server.status = 200
+        app.wait_for("has a window", 2)
+        app.end("page", 0)
+        app.wait_for("has a window", 3)
+    assert re.findall(r"fresh: (\w+)", app.log()) == ["False", "True", "False"]
+    assert app.wait_status()["crashes"] == 0
+    assert "hunter2" not in app.log()
+
+
+@pytest.mark.parametrize(("scheme", "status"), [("http", 401), ("http", 500), ("https", 502)])
+def test_browser_does_not_wait_for_a_login_an_error_page_or_a_tls_error(app, scheme, status):
+    with web_server(status) as server:
+        page = f"{scheme}://{server.address}/"
+        app.start(app.wine.python_exe, "window.py", "page", "200", page=page)
+        app.wait_for("has a window")
+    assert "does not answer" not in app.log()
+
+
+def test_browser_drops_its_cache_after_a_restart_but_not_at_the_sign_in(tmp_path):
+    program = "import os, time; print('fresh:', os.getenv('PREFLIGHT_FRESH_PAGE')); time.sleep(900)"
+    with wine_prefix(tmp_path / "prefix") as wine, web_server(200) as server:
+        settings = {"command": wine.python_exe, "args": ["-c", program], "page": server.address}
+        app = Exhibit(wine, settings)
+        write_tree(app.folder, {"request": b"of-yesterday"})
+        with app.launcher():
+            app.wait_for("fresh: None")
+            assert app.control("restart", "SHOW") == "SHOW is started\n"
+            app.wait_for("fresh: 1")
+
+
+def test_browser_that_closes_when_idle_has_not_crashed(app):
+    app.start_beside_helper(closes_when_idle=True)
+    app.end("show", 0)
+    app.wait_for("has a window", 2)
+    assert app.wait_status(phase="running")["crashes"] == 0
+    app.end("show", 7)
+    app.wait_status(crashes=1, cause="exit code 7")

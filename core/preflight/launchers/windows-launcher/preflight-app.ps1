@@ -46,6 +46,7 @@ $SplashSeconds = 15       # a window that lasts less may be a splash screen
 $HandoverSeconds = 60     # before the end of a command with a window, in which its successor may start
 $FaultSeconds = 10        # from a fault to the state unhealthy
 $WindowSeconds = 30       # from the end of the last window to the restart
+$IdleEndSeconds = 5       # the same for a browser that closes when it is idle
 $ProbeFailSeconds = 30    # from the first failed probe to the restart
 $HangSeconds = 60         # from a window's silence to the restart
 $ProbeSeconds = 5         # between two tries of a probe
@@ -242,6 +243,18 @@ public class AppProbe {
                     return response == null ? error.GetBaseException().Message : "HTTP status " + (int)response.StatusCode;
             }
         });
+    }
+
+    // A page's server answers if its port is open, unless it says in time that the site behind it is away.
+    // A login, a TLS error or a slow page is left to the browser.
+    public static async Task<string> AskPage(Uri port, Uri page, int seconds) {
+        Task patience = Task.Delay(1000 * (seconds - 1));  // ends before the caller gives up on this try
+        string failure = await Ask(port, seconds).ConfigureAwait(false);
+        if (failure != "") return failure;
+        Task<string> answer = Ask(page, seconds);
+        await Task.WhenAny(answer, patience).ConfigureAwait(false);
+        string[] away = { "HTTP status 502", "HTTP status 503", "HTTP status 504" };
+        return answer.IsCompleted && Array.IndexOf(away, answer.Result) >= 0 ? answer.Result : "";
     }
 
     static void Get(Uri address, int seconds) {
@@ -685,6 +698,7 @@ function New-StartInfo([string]$Folder, [string[]]$Words) {
 
 function Start-Command([hashtable]$Run, [psobject]$Settings) {
     $start = New-StartInfo $Settings.folder @($Settings.command; foreach ($word in $Settings.args) { "$word" })
+    if ($Run.needsFreshPage) { $start.EnvironmentVariables['PREFLIGHT_FRESH_PAGE'] = '1' }  # for browser.ps1
     $variables = foreach ($key in $start.EnvironmentVariables.get_Keys()) { "$key=$($start.EnvironmentVariables[$key])" }
     $line = "`"$($start.FileName)`" $($start.Arguments)".TrimEnd()
     # A shell gets plain pipes, since a table that it handed on could override the redirections in its script.
@@ -782,6 +796,7 @@ function Update-Check([hashtable]$Check) {
         $address = "$($Check.target)" -replace '^(?=\d+$)', 'localhost:' -replace '^(?!https?://)', 'tcp://'
         try {
             if ($Check.target -is [array]) { $Check.attempt = [Preflight.AppProbe]::Run((New-StartInfo $Check.folder $Check.target), $TrySeconds) }
+            elseif ($Check.page) { $Check.attempt = [Preflight.AppProbe]::AskPage($address, $Check.page, $TrySeconds) }
             else { $Check.attempt = [Preflight.AppProbe]::Ask($address, $TrySeconds) }
         }
         catch { $Check.failure = $_.Exception.GetBaseException().Message }
@@ -789,28 +804,29 @@ function Update-Check([hashtable]$Check) {
 }
 
 # Wait until a server answers, the deadline has passed or the app is not to start. Return whether it answers.
-function Wait-Server([string]$Target, [long]$Deadline) {
-    $check = New-Check $Target 1
-    $shown = $Target -replace '//[^/]*@', '//'  # without a password
+function Wait-Server([hashtable]$Check, [long]$Deadline) {
+    $shown = $Check.target -replace '//[^/]*@', '//'  # without a password
     $quietUntil = (Get-Clock) + $TrySeconds
-    while ($check -and -not $check.hasPassed) {
+    while ($Check -and -not $Check.hasPassed) {
         if ((Get-Clock) -gt $Deadline -or (Test-NewRequest) -or (Get-Obstacle)) { return $false }
-        if ($check.due -and (-not $check.attempt -or (Get-Clock) -ge $quietUntil)) {
+        if ($Check.due -and (-not $Check.attempt -or (Get-Clock) -gt $quietUntil)) {
             if (-not $Status.detail) { Write-Log "waiting for $shown" }
-            Set-Phase 'waiting' "waits for $shown ($($check.failure))"
+            Set-Phase 'waiting' "waits for $shown ($($Check.failure))"
         }
         Start-Sleep -Milliseconds 100
-        Update-Check $check
-        Update-Token
+        Update-Check $Check
+        Update-Token (Get-NewToken $Status.token)
     }
     $true
 }
 
-# Return HOST:PORT of a browser's page, if it has a server.
-function Get-PageServer([string]$Url) {
+# Return the check of a browser's page, if it has a server. The log gets only HOST:PORT, since a URL may hold a secret.
+function New-PageCheck([string]$Url, [int]$Interval) {
     $page = $null
     $Url = $Url -replace '^(?=localhost|127\.)', 'http://'
-    if ($Url -match '^https?://' -and [Uri]::TryCreate($Url, [UriKind]::Absolute, [ref]$page)) { "$($page.Host):$($page.Port)" }
+    if ($Url -match '^https?://' -and [Uri]::TryCreate($Url, [UriKind]::Absolute, [ref]$page)) {
+        (New-Check "$($page.Host):$($page.Port)" $Interval) + @{ page = $page }
+    }
 }
 
 # --- Watching one run of the app
@@ -987,6 +1003,10 @@ function Find-Fault([hashtable]$Run) {
     if (-not $windows -and $isScriptDone -and ($stepCode -or -not ($Run.programs | Where-Object { $_.Name -ne 'cmd' }))) {
         $faults.script = @{ text = 'has only its script or helpers left'; seconds = $WindowSeconds; end = @{ code = $stepCode } }
     }
+    elseif (-not $windows -and $Run.closesWhenIdle -and $Run.isPastSplash) {
+        # Edge may leave a process in the background. A crash has already been noticed by its exit code.
+        $faults.window = @{ text = 'has ended its session'; seconds = $IdleEndSeconds; end = @{ code = 0 } }
+    }
     elseif (-not $windows -and $Run.needsWindow -and -not $needNoWindow) {
         $end = if ($Run.hasCommandEnded -and -not $Run.hasLeftWindow) { @{ code = 0 } } else { @{ cause = 'its window closed' } }
         $faults.window = @{ text = 'has no window'; seconds = $WindowSeconds; end = $end }
@@ -1037,8 +1057,10 @@ function Update-Fault([hashtable]$Run, [bool]$IsPaused) {
 # Return how the app has ended: with an exit code, or with the cause of a crash. Return nothing if it is just to be closed.
 function Watch-App([hashtable]$Run) {
     while (-not (Test-NewRequest)) {
+        # Read the token before the look at the app, and act on it afterwards. In any other order, a crash
+        # from just before a repair could be noticed after the others were forgiven, and so would count.
+        $token = Get-NewToken $Status.token
         $code = Update-Process $Run
-        Update-Token
         if ($null -ne $code) { return @{ code = $code } }
         Update-Window $Run
         Update-Background $Run
@@ -1048,8 +1070,11 @@ function Watch-App([hashtable]$Run) {
             Write-Log "it $($fault.text): closing it"
             if ($fault.wasPaused) { return }  # the operator has closed it
             if ($fault.advice) { Write-Log $fault.advice }
-            return $fault.end
+            # An exhibit that was already gone at the last change has ended before it.
+            $isGone = $fault -in $Run.faults.window, $Run.faults.script
+            return $fault.end + @{ isForgiven = $isGone -and $fault.since -le $Status.changed }
         }
+        Update-Token $token
         if ($isPaused) { continue }
         Restore-Window $Run
         Update-Focus $Run
@@ -1062,15 +1087,18 @@ function Watch-App([hashtable]$Run) {
 }
 
 # Start the app once its servers answer, and return what Watch-App does.
-function Invoke-App([hashtable]$Run) {
+function Invoke-App([hashtable]$Run, [bool]$IsFreshPageDue) {
     $settings = Read-Json 'settings.json'
-    if (-not (Wait-Server $settings.wait_for ([long]::MaxValue))) { return }
-    $server = Get-PageServer $settings.page
+    if (-not (Wait-Server (New-Check $settings.wait_for 1) ([long]::MaxValue))) { return }
+    $server = New-PageCheck $settings.page 1
     if (-not (Wait-Server $server ((Get-Clock) + $ServerSeconds))) {
         if ((Test-NewRequest) -or (Get-Obstacle)) { return }
-        Write-Log "$server does not answer: starting the browser without it"  # it may have a proxy or a copy of the page
-        $Run.missingServer = New-Check $server $ProbeSeconds
+        Write-Log "$($server.target) does not answer: starting the browser without it"  # it may have a proxy or a copy of the page
+        $Run.missingServer = New-PageCheck $settings.page $ProbeSeconds
     }
+    # While the server is away, the browser's cache may hold the only copy of the page.
+    $Run.needsFreshPage = $IsFreshPageDue -and $server.hasPassed
+    $Run.closesWhenIdle = $settings.closes_when_idle
     $Run.probe = New-Check $settings.probe $ProbeSeconds $settings.folder
     $Status.started = Get-Clock
     $null = Get-FirstStart
@@ -1092,9 +1120,10 @@ function Get-FirstStart {
 }
 
 # Rule 4: after a change of the machine, forget the crashes and the delay that they have caused.
-function Update-Token {
-    if ($token = Get-NewToken $Status.token) {
-        $Status.token, $Status.changed, $Status.cause = $token, (Get-Clock), $null
+function Update-Token([string]$NewToken) {
+    if ($NewToken) {
+        $Status.token, $Status.changed, $Status.cause = $NewToken, (Get-Clock), $null
+        if ($Status.phase -eq 'unhealthy') { $Status.phase = 'faulty' }  # the change may have cured it
         $Status.forgiven += $Status.crashes
         $Status.crashes = $Status.unhealthyUntil = $Status.endings = $Status.delay = $Status.due = 0
         $null = Get-FirstStart
@@ -1117,7 +1146,8 @@ function Add-End([hashtable]$End) {
     $cause = if ($End.code) { Format-ExitCode $End.code } else { $End.cause }
     $isBrief = $End -and -not $cause -and $uptime -lt $HealthySeconds
     $Status.endings, $Status.endedAfter = $(if ($isBrief) { $Status.endings + 1 } else { 0 }), $uptime
-    if ($cause) {
+    if ($cause -and $End.isForgiven) { $Status.forgiven++ }
+    elseif ($cause) {
         $isFirstHour = [DateTimeOffset]::UtcNow.ToUnixTimeSeconds() - (Get-FirstStart) -lt $HourSeconds
         $isRepeated = $Status.crashes -and $now - $Status.crashed -lt $HourSeconds
         if (($isFirstHour -or $isRepeated) -and $now -ge $Status.excusedUntil) { $Status.unhealthyUntil = $now + $HourSeconds }
@@ -1128,27 +1158,29 @@ function Add-End([hashtable]$End) {
 }
 
 # Keep the app running until the next request, which begins the count of crashes anew. $Killed tells whether it had
-# to be killed for this request, and the result does for the next.
-function Invoke-Request([bool]$Killed, [long]$ExcusedUntil) {
+# to be killed for this request, and the result does for the next. After a request, unlike a sign-in, a browser
+# is due to drop its cache once.
+function Invoke-Request([bool]$Killed, [long]$ExcusedUntil, [bool]$IsFreshPageDue) {
     $Status = @{
         format = 2; request = Read-File 'request'; token = "$(Get-NewToken)"; killed = $Killed; excusedUntil = $ExcusedUntil
         started = Get-Clock; changed = 0; crashes = 0; forgiven = 0; unhealthyUntil = 0; endings = 0; delay = 0; due = 0
     }
     Set-Phase 'waiting'
     while ((Test-File 'settings.json') -and -not (Test-NewRequest)) {
-        Update-Token
+        Update-Token (Get-NewToken $Status.token)
         if ((Get-Obstacle) -or (Get-Clock) -lt $Status.due) {
             Start-Sleep -Milliseconds 250
             continue
         }
         $run = @{ processes = @{}; windows = @{}; faults = @{}; readers = @() }
-        try { $end = Invoke-App $run }
+        try { $end = Invoke-App $run $IsFreshPageDue }
         catch {
             $failure = $_.Exception.GetBaseException()
             $hint = $StartHints[[int]$failure.NativeErrorCode]
             $end = @{ cause = "cannot start: $(if ($hint) { $hint } else { $failure.Message })" }
             Write-Log $end.cause
         }
+        if ($run.needsFreshPage) { $IsFreshPageDue = $false }
         $isAsked = (Get-Obstacle) -or (Test-NewRequest)
         if (-not $isAsked) { Add-End $end }
         Set-Phase 'waiting'
@@ -1174,8 +1206,8 @@ function Invoke-Launcher {
     Import-NativeCode
     [Preflight.AppJob]::Enter()
     [Preflight.AppConsole]::AllowInterrupts()
-    $killed = Invoke-Request $false $(if (Test-SignIn) { (Get-Clock) + $SignInSeconds } else { 0 })
-    while (Test-File 'settings.json') { $killed = Invoke-Request ([bool]$killed) 0 }
+    $killed = Invoke-Request -ExcusedUntil $(if (Test-SignIn) { (Get-Clock) + $SignInSeconds } else { 0 })
+    while (Test-File 'settings.json') { $killed = Invoke-Request -Killed ([bool]$killed) -IsFreshPageDue $true }
     $lock.Dispose()
 }
 
