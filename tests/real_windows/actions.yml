@@ -41,7 +41,7 @@ tasks:
     tags: browser
     uses: preflight/windows-browser
     ignore_errors: true
-    with: {username: kiosk, url: "{{ page }}", args: [--disable-pinch]}
+    with: {username: kiosk, url: "{{ page }}", args: [--disable-pinch], idle_minutes: "{{ idle | default(0) }}"}
 
   # It has no window, and stays, to show after the restart that a sign-in starts an app.
   - name: App

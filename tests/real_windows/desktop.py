@@ -12,6 +12,7 @@ from ctypes import wintypes
 
 LOGON_WITH_PROFILE = 1
 SW_MINIMIZE, SW_RESTORE = 6, 9
+VK_SHIFT, KEY_DOWN, KEY_UP = 0x10, 0, 2
 
 
 class StartupInfo(ctypes.Structure):
@@ -77,6 +78,10 @@ class Desktop:
         user32, pid = ctypes.windll.user32, wintypes.DWORD()
         user32.GetWindowThreadProcessId(user32.GetForegroundWindow(), ctypes.byref(pid))
         return pid.value
+
+    def press_shift(self):
+        for flags in (KEY_DOWN, KEY_UP):
+            ctypes.windll.user32.keybd_event(VK_SHIFT, 0, flags, 0)
 
     def minimise_focused_window(self):
         """Return a function that tells whether the window is still minimised."""

@@ -1,4 +1,4 @@
-"""Start Edge as the standard account, on a page that reports whether it may play sound."""
+"""Start Edge as the standard account, on pages that report what it does."""
 
 import io
 import threading
@@ -13,6 +13,10 @@ PAGE = b"""<!doctype html><title>preflight</title><h1>preflight tries Edge</h1><
 new Audio("/sound").play().then(() => "playing", error => error.name)
     .then(result => fetch("/result/" + result))
 </script>"""
+COOKIE_PAGE = b"""<!doctype html><title>preflight</title><h1>preflight leaves Edge idle</h1><script>
+fetch("/result/" + (document.cookie ? "known" : "new"))
+document.cookie = "visitor=1; max-age=3600"
+</script>"""
 
 
 def edge_plays_sound_as_standard_account(trial):
@@ -26,10 +30,28 @@ def edge_plays_sound_as_standard_account(trial):
             trial.expect(set(results) == {"playing"}, f"the sound did not start: {results}")
 
 
+def idle_edge_starts_afresh_without_a_crash(trial):
+    require_desktop(trial)
+    with serving_page(COOKIE_PAGE) as (url, visits):
+        options = "actions.yml", "--tags", "browser", "-e", f"page={url}"
+        trial.apply("edge-idle", *options, "-e", "idle=1")
+        try:
+            with running_launcher(trial, "Browser"):
+                trial.wait_until(lambda: visits, "Edge has not shown the page")
+                trial.desktop.press_shift()
+                trial.wait_until(lambda: len(visits) > 1, "the start page has not returned")
+                trial.expect(set(visits) == {"new"}, "the visitor's cookie has stayed")
+                status = trial.app_status("Browser")
+                trial.expect(status.get("crashes") == 0, f"expected no crash: {status}")
+                trial.preflight("edge-idle-health", "health", "edge.yml")
+        finally:
+            trial.apply("edge-idle-off", *options)  # later steps need an Edge that stays
+
+
 @contextmanager
-def serving_page():
+def serving_page(page=PAGE):
     """Yield the page's URL, and the list that receives its results."""
-    results, files = [], {"/": ("text/html", PAGE), "/sound": ("audio/wav", _silence())}
+    results, files = [], {"/": ("text/html", page), "/sound": ("audio/wav", _silence())}
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):

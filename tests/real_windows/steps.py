@@ -238,6 +238,7 @@ STEPS = [
     apply_actions_again,
     apply_git_sync_twice,
     edge.edge_plays_sound_as_standard_account,
+    edge.idle_edge_starts_afresh_without_a_crash,
     *app_cycle.STEPS,
 ]
 RESTART = restart.restart_with_reboot_module

@@ -27,6 +27,7 @@ from tests.support.wine import wine as wine
 WINE_STEPS = [steps.become, steps.apply_bundle, steps.next_task_sees_the_new_path]
 PLANNED_STEPS = [
     edge.edge_plays_sound_as_standard_account,
+    edge.idle_edge_starts_afresh_without_a_crash,
     *app_cycle.STEPS,
     restart.app_has_started_at_sign_in,
     restart.capture_screen,

@@ -8,6 +8,7 @@ inputs:
   package: {type: string, default: "", description: "a winget package to install first, such as Google.Chrome"}
   private: {type: bool, default: false, description: "keep no history or cookies; Edge's kiosk mode is always private"}
   args: {default: [], description: a list of further flags for the browser}
+  idle_minutes: {type: int, default: 0, description: "Edge only: the minutes without input until the start page returns, up to 1440; 0 for never"}
   restart: {type: bool, default: false, description: "restart a running browser after a change, to show a new url at once"}
   folder: {type: string, default: 'C:\Program Files\Preflight Browser', description: "the folder for its settings, which only administrators should be able to write to"}
 
@@ -16,6 +17,15 @@ tasks:
     assert:
       that: args is sequence and args is not string and args is not mapping
       fail_msg: args is a list, such as [--disable-pinch, --lang=de]
+
+  - name: Check idle_minutes
+    when: idle_minutes != 0
+    assert: {that: item.valid, fail_msg: "{{ item.name }}"}
+    for_each:
+      - name: idle_minutes is a whole number from 0 to 1440
+        valid: "{{ 0 <= idle_minutes <= 1440 }}"
+      - name: idle_minutes needs Edge on Windows; set browser to edge, or remove idle_minutes
+        valid: '{{ browser == "edge" or browser is search("(?i)\\bmsedge[.]exe$") }}'
 
   - name: Install the browser
     when: package != ''
@@ -45,7 +55,7 @@ tasks:
           "url": {{ url | tojson }},
           "browser": {{ browser | tojson }},
           "private": {{ private | tojson }},
-          "args": {{ args | map('string') | list | tojson }}
+          "args": {{ ((['--kiosk-idle-timeout-minutes=' ~ idle_minutes] if idle_minutes else []) + args | map('string') | list) | tojson }}
         }
 
   # The scheduled task keeps the name that it had in release 0.4.0, so Windows starts no launcher
@@ -69,12 +79,14 @@ tasks:
       content: |
         {
           "account": {{ username | tojson }},
-          "page": {{ url | tojson }},
+          "page": {{ url | tojson }},{{ ' "closes_when_idle": true,' if idle_minutes else '' }}
           "command": "%SystemRoot%/System32/WindowsPowerShell/v1.0/powershell.exe",
           "args": ["-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass", "-File", {{ (folder ~ '/browser.ps1') | tojson }}]
         }
 
+  # Only new settings restart it, and not the scripts of a new release. So an input that is
+  # not set must leave both files of settings as earlier releases wrote them.
   - name: Restart the browser
     when: restart
-    on_change: [Write the browser settings, Launcher, Write how the browser is started, Make it an app]
+    on_change: [Write the browser settings, Make it an app]
     scheduled_task: {path: Preflight, name: Browser, state: restarted_if_running}

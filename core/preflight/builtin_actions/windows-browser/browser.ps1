@@ -16,8 +16,9 @@ if ($programs.ContainsKey($program)) {
 }
 $name = [IO.Path]::GetFileNameWithoutExtension($program)
 $data = "$env:LOCALAPPDATA\Preflight Browser\$name"
-# A server on this machine may have a new build, which the browser's cache would hide.
-if ($settings.url -match '^(https?://)?(localhost|127[.\d]+|\[::1\])([:/?]|$)') {
+# The cache would hide a new page. The launcher asks for a fresh one after "preflight-app restart", and
+# a server on this machine may have a new build at any start.
+if ($env:PREFLIGHT_FRESH_PAGE -or $settings.url -match '^(https?://)?(localhost|127[.\d]+|\[::1\])([:/?]|$)') {
     Remove-Item -LiteralPath "$data\Default\Cache" -Recurse -Force -ErrorAction SilentlyContinue
 }
 $arguments = @(
