@@ -691,6 +691,27 @@ def test_status_keeps_the_crashes_that_a_change_has_forgiven(exhibit):
     assert (status["reason"].partition(":")[0], status["is_declared"]) == ("by hand", False)
 
 
+def test_crash_just_before_a_change_does_not_count_after_it(exhibit):
+    exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"sleep 600 & wait", b"sleep 1"))
+    exhibit.deploy(state="stopped")
+    # The launcher's pause between two looks lasts while this file exists.
+    gate, paused = exhibit.home / "gate", exhibit.home / "at-gate"
+    pause = "sleep 0.1; while [ -e ~/gate ]; do touch ~/at-gate; sleep 0.05; done"
+    launcher = exhibit.folder / "local-bin/preflight-app"
+    exhibit.shorten(HEALTHY_S=0, SIGN_IN_S=0)
+    launcher.write_text(launcher.read_text().replace(" sleep 1\n    ticks", f" {pause}\n    ticks"))
+    exhibit.start_with()
+    pid = exhibit.has_run("1")
+    gate.touch()
+    wait_until(paused.exists)
+    kill_and_wait(pid)
+    (exhibit.etc / "preflight/changed").write_text("repair\n")
+    gate.unlink()
+    exhibit.has_run("1 1")
+    status = exhibit.status()
+    assert (status["crashes"], status["forgiven_crashes"]) == (0, 1)
+
+
 SERVER = b"""
 const version = require("fs").readFileSync("version");
 require("http").createServer((_, reply) => reply.end(version)).listen(process.argv[2], "127.0.0.1");

@@ -423,12 +423,13 @@ note_first_start() {
   echo "$served$token $first_start" 2>/dev/null >"$state/$name.first-start"
 }
 
-# A change to the machine may be the repair, so the app begins with a clean record.
+# A change to the machine may be the repair, so the app begins with a clean record. Takes the token.
 follow_change() {
-  latest=$(print_token)
+  latest=$1
   [ "${latest:-$token}" != "$token" ] || return 0
   [ "$crashes" = 0 ] || log "the machine has changed, so earlier crashes no longer count"
-  token=$latest delay=1 due=0
+  read_clock
+  token=$latest changed_at=$now delay=1 due=0
   forgive_crashes
   [ -z "$first_start" ] || note_first_start
 }
@@ -439,13 +440,22 @@ count_crash() {
   elif [ $(($(date +%s) - first_start)) -lt $HOUR_S ] || { [ "$crashes" != 0 ] && ! has_lasted "$crashed" $HOUR_S; }; then
     unhealthy_until=$((now + HOUR_S))
   fi
-  crashes=$((crashes + 1)) crashed=$now last_cause=$cause early_exits=0
+  crashes=$((crashes + 1)) crashed=$now last_cause=$1 early_exits=0
+}
+
+# The browser outlives its page, so its extension reports those crashes. Each line has the uptime at
+# which the page last answered, and the cause.
+follow_page_crashes() {
+  [ -s "$PREFLIGHT_CRASHES" ] && mv -f "$PREFLIGHT_CRASHES" "$PREFLIGHT_CRASHES.read" || return 0
+  while read -r answered page_cause; do
+    if [ "$answered" -lt "$changed_at" ]; then forgiven=$((forgiven + 1)); else count_crash "$page_cause"; fi
+  done <"$PREFLIGHT_CRASHES.read"
 }
 
 # Record how the app has ended after the given number of seconds, and set the time of its next start.
 schedule_restart() {
   if [ -n "$cause" ]; then
-    count_crash
+    count_crash "$cause"
     [ "$1" -lt $STABLE_S ] || delay=1
   elif [ "$1" -lt $HEALTHY_S ]; then
     early_exits=$((early_exits + 1)) early_after=$1
@@ -583,6 +593,8 @@ is_up() {
   if [ $((exited - started)) -le $LINGER_S ] || has_lasted "$exited" $LINGER_S; then handed_over=true; fi
 }
 
+has_stopped_working() { [ -n "$window_lost" ] || { [ -n "$probe_failed" ] && ! $never_passed; }; }
+
 # Look at the app once a second, until it has ended or a fault has lasted too long.
 watch_app() {
   code='' cause='' handed_over=false had_own_window=false handover_from=''
@@ -597,12 +609,16 @@ watch_app() {
     ticks=$((ticks + 1))
     [ $((ticks % 5)) != 0 ] || leave_with_session
     read_clock
-    follow_change
+    # A crash from before a repair must not count after it. So read the token first, and accept it
+    # only if the app still works. Otherwise "supervise" does, once the crash has been counted.
+    token_before_look=$(print_token)
+    follow_page_crashes
     is_up || return
     [ ! -e "$PREFLIGHT_WAITING" ] || started=$now
     if has_lasted "$started" $HEALTHY_S; then early_exits=0; fi
     [ "$name" = browser ] || follow_window # its script ends with its window
     [ -z "$probe$probe_command" ] || follow_probe
+    has_stopped_working || follow_change "$token_before_look"
   done
   log "$name $fault, so it is restarted"
   cause=$fault_cause
@@ -628,7 +644,7 @@ run_once() {
   [ -n "$first_start" ] || note_first_start
   reopen_log
   open_terminal
-  rm -f "$PREFLIGHT_WAITING"
+  rm -f "$PREFLIGHT_WAITING" "$PREFLIGHT_CRASHES"
   log "starting $program"
   read_clock
   started=$now awaited=''
@@ -654,8 +670,9 @@ is_server_ready() {
 # Takes the uptime of the sign-in, if that is what has started the launcher.
 supervise() {
   served=$(print_request) signed_in=$1 token=$(print_token)
-  delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid='' forgiven=0
+  delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid='' forgiven=0 changed_at=0
   export PREFLIGHT_WAITING="$state/$name.waiting" # browser.sh creates it while it waits for its server
+  export PREFLIGHT_CRASHES="$state/$name.crashes" PREFLIGHT_RESTARTED="$state/$name.restarted"
   forget_crashes
   remember_session
   is_my_app || exit 0
@@ -665,7 +682,7 @@ supervise() {
     leave_with_session
     # Begin again with the current settings, and the current version of this file.
     if has_new_request; then exec $self supervise "$name"; fi
-    follow_change
+    follow_change "$(print_token)"
     report waiting "$awaited"
     # Root writes a request before it lifts a block, so look for one again.
     if ! is_blocked && [ "$now" -ge $due ] && is_server_ready && ! has_new_request; then run_once; else sleep 0.5; fi
@@ -680,7 +697,7 @@ launch() {
     exec 8>>"$state/$name.lock"
     flock 8
   fi
-  rm -f "$state/$name.status"
+  rm -f "$state/$name.status" "$state/$name.restarted"
   case $XDG_CURRENT_DESKTOP in *GNOME*) prepare_gnome ;; esac
   read_clock
   if [ "$1" = run ]; then supervise "$now"; else supervise ''; fi
@@ -1237,7 +1254,9 @@ case $verb in
   run) launch_with_log ;;
   join) cd "$HOME" || cd /; enter_session && launch_with_log ;;
   launch) launch "$3" ;;
-  supervise) supervise '' ;;
+  supervise) # after a request, which makes browser.sh empty the cache
+    [ "$name" != browser ] || touch "$state/$name.restarted"
+    supervise '' ;;
   execute) execute "$@" ;;
   try-probe) try_probe ;;
   try-wait-for) read_settings "$app" && answers "$wait_for" ;;
