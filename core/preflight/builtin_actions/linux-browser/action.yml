@@ -8,6 +8,7 @@ inputs:
   package: {type: string, default: chromium, description: "the package to install; leave empty to install nothing"}
   private: {type: bool, default: false, description: "use private mode, which keeps no history or cookies"}
   args: {default: [], description: a list of further flags for the browser}
+  idle_minutes: {type: int, default: 0, description: "return to the page so long after a visitor's last touch; 0 never does"}
   restart: {type: bool, default: false, description: "restart a running browser after a change, to show a new url at once"}
   desktop:
     type: string
@@ -20,6 +21,15 @@ tasks:
     assert:
       that: args is sequence and args is not string and args is not mapping
       fail_msg: args is a list, such as [--disable-pinch, --lang=de]
+
+  - name: Check idle_minutes
+    when: idle_minutes != 0
+    assert:
+      that:
+        - idle_minutes >= 1 and idle_minutes <= 1440
+        - browser is search('chromium[^/]*$') and not private
+        - args | map('string') | select('match', '--incognito$|--disable-extensions($|-except)') | list == []
+      fail_msg: idle_minutes is from 1 to 1440, and needs Chromium without private, and with its extensions on
 
   - name: Desktop
     uses: preflight/linux-desktop
@@ -197,6 +207,22 @@ tasks:
       cmd: install
       args: [-m, "666", /dev/null, /etc/preflight/changed]
       creates: /etc/preflight/changed
+
+  - name: Install the extension that keeps the page
+    when: &has_keeper browser is search('chromium[^/]*$') and not private
+    for_each: [manifest.json, keeper.js, touches.js, host.sh]
+    file:
+      dest: /etc/preflight/page-keeper/{{ item }}
+      src: page-keeper/{{ item }}
+      mode: "{{ '0755' if item == 'host.sh' else '0644' }}"
+
+  # The extension's ID in this file follows from the public key in its manifest.
+  - name: Let the extension report to the launcher
+    when: *has_keeper
+    file:
+      dest: /etc/chromium/native-messaging-hosts/preflight.page_keeper.json
+      src: native-host.json
+      mode: "0644"
 
   - name: Write how the browser is started
     register: settings

@@ -7,6 +7,8 @@
 browser='{{ browser | replace("'", "'\\''") }}'
 url='{{ url | replace("'", "'\\''") }}'
 private={{ private }}
+keeper_settings={{ {'url': url, 'idle_s': idle_minutes * 60} | to_json | quote }}
+KEEPER=/etc/preflight/page-keeper
 WAIT_S=30 # for the page's server, before the browser starts without it
 
 # Distributions name the executables differently.
@@ -41,7 +43,7 @@ esac
 
 # Chromium locks its profile with a link to "<host name>-<pid>". It clears a stale lock itself,
 # unless the host name has changed since: then it refuses to start.
-config=${XDG_CONFIG_HOME:-$HOME/.config}
+config=${XDG_CONFIG_HOME:-$HOME/.config} cache=${XDG_CACHE_HOME:-$HOME/.cache}
 for profile in "$config"/chromium "$config"/google-chrome* "$config"/microsoft-edge* \
   "$HOME"/snap/chromium/common/chromium; do
   lock=$(readlink "$profile/SingletonLock") || continue
@@ -65,8 +67,16 @@ find_server() {
 }
 
 is_local() { case $host in localhost | 127.* | ::1 | 0.0.0.0) ;; *) return 1 ;; esac; }
-server_answers() { timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "$port" 2>/dev/null; }
 read_clock() { IFS=. read -r now _ </proc/uptime; }
+
+# Print the page's status, without its body. No certificate is checked, since no data is trusted.
+print_status() { curl -qgksL -m 4 --max-filesize 1 -o /dev/null -w '%{http_code}' "$@" --url "$url" 2>/dev/null; }
+
+# An open port counts, unless a proxy there says that the server behind it is away.
+server_answers() {
+  timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "$port" 2>/dev/null || return
+  case $(print_status --noproxy '*') in 502 | 503 | 504) return 1 ;; esac
+}
 
 # The launcher does not count the time for which the file $PREFLIGHT_WAITING exists as uptime.
 wait_for_server() {
@@ -84,11 +94,52 @@ wait_for_server() {
   server_answers
 }
 
+clear_chromium_cache() {
+  profile='' folder=''
+  for flag; do
+    case $flag in
+      --user-data-dir=*) profile=${flag#*=} ;;
+      --disk-cache-dir=*) folder=${flag#*=} ;;
+    esac
+  done
+  case $profile in "$config"/*) profile=$cache/${profile#"$config"/} ;; esac
+  if [ -n "$folder$profile" ]; then
+    set -- "${folder:-$profile}"
+  else
+    set -- "$cache"/chromium "$cache"/google-chrome* "$cache"/microsoft-edge* "$HOME"/snap/chromium/common/chromium
+  fi
+  for folder; do rm -rf "$folder"/*/Cache/Cache_Data; done
+}
+
+clear_firefox_cache() {
+  rm -rf "$cache"/mozilla/firefox/*/cache2 "$HOME"/snap/firefox/common/.cache/mozilla/firefox/*/cache2
+  option=''
+  for flag; do
+    case $option in -profile | --profile) rm -rf "$flag/cache2" ;; esac
+    option=$flag
+  done
+}
+
+# The launcher creates the file $PREFLIGHT_RESTARTED after a requested restart, but not after a boot.
+clear_cache_after_restart() {
+  [ -e "$PREFLIGHT_RESTARTED" ] || return 0
+  find_server || print_status | grep -q '^[1-4]' || return 0 # behind a proxy, we have not asked yet
+  case $browser in *firefox*) clear_firefox_cache "$@" ;; *) clear_chromium_cache "$@" ;; esac
+  rm -f "$PREFLIGHT_RESTARTED"
+}
+
+# Print the list of extensions that Debian's start script would pass on.
+print_system_extensions() (
+  for file in /etc/chromium.d/*; do
+    case $file in */README | *.dpkg*) ;; *) [ ! -r "$file" ] || . "$file" >/dev/null ;; esac
+  done
+  printf '%s\n' $CHROMIUM_FLAGS | sed -n 's/^--load-extension=//p' | tail -n 1
+) 2>/dev/null
+
 # A server on this machine may have a new build, which the browser's cache would hide.
 if find_server && is_local; then
   case $browser in
-    *firefox*) rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}"/mozilla/firefox/*/cache2 \
-      "$HOME"/snap/firefox/common/.cache/mozilla/firefox/*/cache2 ;;
+    *firefox*) clear_firefox_cache ;;
     *) set -- "$@" --disk-cache-dir=/dev/null ;;
   esac
 fi
@@ -96,7 +147,21 @@ fi
 # The input "args". Of two flags with the same name, Chromium takes the last.
 set -- "$@" {{ args | map('string') | map('quote') | join(' ') }}
 
+# For that reason, our flag repeats the extensions that would load without it. If Chromium cannot
+# load ours, as in a snap, --noerrdialogs keeps it quiet.
+case $private:${browser##*/} in
+  false:*chromium*)
+    extensions=$(print_system_extensions)
+    for flag; do
+      case $flag in --load-extension=*) extensions=${flag#*=} ;; esac
+    done
+    set -- "$@" "--load-extension=${extensions:+$extensions,}$KEEPER"
+    export PREFLIGHT_PAGE="$keeper_settings"
+    ;;
+esac
+
 if ! find_server || ! command -v bash >/dev/null || wait_for_server; then
+  clear_cache_after_restart "$@"
   "${executable:-$browser}" "$@" "$url" || exit
 else
   # The browser may have a copy of the page. If it shows an error instead, it may never try again.

@@ -1,0 +1,49 @@
+#!/bin/sh
+# Written by preflight/linux-browser. Does for keeper.js what an extension cannot do.
+#
+# Chromium starts this "native messaging host" for each request, as the kiosk's account, with the
+# environment of browser.sh and the app's log as stderr. A message is JSON, after four bytes of length.
+
+export LC_ALL=C
+
+log() { printf '%s preflight: %s\n' "$(date '+%F %T')" "$*" >&2; }
+read_bytes() { dd bs=1 count="$1" 2>/dev/null; }
+
+reply() {
+  for bits in 0 8 16 24; do printf '%b' "\\0$(printf %o $((${#1} >> bits & 255)))"; done
+  printf %s "$1"
+  exit
+}
+
+# Print the processes of this browser's pages that do not sleep. They share the launcher's mark with us.
+busy_renderers() {
+  grep -lsxF "$(grep '^Max file locks' /proc/self/limits)" /proc/[0-9]*/limits | while IFS=/ read -r _ _ pid _; do
+    read -r stat <"/proc/$pid/stat" || continue
+    case ${stat##*) } in [RDT]*) ;; *) continue ;; esac
+    case $(tr '\0' ' ' <"/proc/$pid/cmdline") in
+      *--extension-process*) ;;
+      *--type=renderer*) echo "$pid" ;;
+    esac
+  done
+} 2>/dev/null
+
+# Takes the seconds since the page last answered, and "crashed" or "hung".
+report_crash() {
+  log "the page $2: back to the start page"
+  IFS=. read -r now _ </proc/uptime
+  # A launcher of an earlier release, which runs until the next restart, takes no report.
+  [ -z "$PREFLIGHT_CRASHES" ] || echo "$((now - $1)) its page $2" >>"$PREFLIGHT_CRASHES"
+}
+
+length=$(read_bytes 4 | od -An -tu4 | tr -d ' ')
+read -r verb words <<END
+$(read_bytes "$length" | cut -d '"' -f 4)
+END
+case $verb in
+  settings) reply "$PREFLIGHT_PAGE" ;;
+  busy) reply "{\"pids\": [$(busy_renderers | paste -sd,)]}" ;;
+  kill) kill -KILL "$words" ;;
+  crash) report_crash "${words% *}" "${words#* }" ;;
+  log) log "$words" ;;
+esac
+reply '{}'

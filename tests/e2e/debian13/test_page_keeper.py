@@ -1,0 +1,175 @@
+"""The guide "Keep a page on the screen", on real desktops and with the real time limits."""
+
+import json
+import sys
+import time
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import pytest
+import yaml
+from PIL import Image
+
+from tests.support.command import RunningCommand
+from tests.support.debian13 import SCREEN_SIZE, TIMEOUT_S, Debian13, write_inventory
+from tests.support.kiosk_site import KILL_PAGES, Site
+from tests.support.pages import blocks
+from tests.support.waiting import wait_until
+
+pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(4 * TIMEOUT_S)]
+
+GUIDE = "docs/guides/browser-kiosk.md"
+LOG = "/home/visitor/.local/state/preflight/browser.log"
+
+
+def run(folder, *args, code=0, **options):
+    with RunningCommand(folder, args, **options) as command:
+        outcome = command.end()
+    assert outcome.code == code, outcome
+    return outcome.out
+
+
+def write_playbook(folder, *tasks, **keys):
+    playbook = {"become": True, "tasks": [{"user": {"name": "visitor"}}, *tasks], **keys}
+    (folder / "kiosk.yml").write_text(json.dumps(playbook))
+
+
+def browser(url, **inputs):
+    inputs |= {"username": "visitor", "url": url, "package": ""}
+    return {"uses": "preflight/linux-browser", "with": inputs}
+
+
+def wait_for_log(machine, text):
+    machine.wait_for(f"grep -q '{text}' {LOG}")
+
+
+@contextmanager
+def kiosk(folder, desktop="labwc", url="{site}/", **inputs):
+    with Debian13(folder, desktop) as machine, Site(machine, 8080) as site:
+        write_inventory(folder, lab=machine)
+        machine.run(f"echo '<img src={site.url}/count>' >/srv/page.html")
+        write_playbook(folder, browser(url.format(site=site.url), **inputs))
+        run(folder, "apply", "kiosk.yml")
+        machine.sign_in()
+        yield machine, site
+
+
+def suffer_each_fault(machine, site):
+    """Yield the name of each fault, at the moment from which the page can come back."""
+    machine.run(KILL_PAGES.format(user="visitor"))
+    yield "crash"
+    site.run_in_page("for (;;);")
+    yield "hang"
+    site.status = 502
+    site.run_in_page("location.reload()")
+    wait_for_log(machine, "failed with status 502")
+    site.status = 200
+    yield "502"
+    site.run_in_page("setTimeout(() => location = '/other', 2000)")
+    site.stop()
+    wait_for_log(machine, "failed with net::ERR_CONNECTION_REFUSED")
+    site.start()
+    yield "outage"
+
+
+def wait_for_new_page(site, version):
+    site.version = version
+    site.wait_for_page(f"{version}/")
+
+
+@pytest.mark.parametrize("desktop", ["gnome", "labwc"])
+def test_page_comes_back_after_each_fault(tmp_path, desktop):
+    with kiosk(tmp_path, desktop) as (machine, site):
+        site.wait_for_page()
+        for fault in suffer_each_fault(machine, site):
+            wait_for_new_page(site, fault)
+        assert json.loads(machine.run("preflight-app status --json"))[0]["crashes"] == 2
+        assert machine.run(f"grep -c 'starting /bin/sh' {LOG}") == "1"
+
+
+def test_working_pages_are_loaded_once_in_three_minutes(tmp_path):
+    names = ["pdf", "film", "slow", "login", "missing", "alert", "print", "offline"]
+    urls = {name: f"{{site}}/{name}" for name in names} | {"count": "/srv/page.html"}
+    with ExitStack() as stack:
+        kiosks = {}
+        for name, url in urls.items():
+            kiosks[name] = stack.enter_context(kiosk(tmp_path / name, url=url, idle_minutes=1))
+            wait_for_log(kiosks[name][0], "being watched")
+        machine, site = kiosks["offline"]
+        site.run_in_page(
+            "navigator.serviceWorker.register('/worker.js');"
+            "navigator.serviceWorker.ready.then(() => setInterval(() => "
+            "fetch('/', {method: 'POST', body: 'ready'}).catch(() => location.reload()), 500))"
+        )
+        site.wait_for_page("ready")
+        with Site(machine, 8081) as counter:  # the offline page reports there
+            site.stop()
+            time.sleep(180)  # that nothing happens is no event to wait for
+        assert counter.loads == ["/count"]
+        loads = {name: site.loads for name, (_, site) in kiosks.items()}
+        assert loads == {name: [f"/{name}"] for name in urls}
+
+
+def test_crashing_page_halts_a_rollout_at_the_first_machine(tmp_path):
+    (health,) = (
+        playbook["health"]
+        for playbook in map(yaml.safe_load, blocks("docs/start/tutorial.md", "yaml"))
+        if "health" in playbook
+    )
+    with kiosk(tmp_path / "a") as (first, site), kiosk(tmp_path / "b") as (second, other):
+        site.wait_for_page()
+        other.wait_for_page()
+        write_inventory(tmp_path, first=first, second=second)
+        write_playbook(tmp_path, browser(f"{site.url}/bad", restart=True), health=health)
+        kill = KILL_PAGES.format(user="visitor")
+        first.start(
+            "until grep -q /bad /etc/preflight/browser.sh; do sleep 1; done\n"
+            f"while sleep 20; do {kill}; done"
+        )
+        output = run(tmp_path, "apply", "kiosk.yml", "--waves", "1,rest", "--soak", "1m", code=1)
+        assert "its page crashed" in output
+        assert "untouched: second" in output
+        assert other.loads == ["/"]
+
+
+def test_alert_restarts_firefox(tmp_path):
+    with kiosk(tmp_path, browser="firefox") as (machine, site):
+        site.wait_for_page()
+        health = [{"screen": {"min_content": "15%"}}]
+        write_playbook(tmp_path, browser(f"{site.url}/", browser="firefox"), health=health)
+        inventory = {"groups": {"browsers": {}}}
+        inventory["hosts"] = [machine.host("lab") | {"groups": ["browsers"]}]
+        project = yaml.safe_load(blocks(GUIDE, "yaml")[1]) | {"inventory": inventory}
+        (tmp_path / "preflight.yml").write_text(json.dumps(project))
+        (tmp_path / "restart-browser.py").write_text(blocks(GUIDE, "python")[0])
+        run(tmp_path, "health", "kiosk.yml")
+        site.status = 502
+        site.run_in_page("location.reload()")
+        wait_until(lambda: len(site.loads) == 2)
+        site.status, site.version = 200, "2"
+        env = {"PATH": f"{Path(sys.executable).parent}:/usr/bin:/bin"}
+        for _ in range(2):
+            run(tmp_path, "watch", "kiosk.yml", code=1, env=env)
+        site.wait_for_page("2/")
+
+
+def test_two_pages_on_two_monitors(tmp_path):
+    width, height = SCREEN_SIZE
+    recipe = blocks(GUIDE, "yaml")[2].replace("1920", str(width))
+    for side, colour in (("left", "red"), ("right", "blue")):
+        page = f"data:text/html,<body bgcolor={colour}>".replace(" ", "%20")
+        recipe = recipe.replace(f"https://example.org/{side}", page)
+
+    def corners():
+        run(tmp_path, "screenshot", "-t", "lab")
+        with Image.open(tmp_path / ".preflight/screenshots/lab.png") as image:
+            points = [(2, 2), (width - 3, height - 3), (width + 2, 2), (2 * width - 3, height - 3)]
+            return [image.convert("RGB").getpixel(point) for point in points]
+
+    with Debian13(tmp_path) as machine:
+        write_inventory(tmp_path, lab=machine)
+        write_playbook(tmp_path, *yaml.safe_load(recipe)["tasks"])
+        run(tmp_path, "apply", "kiosk.yml")
+        machine.sign_in(monitors=2)
+        wanted = [(255, 0, 0)] * 2 + [(0, 0, 255)] * 2
+        wait_until(lambda: corners() == wanted, corners, TIMEOUT_S, poll_s=2)
