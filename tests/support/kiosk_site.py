@@ -16,11 +16,11 @@ KILL_PAGES = """kill -KILL $(ps -ww -u {user} -o pid=,args= |
   awk '/--type=renderer/ && !/--extension-process|--top-chrome/ {{ print $1 }}')"""
 # The page says that it is alive, and runs what the server answers.
 _PAGE = """<body style="background: repeating-linear-gradient(green, white 40px); height: 90vh">
-<script>setInterval(() => fetch("/", {method: "POST", body: "%s"})
+<script>setInterval(() => fetch("/shown", {method: "POST", body: "%s"})
   .then(answer => answer.text()).then(eval, () => {}), 300)</script>"""
 _WORKER = """onfetch = event => event.request.mode == "navigate" && event.respondWith(
-  fetch(event.request).catch(() => new Response("<img src=http://127.0.0.1:8081/count>",
-    {status: 503, headers: {"Content-Type": "text/html"}})))"""
+  fetch(event.request).catch(() => fetch("http://127.0.0.1:8081/count", {mode: "no-cors"})
+    .then(() => new Response("We are offline", {status: 503}))))"""
 
 
 def sound(seconds):

@@ -108,8 +108,8 @@ def _split(text: str, prefixes: tuple[str, ...]) -> tuple[list[str], list[str]]:
 @cache
 def _setting_prefixes(name: str) -> tuple[str, ...] | None:
     """Return how the templated lines of our script ``name`` begin, or None if there is none."""
-    for path in (path for folder in BUILTIN_FOLDERS for path in folder.glob("*/*")):
-        if path.suffix in (".sh", ".ps1") and path.name in (name, f"{name}.sh"):
+    for path in (path for folder in BUILTIN_FOLDERS for path in folder.rglob("*")):
+        if path.suffix in (".sh", ".ps1", ".js") and path.name in (name, f"{name}.sh"):
             lines = path.read_text(encoding="utf-8").splitlines()
             if len(lines) >= _MIN_SCRIPT_LINES:
                 return tuple(line.partition("{{")[0] for line in lines if "{{" in line)

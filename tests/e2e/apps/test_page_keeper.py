@@ -59,7 +59,7 @@ class BrowserKiosk(Exhibit):
         self.edit("page-keeper/keeper.js", "HANG_LOOKS = 10", "HANG_LOOKS = 16")
         self.edit("page-keeper/keeper.js", "BUSY_LOOKS = 7", "BUSY_LOOKS = 14")
         if inputs.get("idle_minutes"):
-            self.edit("browser.sh", '"idle_s": 60', '"idle_s": 6')
+            self.edit("browser.sh", "idle_minutes=1", "idle_minutes=0.1")
         self.boot()
         self.wait_for_log(WATCHED)
 
@@ -147,7 +147,7 @@ def test_hang_counts_unless_it_began_before_a_repair(kiosk, site):
 @pytest.mark.parametrize("error_page", ["Sorry", ""])
 def test_error_from_the_start_is_repaired_and_is_no_crash(kiosk, site, error_page):
     site.status, site.error_page = 500, error_page
-    kiosk.show(f"127.0.0.1:{site.port}/#it's")
+    kiosk.show(f'127.0.0.1:{site.port}/#it\'s-"grün"\\')
     kiosk.wait_for_log("the page failed with")
     site.status = 200
     site.wait_for_page()
@@ -163,7 +163,7 @@ def test_failed_popup_closes_and_leaves_the_page_alone(kiosk, site):
     kiosk.show(site.url, "--disable-popup-blocking")
     site.run_in_page(
         "const popup = open('http://127.0.0.1:2/'); setInterval(() => "
-        "popup.closed && fetch('/', {method: 'POST', body: 'closed'}), 300)"
+        "popup.closed && fetch('/shown', {method: 'POST', body: 'closed'}), 300)"
     )
     site.wait_for_page("closed")
     assert site.loads == ["/"]

@@ -99,10 +99,10 @@ def test_working_pages_are_loaded_once_in_three_minutes(tmp_path):
         site.run_in_page(
             "navigator.serviceWorker.register('/worker.js');"
             "navigator.serviceWorker.ready.then(() => setInterval(() => "
-            "fetch('/', {method: 'POST', body: 'ready'}).catch(() => location.reload()), 500))"
+            "fetch('/shown', {method: 'POST', body: 'ready'}).catch(() => location.reload()), 500))"
         )
         site.wait_for_page("ready")
-        with Site(machine, 8081) as counter:  # the offline page reports there
+        with Site(machine, 8081) as counter:  # the worker reports each offline page there
             site.stop()
             time.sleep(180)  # that nothing happens is no event to wait for
         assert counter.loads == ["/count"]

@@ -7,7 +7,7 @@
 browser='{{ browser | replace("'", "'\\''") }}'
 url='{{ url | replace("'", "'\\''") }}'
 private={{ private }}
-keeper_settings={{ {'url': url, 'idle_s': idle_minutes * 60} | to_json | quote }}
+idle_minutes={{ idle_minutes }}
 KEEPER=/etc/preflight/page-keeper
 WAIT_S=30 # for the page's server, before the browser starts without it
 
@@ -156,7 +156,7 @@ case $private:${browser##*/} in
       case $flag in --load-extension=*) extensions=${flag#*=} ;; esac
     done
     set -- "$@" "--load-extension=${extensions:+$extensions,}$KEEPER"
-    export PREFLIGHT_PAGE="$keeper_settings"
+    export PREFLIGHT_PAGE="$url" PREFLIGHT_IDLE_MINUTES="$idle_minutes"
     ;;
 esac
 

@@ -8,6 +8,7 @@ export LC_ALL=C
 
 log() { printf '%s preflight: %s\n' "$(date '+%F %T')" "$*" >&2; }
 read_bytes() { dd bs=1 count="$1" 2>/dev/null; }
+escape_json() { printf %s "$1" | tr -d '\000-\037' | sed 's/["\\]/\\&/g'; }
 
 reply() {
   for bits in 0 8 16 24; do printf '%b' "\\0$(printf %o $((${#1} >> bits & 255)))"; done
@@ -40,7 +41,7 @@ read -r verb words <<END
 $(read_bytes "$length" | cut -d '"' -f 4)
 END
 case $verb in
-  settings) reply "$PREFLIGHT_PAGE" ;;
+  settings) reply "{\"url\": \"$(escape_json "$PREFLIGHT_PAGE")\", \"idle_minutes\": $PREFLIGHT_IDLE_MINUTES}" ;;
   busy) reply "{\"pids\": [$(busy_renderers | paste -sd,)]}" ;;
   kill) kill -KILL "$words" ;;
   crash) report_crash "${words% *}" "${words#* }" ;;

@@ -172,6 +172,14 @@ function setUsedAt(time) {
   chrome.storage.session.set({ isTouched: time !== null });
 }
 
+// The manifest covers only the pages that load after this extension has.
+async function listenInOpenPages() {
+  for (const tab of await listTabs()) {
+    const script = { target: { tabId: tab.id, allFrames: true }, files: ["touches.js"] };
+    chrome.scripting.executeScript(script).catch(console.warn); // a slow page must not hold us up
+  }
+}
+
 // touches.js is blind in a PDF, a dialog and the browser's own pages. Only there do we ask the
 // desktop, which may take a film for a visitor, and takes the sign-in for one.
 async function hasUnseenInput(tab, page) {
@@ -209,8 +217,9 @@ async function lookAt(tab) {
 async function run() {
   const settings = await askHost("settings");
   startPage = toUrl(settings.url);
-  idleS = settings.idle_s;
+  idleS = settings.idle_minutes * 60;
   if ((await chrome.storage.session.get()).isTouched) usedAt = clock();
+  if (idleS) await listenInOpenPages();
   await log("the page is being watched");
   for (;;) {
     // A step fails if its tab closes meanwhile. The next look sees what is there instead.

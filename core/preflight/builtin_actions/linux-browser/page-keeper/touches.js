@@ -1,14 +1,13 @@
 // Tells keeper.js of a visitor's input. It runs in every frame, out of reach of the page's scripts.
-
-const PAUSE_MS = 1000;
-let reportedAt = -Infinity;
-
-function report(event) {
-  if (!event.isTrusted || event.timeStamp - reportedAt < PAUSE_MS) return;
-  reportedAt = event.timeStamp;
-  if (chrome.runtime?.id) chrome.runtime.sendMessage("touch"); // no ID if the extension has crashed
-}
+// It may run twice in one frame, so it declares nothing at the top level.
 
 for (const type of ["pointerdown", "keydown", "wheel"]) {
+  const PAUSE_MS = 1000;
+  let reportedAt = -Infinity;
+  const report = (event) => {
+    if (!event.isTrusted || event.timeStamp - reportedAt < PAUSE_MS) return;
+    reportedAt = event.timeStamp;
+    if (chrome.runtime?.id) chrome.runtime.sendMessage("touch"); // no ID if the extension has crashed
+  };
   addEventListener(type, report, { capture: true, passive: true });
 }

@@ -84,6 +84,12 @@ def test_an_installed_script_shows_only_the_users_values():
     assert describe_file(settings) == settings
 
 
+def test_the_browsers_extension_is_not_printed():
+    source = Path(builtin_actions.__file__).with_name("linux-browser") / "page-keeper/keeper.js"
+    change = Change(path="/etc/preflight/page-keeper/keeper.js", after=source.read_text())
+    assert describe_file(change).after.startswith("(a built-in script")
+
+
 def test_a_listing_keeps_all_params_and_each_script_once():
     params = 'script:\n  one\n\n  two\nargs: ["-c","one\\n\\ntwo\\n","\\***"]\ncwd: /'
     labelled, script = ScriptListing().of_step(Outlook(details=[params])).details
