@@ -1,9 +1,13 @@
 # Pass changes of the stored environment on to this process, and so to the programs that it starts.
 # Windows reads that environment from the registry only at a login. So before each script or
 # program, the agent reads it again, and sets the variables that differ from the previous reading.
+# The login itself may have an old environment, inherited from a terminal or from sshd. So the first
+# reading adds what the login lacks.
 
 # The user's entries follow the machine's, and a session may have further ones of its own.
 $ListVariables = 'Path', 'PSModulePath'
+# The engine removes these from its own environment, so a local agent lacks them on purpose.
+$WithheldVariables = @('PREFLIGHT_AGE_IDENTITY')
 # Unstored has the variables that only the login defines, such as SystemRoot.
 $StoredEnvironment = @{ Variables = @(); Text = ''; Unstored = $null; Failure = '' }
 
@@ -98,6 +102,28 @@ function Set-ChangedVariables([array]$Previous, [array]$Variables) {
     }
 }
 
+# What the login has stays, and comes first: an outdated value looks just like a deliberate one.
+function Add-MissingVariables([array]$Variables) {
+    $stored = Resolve-StoredVariables $Variables
+    foreach ($variable in $Variables) {
+        $name = $variable.Name
+        if ($name -in $WithheldVariables -or -not $stored[$name]) {
+            continue
+        }
+        $current = [Environment]::GetEnvironmentVariable($name)
+        if ($name -in $ListVariables) {
+            $entries = "$current".Split(';')
+            $missing = @($stored[$name].Split(';') | Where-Object { $_ -and $_ -notin $entries })
+            if ($missing) {
+                [Environment]::SetEnvironmentVariable($name, (@($entries -ne '') + $missing) -join ';')
+            }
+        }
+        elseif ($null -eq $current) {
+            [Environment]::SetEnvironmentVariable($name, $stored[$name])
+        }
+    }
+}
+
 function Get-UnstoredVariables([array]$Variables) {
     $stored = @(foreach ($variable in $Variables) { $variable.Name }) + $ListVariables
     $unstored = @{}
@@ -109,12 +135,13 @@ function Get-UnstoredVariables([array]$Variables) {
     $unstored
 }
 
-# The first call only records what is stored. A failure does not fail the request.
+# A failure does not fail the request.
 function Update-Environment {
     try {
         $variables = @(Read-StoredVariables)
         $text = @(foreach ($each in $variables) { $each.Scope, $each.Name, $each.Kind, $each.Value }) -join "`n"
-        if ($null -eq $StoredEnvironment.Unstored) {
+        $isFirstReading = $null -eq $StoredEnvironment.Unstored
+        if ($isFirstReading) {
             $StoredEnvironment.Unstored = Get-UnstoredVariables $variables
         }
         elseif ($text -cne $StoredEnvironment.Text) {
@@ -122,6 +149,10 @@ function Update-Environment {
         }
         $StoredEnvironment.Variables = $variables
         $StoredEnvironment.Text = $text
+        # Last, because after a failure here the next call must not take every variable for changed.
+        if ($isFirstReading) {
+            Add-MissingVariables $variables
+        }
     }
     catch {
         if (-not $StoredEnvironment.Failure) {
