@@ -15,7 +15,7 @@ from tests.support.wsman.shells import TIMED_OUT
 
 VERBS = ("Create", "Command", "Send", "Receive", "Delete")
 QUOTAS = (2150859173, 2150859174, 2150859175, 2150859176, 2150859179, 2150859241)
-TRANSIENT = (TIMED_OUT, *QUOTAS, (503, b"busy"))
+TRANSIENT = (TIMED_OUT, *QUOTAS, 1018, 0x800703FA, (503, b"busy"))
 FAULTS = (
     *TRANSIENT,
     *(995, 1223, 2150858843, 2150859204, 2150859230),  # the shell is gone
@@ -64,6 +64,22 @@ async def test_persistent_fault_fails_the_target_with_its_address(fake_server, v
         assert injection.times < 10_000, fault
         injection.times = 0
         fake_server.shells.close_all()
+
+
+async def test_unknown_fault_at_the_start_of_powershell_is_retried(fake_server):
+    fake_server.inject("Command", 0x8007000E)
+    await use_target(fake_server)
+    assert (fake_server.seen.count("Create"), fake_server.shells.open) == (2, {})
+
+
+@pytest.mark.parametrize(
+    ("verb", "code"), [("Create", 1326), ("Create", 1909), ("Command", 0x8007052E)]
+)
+async def test_refused_login_is_never_retried(fake_server, verb, code):
+    fake_server.inject(verb, code)
+    with pytest.raises(PreflightError):
+        await use_target(fake_server)
+    assert fake_server.seen.count("Create") == 1
 
 
 async def test_host_timeout_is_the_operation_timeout_of_the_start(fake_server):

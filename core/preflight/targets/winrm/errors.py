@@ -30,7 +30,8 @@ _ACCESS_DENIED = 5
 _ENVELOPE_TOO_LARGE = 2150859025
 _SHELL_GONE = {995, 1223, 2150858843, 2150859204, 2150859230}
 _SHELLS_DISABLED = {2150859180, 2150859235}
-_LOGIN_REJECTED = {1311, 1312, 1326}
+_LOGIN_REJECTED = {1311, 1312, 1326, 0x8007052E}  # the last is 1326 as an HRESULT
+_REGISTRY_KEY_DELETED = {1018, 0x800703FA}
 _QUOTAS = {
     2150859173: "MaxShellsPerUser",
     2150859174: "MaxConcurrentOperationsPerUser",
@@ -59,6 +60,14 @@ class OperationTimeoutError(TransientError):
 
 class ShellGoneError(TransientError):
     """The remote shell no longer exists."""
+
+
+class FaultError(TargetError):
+    """A fault without a known remedy. The machine answers, so it does not count as offline."""
+
+
+class ProfileUnloadedError(FaultError):
+    """Windows was unloading the account's registry, as it does when another session ends."""
 
 
 class RequestTooLargeError(TargetUnreachable):
@@ -146,7 +155,8 @@ def _classify_fault(exc: WSManFaultError, config: WinrmConfig) -> PreflightError
         return TargetUnreachable(f"{config} allows no remote shells (AllowRemoteShellAccess)")
     if code == _ENVELOPE_TOO_LARGE:
         return _too_large(config)
-    return TargetError(f"WinRM on {config}: {reason} (code {code})")
+    kind = ProfileUnloadedError if code in _REGISTRY_KEY_DELETED else FaultError
+    return kind(f"WinRM on {config}: {reason} (code {code})")
 
 
 def _classify_status(

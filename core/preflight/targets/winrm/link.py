@@ -21,9 +21,11 @@ from preflight.targets.winrm.config import WinrmConfig
 from preflight.targets.winrm.connection import HttpConnection
 from preflight.targets.winrm.errors import (
     AccessDeniedError,
+    FaultError,
     NotWinrmError,
     OperationTimeoutError,
     PermanentError,
+    ProfileUnloadedError,
     RequestTooLargeError,
     ShellGoneError,
     TransientError,
@@ -119,7 +121,10 @@ class WinrmLink:
         for attempt in itertools.count():
             try:
                 await self._start(command)
-            except TransientError as exc:
+            except (TransientError, FaultError) as exc:
+                # Until a shell has opened, an unknown fault may be a refused login.
+                if not (self._shell or isinstance(exc, TransientError | ProfileUnloadedError)):
+                    raise
                 if isinstance(exc, OperationTimeoutError):
                     # The server may time out earlier than we asked it to (MaxTimeoutms).
                     exhausted = time.monotonic() >= deadline
