@@ -202,3 +202,19 @@ async def test_winget_that_cannot_start_remotely_installs_as_system(bench, machi
     await bench.apply("winget_package", packages=["A.B"])
     (line,) = machine["winget"]["installs"]
     assert line.startswith("install --id A.B ")
+
+
+@pytest.mark.parametrize("never_signed_in", [False, True])
+async def test_old_winget_says_how_to_update_it(bench, machine, never_signed_in):
+    old = {"export": 0x8A150002 - 2**32}
+    install_for_system(machine, unregistered=False, never_signed_in=never_signed_in, exit_codes=old)
+    with pytest.raises((ModuleError, TargetError), match='too old: update "App Installer"'):
+        await bench.check("winget_package", packages=["A.B"])
+
+
+@pytest.mark.parametrize(("version", "found"), [("1", []), ("2", []), ("3", ["1, 2"])])
+async def test_any_installed_version_may_match(bench, machine, version, found):
+    installed = [{"PackageIdentifier": "A.B", "Version": each} for each in ("1", "2", "2")]
+    install_winget(machine, {}, export={"Sources": [{"Packages": installed}]})
+    result = await bench.check("winget_package", packages=[{"id": "A.B", "version": version}])
+    assert [change.before for change in result.changes] == found

@@ -8,12 +8,13 @@
 
 ## Versions
 
-Versions are compared part by part, so `26.01` equals `26.1.0.0`. Sometimes winget cannot tell the
-exact installed version, and reports something like `> 3.0`. In that example, if you ask for 3.0 or
-any later version, the task assumes that the version you asked for is installed.
+Versions are compared part by part, so `26.01` equals `26.1.0.0`. If several are installed, one must
+match. If winget can only tell `> 3.0`, that matches 3.0 and any later version.
 
-winget refuses to downgrade. To go back to an older version, remove the package in one task, and
-install the older version in the next.
+winget refuses to downgrade: remove the package in one task, and install the older version in the
+next.
+
+winget itself must be 1.4 or newer. On a fresh PC, update "App Installer" in the Microsoft Store.
 
 ## Accounts that have not used winget
 
@@ -117,7 +118,7 @@ class WingetPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
 
 class _WingetState(msgspec.Struct, frozen=True, kw_only=True):
     winget: str
-    versions: dict[str, str]
+    versions: dict[str, list[str]]  # by lower-case ID; "" is an unknown version
     offered: list[str]  # the requested IDs that their source is known to have
     failure: str  # why the winget that was found does not work
     temp: str
@@ -151,14 +152,14 @@ class WingetPackageModule(InstallerModule[WingetPackage, _WingetState]):
         return state
 
     def compare(self, package: WingetPackage, state: _WingetState) -> list[Change]:
-        installed = state.versions.get(package.id.lower())
-        before = "installed" if installed == "" else installed
+        installed = state.versions.get(package.id.lower(), [])
+        before = ", ".join(dict.fromkeys(each or "installed" for each in installed)) or None
         if package.ensure == "absent":
             return changed(package.id, before, None)
         if package.version is None:
             return changed(package.id, before, before or "installed")
         version = as_text(package.version)
-        if before and _version_matches(before, version):
+        if any(each and _version_matches(each, version) for each in installed):
             return []
         return changed(package.id, before, version)
 

@@ -10,6 +10,11 @@ function Invoke-Winget([string[]]$Arguments, [int[]]$ExitCodes = 0) {
         $result = Invoke-Native $winget $Arguments ($ExitCodes + 0x8A15000F)
     }
     catch {
+        # Invalid arguments: --disable-interactivity came with 1.4. Leaving it out would not help,
+        # because the 1.2 of a fresh Windows 11 cannot reach its source either.
+        if ($Arguments[0] -eq 'export' -and $global:LASTEXITCODE -eq 0x8A150002) {
+            throw 'winget is too old: update "App Installer" in the Microsoft Store, or install it from https://aka.ms/getwinget'
+        }
         # The loader ends a program with these codes: access denied, and a missing DLL.
         if ($null -ne $global:LASTEXITCODE -and $global:LASTEXITCODE -notin 0xC0000022, 0xC0000135) {
             throw
@@ -70,7 +75,7 @@ try {
         }
         foreach ($source in $export.Sources) {
             foreach ($package in $source.Packages) {
-                $versions[$package.PackageIdentifier.ToLowerInvariant()] = [string]$package.Version
+                $versions[$package.PackageIdentifier.ToLowerInvariant()] += @([string]$package.Version)
                 if ($source.SourceDetails.Name -eq 'winget' -and $package.PackageIdentifier -in $Params.packages.id) {
                     $offered += $package.PackageIdentifier
                 }
@@ -85,7 +90,7 @@ try {
                 continue
             }
             if ((Invoke-Winget (@('list') + $query) $expectedCodes).ExitCode -eq 0) {
-                $versions[$id.ToLowerInvariant()] = ''
+                $versions[$id.ToLowerInvariant()] = @('')
             }
             elseif ($requested.locate -or $requested.source -notin $export.Sources.SourceDetails.Name) {
                 # winget only warns about a broken source, unless the command names that source.
