@@ -14,6 +14,7 @@ from pathlib import Path
 from time import time
 
 from preflight_sdk.codec import decode, encode
+from preflight_sdk.shared_failures import SharedFailures
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     Pause = Callable[[float], None]
 
 _POLL_S = 0.05
+_UNWIND_S = 0.25  # a failed holder releases the lock before it can publish its exception
 _DAY_S = 24 * 3600
 _OWN_RUN = os.urandom(16).hex()  # for a host that does not identify its run
 
@@ -68,35 +70,51 @@ def open_folder(folder: Path) -> Path:
     return folder
 
 
-def cached(folder: Path, key: str, create: Callable[[Path], object], pause: Pause) -> Path:
+def cached(
+    folder: Path, key: str, create: Callable[[Path], object], pause: Pause, run: str = ""
+) -> Path:
     """See ``Context.cached``."""
-    return _entry(folder / ".cached", f"{key}", create, pause, keep_s=30 * _DAY_S)
+    return _entry(folder / ".cached", f"{key}", create, pause, run=run, keep_s=30 * _DAY_S)
 
 
 def once(folder: Path, run: str, key: str, work: Callable[[], T], pause: Pause) -> T:
     """See ``Context.once``. Every caller gets the result as it was read back from JSON."""
+
+    def create(new: Path) -> None:
+        new.write_bytes(encode(work()))
+
     key = repr((run or _OWN_RUN, key))
-    path = _entry(folder / ".once", key, lambda new: new.write_bytes(encode(work())), pause, _DAY_S)
+    path = _entry(folder / ".once", key, create, pause, run=run, keep_s=_DAY_S)
     return decode(path.read_text("utf-8"))  # type: ignore[return-value]
 
 
 def _entry(
-    folder: Path, key: str, create: Callable[[Path], object], pause: Pause, keep_s: float
+    folder: Path, key: str, create: Callable[[Path], object], pause: Pause, *, run: str, keep_s: int
 ) -> Path:
     home = open_folder(folder) / _digest(key)
     entry = home / "content"
-    while True:
-        with _try_lock(home) as is_held:
-            if is_held:
-                os.utime(home / "lock")
-                if not entry.exists():
-                    _remove_unused(folder, keep_s)
-                    _create(entry, create)
-                return entry
-        pause(_POLL_S / 10 if entry.exists() else _POLL_S)
+    failures = SharedFailures(folder / f"{home.name}-{_digest(run or _OWN_RUN)}")
+    try:
+        while True:
+            with _try_lock(home) as is_held:
+                if is_held:
+                    os.utime(home / "lock")
+                    if not entry.exists():
+                        if failures.is_waiting and failures.count():
+                            pause(_UNWIND_S)
+                        failures.raise_if_published()
+                        _remove_unused(folder, keep_s)
+                        _create(entry, create, failures)
+                    return entry
+            if not entry.exists():
+                failures.subscribe()
+                failures.raise_if_published()
+            pause(_POLL_S / 10 if entry.exists() else _POLL_S)
+    finally:
+        failures.unsubscribe()
 
 
-def _create(entry: Path, create: Callable[[Path], object]) -> None:
+def _create(entry: Path, create: Callable[[Path], object], failures: SharedFailures) -> None:
     _clear(entry.parent)
     # The name is new each time, since the child of a killed process may still write to its own.
     new = entry.with_name(f"partial-{os.urandom(8).hex()}")
@@ -109,7 +127,9 @@ def _create(entry: Path, create: Callable[[Path], object]) -> None:
                 with suppress(PermissionError), path.open("rb+") as file:  # Windows needs the +
                     os.fsync(file.fileno())
         new.rename(entry)
-    except BaseException:
+    except BaseException as exc:
+        # The plugin may yet catch it, so ``handlers.attempt`` publishes it. Shared work can nest.
+        vars(exc).setdefault("_preflight_failures", []).append(failures)
         _clear(entry.parent)
         raise
 

@@ -107,12 +107,14 @@ class Context:
         """
         from preflight_sdk import cache
 
-        return cache.cached(self.cache_dir, key, lambda new: self._whole(create(new)), self._pause)
+        folder, run = self.cache_dir, self.run.token
+        return cache.cached(folder, key, lambda new: self._whole(create(new)), self._pause, run)
 
     def once(self, key: str, work: Callable[[], T]) -> T:
         """Return the JSON result of ``work``, which only one target of the run calls.
 
-        The others wait for it. If it fails, is cancelled or is killed, the next one tries.
+        The others wait for it. If it fails, is cancelled or is killed, the next one tries. Once
+        its exception has ended two targets' calls, those that are waiting raise it too.
         """
         from preflight_sdk import cache
 

@@ -56,6 +56,9 @@ def attempt(ctx: Context, work: Callable[[], object]) -> tuple[object, str | Non
     except KeyboardInterrupt:  # let Ctrl-C end the process
         raise
     except BaseException as exc:  # every call must get a response
+        if not (ctx.is_set or isinstance(exc, HandleError)):  # those concern only this target
+            for failures in vars(exc).pop("_preflight_failures", ()):  # see cache._create
+                failures.publish(exc, describe(exc))
         if not isinstance(exc, HandleError | InvalidParams):
             show_traceback()
         return None, describe(exc)
@@ -118,6 +121,8 @@ def failed(method: str, error: str) -> dict[str, object]:
 
 def describe(exc: BaseException) -> str:
     """Format an exception for the operator."""
+    if message := vars(exc).get("_preflight_message"):  # from the process that did the shared work
+        return message
     if isinstance(exc, HandleError | InvalidParams):
         return str(exc)
     if isinstance(exc, SystemExit):
