@@ -23,10 +23,14 @@ VERSION = 42
 
 @dataclass(frozen=True)
 class Cms:
-    """``requests`` has the path of each request that carried the token."""
+    """``requests`` has the path of each request that carried the token.
+
+    ``answers`` replaces the answer for a path with a content type and a body, or None for silence.
+    """
 
     url: str
     requests: list[str]
+    answers: dict[str, tuple[str, bytes] | None]
 
     @property
     def uv_settings(self) -> dict[str, str]:
@@ -62,6 +66,7 @@ def serve_cms(folder: Path, on_import: str = "") -> Generator[Cms]:
     modules["urllib3/__init__.py"] += on_import
     build_wheel(folder / "simple/urllib3", "urllib3", modules, version=package.version)
     requests: list[str] = []
+    answers: dict[str, tuple[str, bytes] | None] = {}
 
     class Handler(SimpleHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -69,7 +74,16 @@ def serve_cms(folder: Path, on_import: str = "") -> Generator[Cms]:
                 requests.append(self.path)
             elif not self.path.startswith("/simple/"):
                 return self.send_error(401)
-            return super().do_GET()
+            if self.path not in answers:
+                return super().do_GET()
+            if answer := answers[self.path]:
+                self.send_response(200)
+                self.send_header("Content-Type", answer[0])
+                self.end_headers()
+                self.wfile.write(answer[1])
+            else:
+                self.rfile.read()  # until the client gives up
+            return None
 
         def log_message(self, format: str, *args: object) -> None:
             pass
@@ -77,6 +91,6 @@ def serve_cms(folder: Path, on_import: str = "") -> Generator[Cms]:
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(Handler, directory=str(folder))) as server:
         Thread(target=server.serve_forever, args=[0.05]).start()
         try:
-            yield Cms(f"http://127.0.0.1:{server.server_port}", requests)
+            yield Cms(f"http://127.0.0.1:{server.server_port}", requests, answers)
         finally:
             server.shutdown()

@@ -1,0 +1,50 @@
+"""The plugin of docs/plugins/cms-plugin.md keeps the players' films while its CMS fails."""
+
+import re
+import sys
+
+import pytest
+
+from tests.support.cms import TOKEN, install_plugin, publish, serve_cms
+from tests.support.folders import read_tree, write_tree
+from tests.support.site import Site
+
+PLUGIN = "plugins/preflight-plugin-cms"
+LIST, FILM = "/playlist.json", "/42/film%20%231.mp4"
+FAULTS = {
+    "silent": (LIST, None, "timed out"),
+    "empty-list": (LIST, ("application/json", b'{"version": 42, "films": []}'), "lists no films"),
+    "page-for-list": (LIST, ("text/html", b"Back soon"), "JSONDecodeError"),
+    "page": (FILM, ("text/html", b"Back soon"), "sent no film"),
+    "mislabelled-page": (FILM, ("video/mp4", b"\n<!DOCTYPE html>"), "sent no film"),
+    "json": (FILM, ("application/json", b"[]"), "sent no film"),
+    "empty-film": (FILM, ("video/mp4", b""), "sent no film"),
+}
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_films_stay_until_the_cms_recovers(tmp_path, fault):
+    path, answer, error = FAULTS[fault]
+    site = Site(tmp_path)
+    install_plugin(tmp_path)
+    # Take urllib3 from the tests' Python, which saves the installation.
+    site.write(PLUGIN, re.sub(r"(?s)# /// script.*?# ///\n", "", site.read(PLUGIN)))
+    site.edit(PLUGIN, "/usr/bin/env python3", sys.executable)
+    films = read_tree(publish(tmp_path / "cms", films=2, megabytes=1))
+    player = write_tree(tmp_path / "player", {"old.mp4": b"old"})
+    with serve_cms(tmp_path / "cms") as cms:
+        site.playbook(
+            {"module": "cms", "params": {"dest": str(player)}},
+            plugins={"cms": {"config": {"url": cms.url, "token": TOKEN}}},
+        )
+        original = site.read(PLUGIN)
+        if answer is None:
+            site.edit(PLUGIN, "timeout=30", "timeout=0.1")
+        cms.answers[path] = answer
+        assert error in site.apply(code=1)
+        assert read_tree(player) == {"old.mp4": b"old"}
+
+        cms.answers.clear()
+        site.write(PLUGIN, original)
+        site.apply()
+        assert read_tree(player) == films
