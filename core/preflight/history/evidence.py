@@ -24,7 +24,7 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from preflight.errors import Reason
+from preflight.errors import ErrorParts, Reason
 from preflight.events import TargetFinished, TaskFinished, TaskStarted
 from preflight.events.types import Basis
 from preflight.history.findings import Cause
@@ -134,10 +134,11 @@ def with_plugin(basis: Basis, digest: str) -> Basis:
 
 
 def summarize_error(task: TaskFinished) -> str:
-    """Return the line that names a failure's cause: the last of a plugin that did not start."""
-    lines = task.error_parts.stderr.strip().splitlines() if task.error_parts else []
+    """Return the line that names a failure's cause, from stderr if a plugin did not start."""
+    parts = task.error_parts or ErrorParts()
+    lines = parts.stderr.strip().splitlines()
     if lines and task.reason not in (Reason.PLUGIN_CRASHED, Reason.PLUGIN_CONFIGURE):
-        return _first_line(f"plugin {task.module}: {lines[-1].strip()}")
+        return _first_line(f"plugin {task.module}: {parts.cause or lines[-1].strip()}")
     return _first_line(task.error or task.message)
 
 
