@@ -26,6 +26,7 @@ from typing import TypeVar
 
 import msgspec
 
+from preflight.advice import Advice
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan
@@ -71,6 +72,7 @@ from preflight.run.state.files import StatePaths
 from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.vault import Vault, pop_identity_variable
+from preflight.system.listing import first_few
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_vault import encrypted_variables
@@ -94,7 +96,7 @@ from preflight.validation.variables import (
     undefined_in_conditions,
     unknown_groups,
 )
-from preflight.warnings import NamedWarning, WarningPolicy
+from preflight.warnings import NamedWarning, Warn, WarningPolicy
 
 T = TypeVar("T")
 
@@ -219,6 +221,14 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             return []
         hosts = [*(plan.host for plan in self.plans), *self.unselected_hosts]
         return sorted(self._to_resume([host.name for host in hosts]))
+
+    def dropped_waves(self) -> list[NamedWarning]:
+        """Warn that an apply without waves would follow a rollout that stopped (public API)."""
+        targets = [plan.host.name for plan in self.plans]
+        if not (self.has_fleet and len(targets) > 1 and (halted := self._to_resume(targets))):
+            return []
+        text = f"the last rollout stopped at {first_few(sorted(halted), 8)}: {Advice.WITHOUT_WAVES}"
+        return [Warn.ROLLOUT_STOPPED.saying(text)]
 
     @property
     def has_fleet(self) -> bool:

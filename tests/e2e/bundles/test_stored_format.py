@@ -22,6 +22,7 @@ WITH_ROLES = [
     for name in (
         "roles_0c8820c/format-6.zip",
         "roles_76811d0/format-7.zip",
+        "roles_0e942b5/format-7.zip",
         "exhibit_76811d0/format-7.zip",
     )
 ]

@@ -1,4 +1,4 @@
-"""The real releases 0.7.0 and 0.8.0 take turns with today's code on the same targets.
+"""The real releases since 0.7.0 take turns with today's code on the same targets.
 
 Each has a checkout of its own, so they learn of each other only through the targets' notes.
 """
@@ -21,7 +21,8 @@ VERSIONS = (*COMMITS, TODAY)
 PLUGIN = Path(__file__).with_name("roles_0c8820c") / "project/plugins"
 LAST_COPY = {"old.mp4": b"no checkout has this film"}
 
-in_every_order = pytest.mark.parametrize("order", list(permutations(VERSIONS)), ids="-".join)
+ORDERS = [order for order in permutations(VERSIONS, 3) if TODAY in order]
+in_every_order = pytest.mark.parametrize("order", ORDERS, ids="-".join)
 
 
 class Computer(Site):
@@ -86,7 +87,7 @@ def test_each_laptop_deletes_only_its_own_film(computer, player, order):
     laptops = [computer(each).with_films(player, f"{each}.mp4") for each in order]
     for laptop in laptops:
         laptop.apply()
-    expected = {"old", *VERSIONS}
+    expected = {"old", *order}
     assert films_on(player) == expected
     for laptop in laptops:
         (laptop.folder / f"films/{laptop.version}.mp4").unlink()

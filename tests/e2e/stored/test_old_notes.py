@@ -1,7 +1,7 @@
-"""The records and the notes of two unfinished applies of 0.7.0 or 0.8.0 still guide the next one.
+"""The records and the notes of two unfinished applies of 0.7.0 to 0.9.0 still guide the next one.
 
 Each commit wrote its ``records`` (its ``.preflight``) and ``notes`` in a copy of PROJECT. Only
-the paths of the project, the home and the program were replaced. Never regenerate them.
+the paths and the name of the controller were replaced. Never regenerate them.
 
 - The run ``failed`` of ``restart.yml`` changed a, and failed before its handler.
 - The rollout ``halted`` of ``site.yml`` had ``-t b,c``. It broke b, and left c untouched.
@@ -14,6 +14,8 @@ from pathlib import Path
 
 import pytest
 
+from preflight.engine import prepare
+from preflight.request import Request
 from tests.support.folders import write_tree
 from tests.support.site import Site
 
@@ -21,7 +23,7 @@ PROJECT = Path(__file__).with_name("rollout_0c8820c") / "project"
 NOTES = "home/.local/state/preflight-tui/notes"
 
 
-@pytest.fixture(params=["0c8820c", "76811d0"])
+@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5"])
 def stored(request):
     return Path(__file__).with_name(f"rollout_{request.param}")
 
@@ -49,6 +51,17 @@ def test_records_are_listed_and_replayed(site, stored):
     listed = json.loads(site.run("runs", "--output", "json"))
     assert [(run["run"], run["exit"]) for run in listed] == [("halted", 1), ("failed", 1)]
     assert "halted  in wave 1: b is unhealthy" in site.run("replay", "halted", code=1)
+
+
+def test_public_api_warns_of_dropped_waves(site, stored, monkeypatch):
+    def warnings(*targets):
+        return prepare(Request(playbook=Path("site.yml"), targets=targets)).dropped_waves()
+
+    monkeypatch.chdir(site.folder)
+    restore(site, stored, "records")
+    (warning,) = warnings()
+    assert "the last rollout stopped at b: without --waves" in str(warning)
+    assert warnings("b") == warnings("a,c") == []
 
 
 def test_failed_run_is_retried_from_the_task_that_failed(site, stored):

@@ -1,4 +1,4 @@
-"""What 0.7.0 or 0.8.0 noted of two checkouts still keeps one from undoing the other's work.
+"""What 0.7.0 to 0.9.0 noted of two checkouts still keeps one from undoing the other's work.
 
 Each commit wrote the targets' ``notes``, and anna's ``.preflight/synced``, in three applies from
 the second commit of PROJECT. Never regenerate them, and do not edit the project.
@@ -33,7 +33,7 @@ def annas_folder(stored):
 
 
 def file_name(part, path):
-    """Return the name that both releases give to the note or the memory of a folder on hall."""
+    """Return the name that the releases give to the note or the memory of a folder on hall."""
     key = str(path) if part == "notes" else ("hall", str(path))
     digest = hashlib.sha256(ascii(key).encode()).hexdigest()
     return f"folder-{digest[:16]}.json" if part == "notes" else f"{digest[:32]}.json"
@@ -81,7 +81,7 @@ class Checkout(Site):
         return self.apply("-t", "hall", "--tags", tag, code=code)
 
 
-@pytest.fixture(params=["0c8820c", "76811d0"])
+@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5"])
 def stored(request):
     return Path(__file__).with_name(f"team_{request.param}")
 

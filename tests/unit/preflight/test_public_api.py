@@ -1,8 +1,12 @@
-"""Every name that a public module has exported in a release stays importable."""
+"""Every name that a public module has exported in a release stays importable, with its methods."""
 
+import pkgutil
 from importlib import import_module
+from pathlib import Path
 
 import pytest
+
+from tests.support.public_api import arguments
 
 EXPORTS = {
     "engine": """
@@ -36,3 +40,24 @@ EXPORTS = {
 def test_released_names_are_importable(name):
     module = import_module(f"preflight.{name}")
     assert [export for export in EXPORTS[name].split() if not hasattr(module, export)] == []
+
+
+def still_works(line):
+    name, *released = line.split()
+    try:
+        member = pkgutil.resolve_name(name)
+    except AttributeError:
+        return False
+    if not released:  # a property
+        return not callable(member)
+    current = arguments(member)
+    old, new = ([each.rstrip("=") for each in names] for names in (released, current))
+    required = {each for each in current if not each.endswith("=")}
+    positional = old.index("*")
+    return new[:positional] == old[:positional] and {*old} <= {*new} and required <= {*released}
+
+
+def test_released_methods_accept_their_released_arguments():
+    """``tests/support/public_api.py`` has listed those of every release. Never remove a line."""
+    released = Path(__file__).with_name("released_methods.txt").read_text().splitlines()
+    assert [line for line in released if not still_works(line)] == []
