@@ -209,6 +209,8 @@ def test_idle_page_stays_during_sound_and_without_its_server(kiosk, site):
     site.status, site.version = 502, "2"
     site.run_in_page("film.pause()")
     assert_no_load(site, 12)
+    site.status = 404
+    assert_no_load(site, 6)
     site.status = 200
     site.wait_for_page("2/")
 

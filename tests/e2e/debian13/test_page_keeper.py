@@ -87,6 +87,44 @@ def test_page_comes_back_after_each_fault(tmp_path, desktop):
         assert machine.run(f"grep -c 'starting /bin/sh' {LOG}") == "1"
 
 
+# A remote session lasts only as long as its client, so one script presses Shift every second.
+TYPIST = """
+const {Gio, GLib} = imports.gi, name = "org.gnome.Mutter.RemoteDesktop";
+const call = (path, face, method, args = null) =>
+  Gio.DBus.session.call_sync(name, path, name + face, method, args, null, 0, -1, null);
+const [session] = call("/org/gnome/Mutter/RemoteDesktop", "", "CreateSession").deepUnpack();
+call(session, ".Session", "Start");
+for (let isDown = true; ; isDown = !isDown, GLib.usleep(5e5))
+  call(session, ".Session", "NotifyKeyboardKeycode", new GLib.Variant("(ub)", [42, isDown]));
+"""
+
+
+def type_until_the_page_hears_it(site, word):
+    site.run_in_page(f"onkeydown = () => fetch('/shown', {{method: 'POST', body: '{word}'}})")
+    site.wait_for_page(word)
+
+
+def test_keyboard_works_after_each_repair(tmp_path):
+    with kiosk(tmp_path, "gnome") as (machine, site):
+        machine.start(f"gjs -c '{TYPIST}'", "visitor")
+        type_until_the_page_hears_it(site, "start")
+        for fault in suffer_each_fault(machine, site):
+            wait_for_new_page(site, fault)
+            type_until_the_page_hears_it(site, fault)
+
+
+def test_reader_of_a_pdf_is_not_idle(tmp_path):
+    with kiosk(tmp_path, "gnome", idle_minutes=1) as (machine, site):
+        wait_for_log(machine, "being watched")
+        machine.start(f"gjs -c '{TYPIST}'", "visitor")
+        type_until_the_page_hears_it(site, "start")
+        site.run_in_page("location = '/pdf'")
+        time.sleep(75)  # that nothing happens is no event to wait for
+        assert site.loads == ["/", "/pdf"]
+        machine.run("pkill -f '^gjs -c'")
+        site.wait_for_page()
+
+
 def test_working_pages_are_loaded_once_in_three_minutes(tmp_path):
     names = ["pdf", "film", "slow", "login", "missing", "alert", "print", "offline"]
     urls = {name: f"{{site}}/{name}" for name in names} | {"count": "/srv/page.html"}

@@ -8,7 +8,7 @@ inputs:
   package: {type: string, default: chromium, description: "the package to install; leave empty to install nothing"}
   private: {type: bool, default: false, description: "use private mode, which keeps no history or cookies"}
   args: {default: [], description: a list of further flags for the browser}
-  idle_minutes: {type: int, default: 0, description: "return to the page so long after a visitor's last touch; 0 never does"}
+  idle_minutes: {type: int, default: 0, description: "the minutes from a visitor's last touch until the page returns; 0 is off"}
   restart: {type: bool, default: false, description: "restart a running browser after a change, to show a new url at once"}
   desktop:
     type: string

@@ -48,6 +48,9 @@ async function fetchStatus() {
   }
 }
 
+// A 404 in the middle of a deploy would stay on the screen, since it is no fault.
+const isStartPageAway = () => fetchStatus().then((status) => status >= 500 || status === 404);
+
 // A discarded tab cannot ask "Leave site?". Discarding may give it a new ID.
 async function closeTab(tab) {
   const discarded = await chrome.tabs.discard(tab.id).catch(() => null);
@@ -56,7 +59,8 @@ async function closeTab(tab) {
 
 const loadStartPage = (tab) => chrome.tabs.update(tab.id, { url: startPage.href });
 
-// A living page could refuse to leave, or only scroll to the start page's #fragment. So use a new tab.
+// Use a new tab. A living page could refuse to leave, or only scroll to the start page's #fragment,
+// and a crashed tab would not get the keyboard back.
 async function replaceWithStartPage(tab) {
   const { type } = await chrome.windows.get(tab.windowId);
   if (type !== "normal") return loadStartPage(tab); // such a window cannot have a second tab
@@ -124,7 +128,7 @@ async function repairCrash(tab, memory) {
   const cause = memory.wasKilled ? "hung" : "crashed";
   await askHost(`crash ${Math.floor(clock() - memory.aliveAt)} ${cause}`);
   tabs.delete(tab.id);
-  await repair(tab, loadStartPage);
+  await repair(tab, replaceWithStartPage);
 }
 
 async function repairError(tab, page, memory) {
@@ -138,7 +142,7 @@ async function repairError(tab, page, memory) {
   memory.loggedCause = cause;
 
   // This may be a service worker's offline page, so it stays until there is a better one.
-  if (isOwnPage && (await fetchStatus()) >= 500) return;
+  if (isOwnPage && (await isStartPageAway())) return;
   // While we asked the server, the page or the browser may have tried again.
   const current = await chrome.tabs.get(tab.id);
   if (current.pendingUrl || !hasFailed(await inspect(current))) return;
@@ -185,9 +189,11 @@ async function listenInOpenPages() {
 async function hasUnseenInput(tab, page) {
   const isActive = (await chrome.idle.queryState(INPUT_S)) === "active";
   if (!isActive || clock() < 2 * INPUT_S) return false;
-  if (page.state !== "shown" && usedAt !== null) return true;
-  const frames = (await chrome.webNavigation.getAllFrames({ tabId: tab.id })) ?? [];
-  return frames.some((frame) => frame.url.startsWith("chrome-extension:")); // the PDF viewer
+  if (page.state !== "shown") return usedAt !== null;
+  const target = { tabId: tab.id, allFrames: true };
+  const script = { target, func: () => document.contentType, injectImmediately: true };
+  const frames = await Promise.race([chrome.scripting.executeScript(script), sleep(LOOK_S, [])]);
+  return frames.some((frame) => frame.result === "application/pdf");
 }
 
 async function returnIfIdle() {
@@ -198,7 +204,7 @@ async function returnIfIdle() {
   if (!isIdle()) return;
 
   const worksOffline = (await inspect(own)).offlineOrigin === startPage.origin;
-  if (!worksOffline && (await fetchStatus()) >= 500) return sleep(RETRY_S);
+  if (!worksOffline && (await isStartPageAway())) return sleep(RETRY_S);
   if (!isIdle()) return; // somebody came while we asked
   await log("nobody is using the page: back to the start page");
   await replaceWithStartPage(own);
@@ -210,8 +216,8 @@ async function returnIfIdle() {
 
 async function lookAt(tab) {
   const page = await inspect(tab);
-  if (idleS && (await hasUnseenInput(tab, page))) setUsedAt(clock());
   await keepPage(tab, page);
+  if (idleS && (await hasUnseenInput(tab, page))) setUsedAt(clock());
 }
 
 async function run() {
