@@ -46,7 +46,7 @@ _READ_ONLY = r"\$(?:error|executioncontext|false|home|host|pid|psversiontable|sh
 _ASSIGNMENT = re.compile(
     rf"{_READ_ONLY}\s*[-+*/%]?=|\]\s*{_READ_ONLY}|\(\s*{_READ_ONLY}\s+in\b", re.IGNORECASE
 )
-_TEXT = re.compile(r"#[^\n]*|'(?:[^']|'')*'|\"(?:[^\"`]|`.)*\"", re.DOTALL)
+_TEXT = re.compile(r"@'\n.*?\n'@|#[^\n]*|'(?:[^']|'')*'|\"(?:[^\"`]|`.)*\"", re.DOTALL)
 
 
 def problems(text: str) -> list[str]:
