@@ -17,6 +17,9 @@ T = TypeVar("T")
 
 Key: TypeAlias = "pyrage.x25519.Identity | pyrage.ssh.Identity"
 
+DEFAULT_IDENTITY = "~/.config/preflight/key.txt"
+"""The user's key, unless the project or the environment names another."""
+
 _ARMOUR = b"-----BEGIN AGE ENCRYPTED FILE-----"
 AGE_HEADERS = (b"age-encryption.org/v1", _ARMOUR)
 """The first bytes of an age file, binary or armoured."""

@@ -183,7 +183,7 @@ class SecretStore:
         if not config.identity and not self._environment_identity:
             hint = (
                 "pass your private key with --identity FILE, or a public key with --recipient; "
-                "to create a key, run: preflight secret identity generate --out FILE"
+                "to create a key, run: preflight secret identity generate"
             )
             raise ConfigError(f"no recipients are configured: {hint}")
         vault = self._vault(config)

@@ -15,6 +15,7 @@ from preflight.parsing.text_file import decode, read_limited
 from preflight.project.settings import SecretFile, SecretsConfig
 from preflight.secrets import former
 from preflight.secrets.identities import (
+    DEFAULT_IDENTITY,
     Key,
     is_key,
     normalize_age,
@@ -128,6 +129,11 @@ class Vault:
         """The public keys configured in the project."""
         return self._config.recipients or []
 
+    @property
+    def names_a_key(self) -> bool:
+        """Whether the project or the environment names any key, public or private."""
+        return bool(self.recipients or self._identity or self._config.identity)
+
     def path(self, name: str) -> Path:
         """Return the path of a secret's encrypted file."""
         return resolve_path(self.folder, self.entries[name].file)
@@ -165,8 +171,6 @@ class Vault:
             return f"the secret variable {variable!r} has no value: {advice}"
         hint = did_you_mean(name, self.entries)
         remedy = hint or f"; create it with: preflight secret encrypt {name}"
-        if not (hint or self.recipients or self._identity or self._config.identity):
-            remedy += " --identity KEY, after: preflight secret identity generate --out KEY"
         return f"secret {name!r} not found in preflight.yml{remedy}"
 
     def read(self, name: str) -> bytes:
@@ -291,6 +295,8 @@ class Vault:
                     f"elsewhere, set {IDENTITY_VARIABLE} to its path"
                 )
             keys, text = read_keys(path, self._ask)
+        elif os.path.isfile(default := expand_user(DEFAULT_IDENTITY)):
+            keys, text = read_keys(default, self._ask)
         else:
             remedy = f"set secrets.identity in preflight.yml, or {IDENTITY_VARIABLE}"
             remedy += "; for a bundle, pass --secret-identity"

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import sys
 from argparse import ArgumentParser, Namespace
+from contextlib import suppress
 from pathlib import Path
 
 from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited, read_stream_limited
+from preflight.secrets.identities import DEFAULT_IDENTITY
 from preflight.secrets.store import SecretStore
+from preflight.system.paths import expand_user
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
+from preflight_tui.command.secret.new_key import create_key
 from preflight_tui.command.shared.credentials.prompts import prompt_hidden
 from preflight_tui.command.shared.terminal.printing import print_line
 
@@ -38,12 +42,15 @@ def usage_error(args: Namespace) -> str:
 def run(args: Namespace) -> int:
     """Encrypt the value, and record the secret in ``preflight.yml``."""
     store = SecretStore(Path.cwd(), prompt_hidden)
+    public_keys, own_key = recipients(args), identity(args)
+    value = _value(args)
+    if not (args.recipient or own_key or store.vault.names_a_key):
+        own_key = DEFAULT_IDENTITY
+        with suppress(FileExistsError):
+            create_key(expand_user(own_key))
+            print_line(f"Created your key, {own_key}. Keep a copy: secrets need it.")
     path = store.add(
-        args.name,
-        _value(args),
-        recipients=recipients(args),
-        identity=identity(args),
-        allow_empty=args.allow_empty,
+        args.name, value, recipients=public_keys, identity=own_key, allow_empty=args.allow_empty
     )
     print_line(f"{args.name} is in {path}; reference it in playbooks as secret:{args.name}")
     return 0

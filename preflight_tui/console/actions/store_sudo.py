@@ -12,6 +12,7 @@ from preflight.project.inventory.loader import find_project, merge_vars
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
 from preflight.project.root import CONFIG_NAME
 from preflight.run.sudo.messages import SudoAnswer
+from preflight.secrets.identities import DEFAULT_IDENTITY
 from preflight.secrets.prompts import no_prompt
 from preflight.system.paths import expand_user
 from preflight.templating.scope import REFERENCE
@@ -20,9 +21,6 @@ from preflight_tui.console.interface import Console
 from preflight_tui.views.run_screens.sudo_question import name_machines
 from preflight_tui.views.text.sanitize import one_line
 
-NEW_IDENTITY = "~/.config/preflight/key.txt"
-"""The key that a project gets with its first secret."""
-
 _NEWS_S = 20.0
 
 RunCommand = Callable[[list[str]], Awaitable[ChildExit]]
@@ -30,12 +28,12 @@ RunCommand = Callable[[list[str]], Awaitable[ChildExit]]
 
 async def ensure_identity(run_command: RunCommand) -> str:
     """Create the default key unless it exists, and return what to tell the operator."""
-    if expand_user(NEW_IDENTITY).exists():
+    if expand_user(DEFAULT_IDENTITY).exists():
         return ""
-    result = await run_command(["secret", "identity", "generate", "--out", NEW_IDENTITY])
+    result = await run_command(["secret", "identity", "generate"])
     if result.code:
         raise ConfigError(result.output)
-    return f"Created {NEW_IDENTITY}. Keep a copy: secrets need it."
+    return f"Created {DEFAULT_IDENTITY}. Keep a copy: secrets need it."
 
 
 def _overridden(folder: Path, names: list[str], reference: str) -> list[str]:
@@ -127,7 +125,7 @@ class SudoStore:
 
     async def _encrypt(self, folder: Path, password: str) -> str:
         if (folder, password) not in self._references:
-            identity = "" if new_machine.can_encrypt(find_project(folder)) else NEW_IDENTITY
+            identity = "" if new_machine.can_encrypt(find_project(folder)) else DEFAULT_IDENTITY
             if identity and (created := await ensure_identity(self._run_command)):
                 self._news.append(created)
             self._references[folder, password] = await asyncio.to_thread(

@@ -17,7 +17,8 @@ from preflight.new_machine import NewMachine
 from preflight.project.inventory.hosts import Host
 from preflight.project.root import CONFIG_NAME
 from preflight.records.last_seen import LastSeenRecorder
-from preflight_tui.console.actions.store_sudo import NEW_IDENTITY, ensure_identity
+from preflight.secrets.identities import DEFAULT_IDENTITY
+from preflight_tui.console.actions.store_sudo import ensure_identity
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
@@ -175,7 +176,7 @@ class _Dialogs:
         if machine.has_plain_password:
             answers.append(Answer("add.without_password", "Add it without the password"))
             secret = new_machine.secret_name(project, host)
-            key = f", with the key in {NEW_IDENTITY}" if needs_key else ""
+            key = f", with the key in {DEFAULT_IDENTITY}" if needs_key else ""
             lines += [[], [(f"The password is encrypted as the secret {secret}{key}.", "")]]
         if host.name in (*project.groups, *host.groups):
             clash = f"{name} is also a group, which -t {name} selects: go back to rename it."
@@ -186,7 +187,7 @@ class _Dialogs:
         if await self._choose(title, lines, *answers, recommended=report.passed) != add:
             machine, needs_key = structs.replace(machine, password=""), False
         created = await ensure_identity(home.jobs.run_command) if needs_key else ""
-        identity = NEW_IDENTITY if needs_key else ""
+        identity = DEFAULT_IDENTITY if needs_key else ""
         await asyncio.to_thread(new_machine.add, home.folder, machine, self._ask, identity=identity)
         if report.info is not None:
             contacts = LastSeenRecorder(home.folder, {host.name: host.endpoint})

@@ -74,12 +74,8 @@ INTERACTIVE = {
     "preflight-tui apply site.yml": (0, "FINISHED", "q"),
     "preflight-tui apply site.yml -t lobby": (0, "FINISHED", "q"),
     "preflight-tui apply --review site.yml": (0, "FINISHED", "q"),
-    "preflight secret encrypt db --identity ~/.config/preflight/key.txt": (
-        *(0, ": ", "rosebud\r", "again: ", "rosebud\r"),
-    ),
-    "preflight secret encrypt kiosk --identity ~/.config/preflight/key.txt": (
-        *(0, ": ", "rosebud\r", "again: ", "rosebud\r"),
-    ),
+    "preflight secret encrypt db": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
+    "preflight secret encrypt kiosk": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
     "preflight secret encrypt windows-login --identity ~/.config/preflight/key.txt": (
         *(0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     ),

@@ -140,7 +140,6 @@ def test_user_cannot_lock_themselves_out(folder: Path) -> None:
 @pytest.mark.parametrize(
     ("args", "message"),
     [
-        (["encrypt", "db", "--from-stdin"], "no recipients are configured"),
         (["encrypt", "db", "--from-stdin", "--recipient", "x"], "expected a public key"),
         (["encrypt", "db", "--from-file", "nowhere"], "nowhere: No such file"),
         (["encrypt", "db"], "Value of db is required, but there is no terminal: use --from-stdin"),
@@ -158,6 +157,7 @@ def test_invalid_command_is_reported_and_changes_nothing(
     assert message in result.err
     assert (folder / "preflight.yml").read_text() == CONFIG
     assert not (folder / "secrets").exists()
+    assert not (folder / "home/.config/preflight/key.txt").exists()
 
 
 def editor(folder: Path, script: str) -> dict[str, str]:

@@ -3,35 +3,32 @@
 from __future__ import annotations
 
 from argparse import ArgumentParser, Namespace
-from datetime import UTC, datetime
 from pathlib import Path
 
-import pyrage
-
 from preflight.errors import ConfigError
-from preflight.system.paths import expand_user, make_private_directory
-from preflight_tui.command.shared.new_file import create_file
+from preflight.secrets.identities import DEFAULT_IDENTITY
+from preflight.system.paths import expand_user
+from preflight_tui.command.secret.new_key import create_key
 from preflight_tui.command.shared.terminal.printing import print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     parser.add_argument(
-        "--out", type=Path, required=True, metavar="FILE", help="the key file to create"
+        "--out", type=Path, metavar="FILE", help=f"the new key file (default: {DEFAULT_IDENTITY})"
     )
 
 
 def run(args: Namespace) -> int:
     """Write a key that only its owner can read, and print its path and public key."""
-    key = pyrage.x25519.Identity.generate()
-    path = expand_user(str(args.out))
-    make_private_directory(path.parent)
-    now = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-    text = f"# created: {now}\n# public key: {key.to_public()}\n{key}\n"
+    path = expand_user(str(args.out or DEFAULT_IDENTITY))
     try:
-        create_file(path, text, mode=0o600)
+        public_key = create_key(path)
     except FileExistsError:
-        raise ConfigError(f"--out {path}: the file already exists; choose another") from None
+        raise ConfigError(
+            f"{path} already exists, and is kept: 'secret identity recipient FILE' prints a "
+            "key's public key, and --out FILE creates another key"
+        ) from None
     print_line(str(path))
-    print_line(str(key.to_public()))
+    print_line(public_key)
     return 0

@@ -111,7 +111,7 @@ def test_rekey_closes_the_controller_s_copies_to_a_removed_colleague(site):
 
 def test_a_project_without_a_key_is_told_how_to_create_one(tmp_path):
     (tmp_path / "preflight.yml").write_text("{}")
-    assert "secret identity generate" in store(tmp_path).vault.not_found_message("sudo")
+    assert store(tmp_path).vault.not_found_message("sudo").endswith("secret encrypt sudo")
     with pytest.raises(ConfigError, match="secret identity generate"):
         store(tmp_path).add("sudo", b"x")
 
