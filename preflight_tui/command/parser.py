@@ -132,6 +132,8 @@ def _without_command(rest: list[str], args: Namespace, parent: Command, name: st
         hint = did_you_mean(rest[0], parent.subcommands)
         if parent is ROOT and rest[0].endswith((".yml", ".yaml")):
             hint = f"; run {name} apply {rest[0]}, or use check for a dry run"
+        if parent is ROOT and rest[0] == "ping":
+            hint = f"; to test the connection and the login, run {name} doctor"
         parser.error(f"unknown command {rest[0]!r}{hint}")
     if rest and parent is ROOT and rest[0] not in ("-h", "--help") and not _is_for_home(rest):
         parser.error(_leading_option_error(rest, name))

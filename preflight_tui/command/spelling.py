@@ -49,12 +49,19 @@ _ONE_DASH_HINTS = {
 # Ansible's flags that no command has, and what replaces them where a playbook is run.
 _ANSIBLE_HINTS = {
     ("-l",): "choose targets with --target",
-    ("-i", "--inventory"): "the inventory is in preflight.yml, which can name Ansible's file",
+    ("-i", "--inventory"): (
+        "the inventory is in preflight.yml; for Ansible's file, write "
+        "'inventory: {hosts_file: FILE}' there"
+    ),
     ("-f", "--forks"): "did you mean '--concurrency'?",
     ("-D", "--diff"): "'check' shows diffs, and so does 'apply -v'",
     ("--syntax-check",): "'validate PLAYBOOK' finds errors without contacting a target",
     ("--list-hosts", "--list-tags", "--list-tasks"): "'plan PLAYBOOK' lists targets and tasks",
     ("-b",): "write 'become: true' in the playbook",
+    ("-k", "--ask-pass"): (
+        "on a terminal, you are asked if an SSH login needs a password; to store one, run "
+        "'secret encrypt NAME', and give the host 'password: secret:NAME'"
+    ),
     ("-K", "--ask-become-pass"): "use --secret-var become_password",
     ("-u", "--user"): "set 'username' in the inventory; exec also has --become-user",
 }

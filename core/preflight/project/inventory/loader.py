@@ -174,6 +174,9 @@ def _misplaced_key_hint(violation: Violation) -> Violation:
     match violation.path:
         case ("hosts" | "groups" | "hosts_file" | "vars_dir" as key,):
             return violation._replace(message=f"unknown key {key!r}: it belongs under 'inventory'")
+        case ("inventory",):
+            hint = "list machines under 'hosts', or name a file as in {hosts_file: hosts}"
+            return violation._replace(message=f"must be a map: {hint}")
         case ("inventory", "groups", _, "hosts"):
             message = "unknown key 'hosts': list the group under each host's 'groups' instead"
             return violation._replace(message=message)

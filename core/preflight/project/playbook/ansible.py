@@ -86,6 +86,7 @@ MODULE_HINTS = by_name(
             "to wait for a time, write `shell: {cmd: sleep, args: [5]}`, or use 'wait' for a port "
             "or a file; a task cannot prompt"
         ),
+        "ping": "remove it: 'preflight doctor' tests the connection",
         "script": "a script file must be on the target: copy it there with 'file' first",
         "set_fact": f"define it in {_VARS_PLACES}, where it may use registered results",
         "setup": "remove it: facts are gathered automatically, such as facts.os.family",

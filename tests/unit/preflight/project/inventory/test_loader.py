@@ -397,3 +397,8 @@ def test_a_group_wins_over_a_host_of_its_name(tmp_path: Path) -> None:
     assert names(select(loaded, ["lobby"])) == ["lobby", "b"]
     assert names(select(loaded, [host_selector(loaded, "lobby")])) == ["lobby"]
     assert "select the host with -t host:lobby" in str(loaded.warnings[0])
+
+
+def test_a_file_name_as_the_inventory_is_pointed_to_hosts_file(tmp_path):
+    with pytest.raises(ConfigError, match=r"must be a map: .*\{hosts_file: hosts\}"):
+        project(tmp_path, "inventory: hosts\n")
