@@ -11,6 +11,7 @@ from typing import Literal, TypeAlias, TypeVar, cast, get_origin
 import msgspec
 
 from preflight.events import (
+    Change,
     Diagnostic,
     Event,
     Line,
@@ -20,8 +21,10 @@ from preflight.events import (
     TaskFinished,
     TaskOutput,
 )
-from preflight.events.masking import Secrets, StreamMasker
+from preflight.events.masking import MASK, Secrets, StreamMasker
+from preflight.events.masking.anchors import ANCHOR_CHARS
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
+from preflight.events.masking.wrapping import PADDING
 from preflight.events.types import EventWithFacts, SideKind, timestamp
 from preflight.events.warning_gate import WarningGate
 from preflight.system.clocks import monotonic_s
@@ -117,13 +120,16 @@ class Bus:
         """Count the leading lines that cannot be the start of an incomplete secret."""
         safe = len(lines)
         for stream in _streams(lines):
-            prefix_chars = self._secrets.trailing_prefix_length("".join(_texts(lines, stream)))
-            index = len(lines)
-            while prefix_chars > 0:
-                index -= 1
-                if lines[index].stream == stream:
-                    safe = min(safe, index)
-                    prefix_chars -= len(lines[index].text)
+            for padding in ("", PADDING):  # it may belong to the secret, or to the line break
+                end, prefix_chars = "", 0
+                for index in reversed(range(len(lines))):
+                    if lines[index].stream != stream:
+                        continue
+                    end = lines[index].text.strip(padding) + end
+                    if (longer := self._secrets.trailing_prefix_length(end)) > prefix_chars:
+                        safe, prefix_chars = min(safe, index), longer
+                    if len(end) >= ANCHOR_CHARS:
+                        break
         return safe
 
     def _publish(self, event: Event) -> None:
@@ -187,6 +193,10 @@ class Bus:
             value = getattr(struct, name)
             if value:
                 changed[name] = self._mask_value(value)
+        if isinstance(struct, Change) and struct.attribute and struct.subject != struct.path:
+            # The attribute repeats the end of the path, where it may be a part of a secret.
+            is_shown = str(changed["path"]).endswith(f" ({changed['attribute']})")
+            changed["attribute"] = changed["attribute"] if is_shown else MASK
         return msgspec.structs.replace(struct, **changed) if changed else struct
 
     def _mask_value(self, value: object) -> object:

@@ -381,12 +381,14 @@ def _cmd_hint(cmd: str) -> str:
 def _refusal_line(result: ExecResult) -> str:
     """Find a command that could not start: the rest of its pipeline complains afterwards."""
     lines = [line for line in error_lines(result) if line.endswith(_SHELL_REFUSALS)]
-    return lines[-1][:MAX_MESSAGE_CHARS] if lines and result.exit_code in (126, 127) else ""
+    return (
+        truncate(lines[-1], MAX_MESSAGE_CHARS) if lines and result.exit_code in (126, 127) else ""
+    )
 
 
 def _last_line(result: ExecResult) -> str:
     lines = error_lines(result)
-    return lines[-1][:MAX_MESSAGE_CHARS] if lines else ""
+    return truncate(lines[-1], MAX_MESSAGE_CHARS) if lines else ""
 
 
 def _quoted(params: ShellParams) -> MessageFacts:

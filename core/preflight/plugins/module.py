@@ -11,6 +11,7 @@ import msgspec
 from preflight.errors import ModuleError, PluginError, PreflightError, Reason
 from preflight.events import Phase
 from preflight.events.from_text.changes import read_change
+from preflight.events.masking import truncate
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -220,7 +221,7 @@ class PluginModule:
             raise self._protocol_error(raw, method, str(exc)) from exc
 
     def _protocol_error(self, raw: msgspec.Raw, method: str, detail: str) -> PluginError:
-        excerpt = bytes(raw)[:100].decode("utf-8", "replace")
+        excerpt = truncate(bytes(raw).decode("utf-8", "replace"), 100)
         message = f"plugin {self._plugin.name}: invalid {method} result {excerpt}: {detail}"
         return PluginError(Reason.PLUGIN_PROTOCOL, message)
 

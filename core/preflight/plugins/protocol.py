@@ -13,6 +13,7 @@ from msgspec import Meta
 
 from preflight.errors import PluginError, Reason
 from preflight.events import Capabilities, TargetInfo
+from preflight.events.masking import truncate
 from preflight.events.plain_change import PlainChange
 from preflight.parsing.nested import as_list
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
@@ -263,7 +264,7 @@ def read_handshake(
     try:
         response = decode(raw, dict[str, object])
     except ValueError as exc:
-        excerpt = bytes(raw)[:100].decode("utf-8", "replace")
+        excerpt = truncate(bytes(raw).decode("utf-8", "replace"), 100)
         raise _protocol_error(
             f"{path} sent the invalid initialize result {excerpt}: {exc}"
         ) from exc

@@ -44,7 +44,7 @@ class Warnings:
         """Warn about a protocol violation, quoting its first 200 bytes."""
         line = violation.line.decode("utf-8", "replace")
         if violation.noise:
-            self._noise = self._noise or line.strip()[:_QUOTED_CHARS]
+            self._noise = self._noise or truncate(line.strip(), _QUOTED_CHARS)
             self._count("stdout_noise", "", f"printed on stdout, not stderr: {line}")
         else:
             detail = f" ({violation.detail})" if violation.detail else ""

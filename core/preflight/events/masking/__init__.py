@@ -7,8 +7,10 @@ comparisons, so the time stays linear however repetitive the secrets are.
 
 from __future__ import annotations
 
+import re
 from bisect import bisect_left, bisect_right
 from collections.abc import Hashable, Iterable, Iterator, Sequence
+from itertools import accumulate, pairwise
 from operator import itemgetter
 
 from preflight.events.masking.anchors import (
@@ -21,20 +23,29 @@ from preflight.events.masking.anchors import (
     replace_surrogates,
 )
 from preflight.events.masking.forms import MIN_SECRET_CHARS, secret_forms
+from preflight.events.masking.wrapping import PADDING, squeeze, unwrap
 
 MASK = "******"
 
 _ELLIPSIS = "…"  # marks truncated text
+_CUT_MARK = re.compile(r" ?(?:…|\.{3,}) ?")  # other programs' marks, which count as line boundaries
+_MIN_UNMARKED_CHARS = 16  # of a secret that was cut without a mark; fewer may be a mere word
 _CONTEXT_CHARS = 200  # context kept while a secret continues into the next chunk
 _MAX_TRUNCATED_CHARS = 200  # how far before an ellipsis a truncated secret is searched for
 _WINDOW_CHARS = 64 * 1024  # searched at a time, since every position may match
 
 _Spans = list[tuple[int, int]]
+_Tail = tuple[str, str]  # the end of a stream so far: as it was, and unwrapped
 
 
 def truncate(text: str, limit: int = 80) -> str:
     """Shorten a text with an ellipsis, which lets masking recognise a secret that was cut."""
     return text if len(text) <= limit else text[: limit - 1] + _ELLIPSIS
+
+
+def truncate_start(text: str, limit: int) -> str:
+    """Like :func:`truncate`, but keep the end."""
+    return text if len(text) <= limit else _ELLIPSIS + text[1 - limit :]
 
 
 class Secrets:
@@ -78,39 +89,46 @@ class Secrets:
 
     def mask(self, text: str) -> str:
         """Return ``text`` with every secret masked."""
-        if not text or not self._forms or self.is_clean(text):
-            return text
-        spans = self._spans(text, (0, len(text)))
-        return _mask_spans(text, spans, 0, len(text)) if spans else text
+        return self.mask_lines((text,))[0] if text and self._forms else text
 
     def mask_lines(self, texts: Sequence[str]) -> Sequence[str]:
         """Mask secrets that may span lines. Return ``texts`` itself if nothing matches."""
-        if not self._forms or self.is_clean("".join(texts)):
+        if not self._forms or self.is_clean("".join(texts), unwrap(texts)):
             return texts
-        return self.mask_chunk("", texts, (), True)[0]
+        return self.mask_chunk(("", ""), texts, (), True)[0]
 
-    def is_clean(self, text: str, ended: bool = True) -> bool:
+    def is_clean(self, text: str, unwrapped: str, ended: bool = True) -> bool:
         """Return whether ``text`` certainly needs no masking. This is the fast path.
 
         Unless the stream has ``ended``, the text must not end with the start of a secret either.
         """
+        return (
+            self._lacks_anchors(unwrapped)
+            and (self._anchors.survive_unwrapping or self._lacks_anchors(text))
+            and _ELLIPSIS not in text
+            and (ended or not (self._ends_in_prefix(text) or self._ends_in_prefix(unwrapped)))
+        )
+
+    def _lacks_anchors(self, text: str) -> bool:
         search = self._search or self._compile()
         try:  # asking for strings avoids the cost of computing character offsets
-            if search.find_matches_as_strings(text) or _ELLIPSIS in text:
-                return False
+            return not search.find_matches_as_strings(text)
         except UnicodeEncodeError:  # a lone surrogate
             return False
-        return ended or text[-MIN_SECRET_CHARS:] not in self._prefix_ends
+
+    def _ends_in_prefix(self, text: str) -> bool:
+        return text[-MIN_SECRET_CHARS:] in self._prefix_ends
 
     def mask_chunk(
-        self, before: str, texts: Sequence[str], after: Sequence[str], ended: bool
-    ) -> tuple[Sequence[str], str]:
-        """Mask the next lines of a stream. Return them and the ``before`` for the next call.
+        self, tail: _Tail, texts: Sequence[str], after: Sequence[str], ended: bool
+    ) -> tuple[Sequence[str], _Tail]:
+        """Mask the next lines of a stream. Return them and the ``tail`` for the next call.
 
         ``after`` is lookahead and is not returned. Unless the stream has ``ended``, a trailing
         prefix of a secret is masked if it has at least four characters; shorter ones are too
         common.
         """
+        before, unwrapped = tail
         shown = whole = before + "".join(texts)
         if after:
             whole += "".join(after)
@@ -123,13 +141,43 @@ class Secrets:
             bounds.append(len(whole))
         spans = self._spans(whole, bounds)
         if prefix_chars:
-            spans = _merge_spans([*spans, (len(whole) - prefix_chars, len(whole))])
+            spans.append((len(whole) - prefix_chars, len(whole)))
+        rest = _without_long_matches(whole, spans)
+        lines = [rest[start:end] for start, end in pairwise(bounds) if start >= len(before)]
+        wrapped = self._wrapped_spans([unwrapped, *lines], ended)
+        shift = len(before) - len(unwrapped)
+        spans = _merge_spans(spans + [(first + shift, last + shift) for first, last in wrapped])
         masked = [
             _mask_spans(whole, spans, start, start + len(text))
             for start, text in zip(starts, texts, strict=True)
         ]
-        continues = any(first < len(shown) <= last for first, last in spans)
-        return masked, shown[-(_CONTEXT_CHARS if continues else ANCHOR_CHARS) :]
+        end = len(shown.rstrip(PADDING))
+        continues = any(first < len(shown) and end <= last for first, last in spans)
+        kept = _CONTEXT_CHARS if continues else ANCHOR_CHARS
+        return masked, (shown[-kept:], (unwrapped + unwrap(texts))[-kept:])
+
+    def _wrapped_spans(self, texts: Sequence[str], ended: bool) -> Iterator[tuple[int, int]]:
+        """Yield each line's part of the secrets that cross a break, as spans of the joined text."""
+        unwrapped = unwrap(texts)
+        if self._lacks_anchors(unwrapped) and not self._ends_in_prefix(unwrapped):
+            return
+        lines = [line for text in texts for line in text.splitlines(keepends=True)]
+        parts = [squeeze(line) for line in lines]
+        text, bounds = "".join(parts), [0, *accumulate(map(len, parts))]
+        starts = [0, *accumulate(map(len, lines))]
+        spans = self._spans(text, bounds)
+        if not ended and (size := self.trailing_prefix_length(text, MIN_SECRET_CHARS)):
+            spans.append((len(text) - size, len(text)))
+        for first, last in spans:
+            rows = range(bisect_right(bounds, first) - 1, bisect_left(bounds, last))
+            if len(rows) == 1 and (ended or last < len(text)):
+                continue
+            for row in rows:
+                kept = [
+                    at for at, char in enumerate(lines[row], starts[row]) if char not in PADDING
+                ]
+                if offsets := kept[max(0, first - bounds[row]) : last - bounds[row]]:
+                    yield offsets[0], offsets[-1] + 1
 
     def trailing_prefix_length(self, text: str, minimum: int = 1) -> int:
         """Return the length of the secret prefix that ends ``text``, or 0 if below ``minimum``.
@@ -157,6 +205,10 @@ class Secrets:
 
     def _spans(self, text: str, bounds: Sequence[int]) -> _Spans:
         """Return the spans to mask. ``bounds`` are the offsets of line boundaries."""
+        if (_ELLIPSIS in text or "..." in text) and not self._lacks_anchors(text):
+            # Every offset in a mark, since a dot or space next to it may belong to the secret.
+            marks = (range(mark.start(), mark.end() + 1) for mark in _CUT_MARK.finditer(text))
+            bounds = sorted(set(bounds).union(*marks))
         spans: _Spans = []
         compared: dict[tuple[str, int], int] = {}  # (form, alignment) -> end of the comparison
         ambiguous: list[int] = []  # blocks with too many places to compare
@@ -209,6 +261,11 @@ class Secrets:
             end = text.find(_ELLIPSIS, end + 1)
 
 
+def _most_of(form: str) -> int:
+    """Return the length from which a form's start or end is masked wherever it occurs."""
+    return min(FRAGMENT_CHARS, max(_MIN_UNMARKED_CHARS, len(form) * 2 // 3))
+
+
 def _may_match(text: str, start: int, form: str, offset: int, bounds: Sequence[int]) -> bool:
     """Return whether the anchor at ``start`` is part of enough text to be worth a comparison."""
     if 0 < offset < len(form) - BLOCK_CHARS:
@@ -216,10 +273,10 @@ def _may_match(text: str, start: int, form: str, offset: int, bounds: Sequence[i
     if not offset:  # the form's beginning, up to the end of a line
         size = min(len(form), ANCHOR_CHARS)
         size = bounds[bisect_left(bounds, start + size)] - start
-        return text.startswith(form[: min(size, FRAGMENT_CHARS)], start)
+        return text.startswith(form[: min(size, _most_of(form))], start)
     end = start + ANCHOR_CHARS  # its end, from the beginning of a line
     size = end - bounds[bisect_right(bounds, start) - 1]
-    return text.endswith(form[-min(size, FRAGMENT_CHARS) :], 0, end)
+    return text.endswith(form[-min(size, _most_of(form)) :], 0, end)
 
 
 def _matching_range(text: str, start: int, form: str, offset: int) -> tuple[int, int]:
@@ -255,6 +312,8 @@ def _spans_to_mask(
         return
     if not bounds:
         return
+    if right - left >= _most_of(form):
+        yield left, right
     if left == first:  # its beginning, at the end of a line
         end = bounds[bisect_right(bounds, right) - 1]
         if end - left >= ANCHOR_CHARS:
@@ -263,6 +322,17 @@ def _spans_to_mask(
         begin = bounds[bisect_left(bounds, left)]
         if right - begin >= ANCHOR_CHARS:
             yield begin, right
+
+
+def _without_long_matches(text: str, spans: _Spans) -> str:
+    """Blank the inside of long matches, so that a secret file is not compared again by line."""
+    pieces: list[str] = []
+    done = 0
+    for first, last in spans:
+        if (size := last - first - 2 * _CONTEXT_CHARS) > 0:
+            pieces += [text[done : first + _CONTEXT_CHARS], "\0" * size]
+            done = last - _CONTEXT_CHARS
+    return "".join([*pieces, text[done:]])
 
 
 def _merge_spans(spans: _Spans) -> _Spans:
@@ -291,7 +361,7 @@ class StreamMasker:
 
     def __init__(self, secrets: Secrets) -> None:
         self._secrets = secrets
-        self._tails: dict[Hashable, dict[Hashable, str]] = {}
+        self._tails: dict[Hashable, dict[Hashable, _Tail]] = {}
 
     def mask(
         self,
@@ -307,12 +377,13 @@ class StreamMasker:
         lookahead ``after`` rules it out.
         """
         tails = self._tails.setdefault(source, {})
-        before = tails.get(stream, "")
-        whole = before + "".join(texts)
-        if not after and self._secrets.is_clean(whole, ended):
-            tails[stream] = whole[-ANCHOR_CHARS:]
+        tail = tails.get(stream, ("", ""))
+        whole, unwrapped = tail[0] + "".join(texts), tail[1] + unwrap(texts)
+        ahead = (whole + "".join(after), unwrapped + unwrap(after)) if after else (whole, unwrapped)
+        if self._secrets.is_clean(*ahead, ended):
+            tails[stream] = whole[-ANCHOR_CHARS:], unwrapped[-ANCHOR_CHARS:]
             return texts
-        masked, tails[stream] = self._secrets.mask_chunk(before, texts, after, ended)
+        masked, tails[stream] = self._secrets.mask_chunk(tail, texts, after, ended)
         return masked
 
     def forget(self, source: Hashable) -> None:

@@ -8,6 +8,9 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import TYPE_CHECKING, TypeAlias
 
+from preflight.events.masking.forms import MIN_SECRET_CHARS
+from preflight.events.masking.wrapping import squeeze, unwrapped_variants
+
 ANCHOR_CHARS = 8
 """The shortest fragment of a secret that is masked at the start or end of a line."""
 
@@ -38,6 +41,7 @@ class Anchors:
 
     def __init__(self) -> None:
         self.places: dict[str, list[Place]] = {}
+        self.survive_unwrapping = True  # whether each anchor is also found in unwrapped text
         self._blocks: dict[str, list[Place] | None] = {}  # None: too many to compare
         self._block_lengths: dict[str, set[int]] = {}  # by anchor; a short form is one block
         self._heads: list[tuple[str, str]] = []  # the start of a form, and the form
@@ -50,6 +54,8 @@ class Anchors:
         for offset in dict.fromkeys((0, end, *inner)):
             anchor = replace_surrogates(form[offset : offset + ANCHOR_CHARS])
             places = self.places.setdefault(anchor, [])
+            if not places and squeeze(anchor) != anchor:
+                self._add_unwrapped(anchor)
             if len(places) < _MAX_PLACES:
                 places.append((form, offset))
                 continue
@@ -61,6 +67,13 @@ class Anchors:
             if offset == 0 or offset != end:
                 lengths.add(min(len(form), BLOCK_CHARS))
                 self._add_block(form, offset)
+
+    def _add_unwrapped(self, anchor: str) -> None:
+        for variant in unwrapped_variants(anchor):
+            if len(variant) >= MIN_SECRET_CHARS:
+                self.places.setdefault(variant, [])  # no places: it only ends the fast path
+            else:
+                self.survive_unwrapping = False
 
     def _add_block(self, form: str, offset: int) -> None:
         block = form[offset : offset + BLOCK_CHARS]

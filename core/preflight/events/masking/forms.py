@@ -9,6 +9,7 @@ from base64 import b64encode
 from collections.abc import Iterator
 from urllib.parse import quote, quote_plus
 
+from preflight.events.masking.wrapping import squeeze
 from preflight.text import escape_controls
 
 MIN_SECRET_CHARS = 4
@@ -53,6 +54,7 @@ def secret_forms(secret: str) -> set[str]:
         for line in lines:
             if len(line) >= MIN_SECRET_CHARS and not line.startswith("-----"):
                 forms |= {line, *_encodings(line, nested=nested)}
+    forms |= {squeeze(form) for form in forms if "\n" not in form}
     return {form for form in forms if len(form) >= MIN_SECRET_CHARS}
 
 

@@ -11,6 +11,7 @@ from stat import S_ISGID
 import msgspec
 
 from preflight.errors import ModuleError, TargetError
+from preflight.events.masking import truncate_start
 from preflight.interfaces.effects import CHANGES_ANYTHING, ENVIRONMENT_FILE, Touch
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.resources import Resource, name_resource, path_resource
@@ -294,7 +295,9 @@ def parse_path(path: str, result: ExecResult) -> PathState:
     if result.exit_code == NO_NAME:
         raise ModuleError(f"{path}: {result.error_text}: create it first")
     if result.exit_code != 0:
-        raise ModuleError(f"cannot inspect {path}: {result.error_text.strip()[-200:]}")
+        raise ModuleError(
+            f"cannot inspect {path}: {truncate_start(result.error_text.strip(), 200)}"
+        )
     output, _, trailer = result.stdout.rpartition(b"\0")
     real_path = trailer.decode(errors="replace")
     head, has_content, content = output.partition(b"content:\n")

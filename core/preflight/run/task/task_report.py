@@ -187,7 +187,7 @@ class TaskReport:
         if message and facts == NO_FACTS and (is_plugin or self._inputs.module.is_command):
             from preflight.events.from_text.messages import facts_of  # would slow every start
 
-            facts = facts_of(message)
+            facts = facts_of(self._context.mask(message))
         return replace(facts, command=self.displayed(facts.command)) if facts.command else facts
 
     def predicted_change(self, message: str) -> str:
