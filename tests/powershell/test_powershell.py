@@ -93,3 +93,22 @@ async def test_reason_is_the_message_of_the_last_classic_error_record(bench):
     text = "$global:ErrorView = 'NormalView'; Get-Item /first; Get-Item /second -EA Stop"
     with pytest.raises(ModuleError, match=r"^Get-Item : Cannot find path '/second'[^+]*exist. \("):
         await bench.apply("powershell", script=text)
+
+
+@pytest.mark.parametrize(
+    ("params", "error"),
+    [
+        ({"script": "[int]'x'\nthrow \"très`nmal\""}, r"^très mal \(.*1\); see line 2$"),
+        ({"script": "1\nthrow 'bad'", "args": ["a"]}, r"^bad \(.*; see line 2$"),
+        ({"script": "1", "check_script": "1\n1/0"}, r"^Attempted to .*; see line 2$"),
+        ({"script": "1\nwhile [ x"}, r"^Missing .*; see line 2$"),
+        ({"script": "try { throw 'handled' } catch {}; exit 3"}, r"^the script .* code 3$"),
+        ({"script": "1/0; [Console]::Error.Write('later'); exit 3"}, r"^later \(.* code 3\)$"),
+    ],
+    ids=["throw", "args", "check", "syntax", "handled", "superseded"],
+)
+async def test_message_and_line_come_from_the_record(bench, params, error):
+    run = bench.check if "check_script" in params else bench.apply
+    with pytest.raises(ModuleError, match=error):
+        await run("powershell", **params)
+    assert "error-record" not in str(bench.output)

@@ -66,6 +66,8 @@ async def test_script_is_powershell_and_stops_at_an_error(bench):
         with pytest.raises(ModuleError, match="the script ended with exit code"):
             await bench.apply("shell", script=script)
     assert ("out", "on") not in bench.output
+    with pytest.raises(ModuleError, match=r"^bad \(.*; see line 1$"):
+        await bench.apply("shell", script="$global:ErrorView = 'NormalView'; throw 'bad'")
 
 
 async def test_exit_code_of_a_script_on_the_path_counts(bench, machine):

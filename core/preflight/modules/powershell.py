@@ -10,7 +10,8 @@
 
 The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
 not needed. If the script runs programs, such as an `.exe`, the task fails if the last of them
-fails. To ignore that program's exit code, end the script with `exit 0`.
+fails. To ignore that program's exit code, end the script with `exit 0`. If it fails with a
+PowerShell error, the task reports its message and line.
 
 PowerShell treats whatever `{{ value }}` inserts as code. To keep the value as plain text, write
 `{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
@@ -31,7 +32,6 @@ import re
 import secrets
 import shlex
 from functools import partial
-from itertools import takewhile
 from typing import cast
 
 import msgspec
@@ -39,6 +39,7 @@ from msgspec.structs import replace
 
 from preflight.errors import ModuleError, NotStartedError, Reason
 from preflight.events import MessageFacts
+from preflight.events.masking import truncate
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
@@ -62,10 +63,11 @@ from preflight.module_support.script_output import (
     NO_TOOL,
     assign,
     error_lines,
-    error_summary,
     expect,
 )
 from preflight.module_support.trial import Machine, Trial
+from preflight.module_support.windows.loading import SHARED, load_script
+from preflight.modules.powershell_errors import hiding_record, last_error, without_record
 from preflight.modules.shell import (
     CREATE_MARKER,
     NO_FOLDER,
@@ -143,8 +145,6 @@ _POSIX_EXIT = "if ($LASTEXITCODE -and $LASTEXITCODE % 256 -eq 0) { exit 255 }\ne
 # The way PowerShell 5.1 and 7 print an error record, in any language. $Error is no substitute,
 # because it also holds the errors that the script has handled.
 _ERROR_RECORD = re.compile(r"FullyQualifiedErrorId|^[A-Z]\w+-[A-Z]\w+: |^\S+: .*\.ps1:\d+$")
-_MAX_WRAPPED_LINES = 3
-_POSITION = re.compile(r":\d+ \S+: ?\d+$")  # "At line:1 char:1", in any language
 
 
 class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -205,7 +205,6 @@ class PowershellModule(CommandModule):
         params = bind_powershell(args)
         result = await self.run_script(params, ctx)
         self.record(result, ctx)
-        _expect_success(result, params, _display_name(params))
         applied = result_of_run(result, _quoted(params))
         if not params.stop_on_error and any(map(_ERROR_RECORD.search, error_lines(result))):
             ctx.warn(
@@ -217,8 +216,13 @@ class PowershellModule(CommandModule):
         return applied
 
     async def run_script(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
+        """Run the script, and raise if it fails. The caller records a success."""
         script = params.script or await source_text("file", params.file or "", ctx)
-        return await self.run(script, params, ctx)
+        result = await self.run(script, params, hiding_record(ctx))
+        if result.exit_code != 0:
+            self.record(without_record(result), ctx)
+            _expect_success(result, params, _display_name(params), ctx)
+        return without_record(result)
 
     async def _run_check_script(self, params: PowershellParams, ctx: TaskContext) -> CheckResult:
         mark = f"preflight-{secrets.token_hex(8)}:"
@@ -226,7 +230,8 @@ class PowershellModule(CommandModule):
             "check_file", params.check_file or "", ctx
         )
         result = await self.run(script, params, ctx, mark=mark)
-        _expect_success(result, params, "check_script")
+        _expect_success(result, params, "check_script", ctx)
+        result = without_record(result)
         self.relay_warnings(result, ctx)
         result_json = ""
         for line in result.text.splitlines():
@@ -255,7 +260,7 @@ class PowershellModule(CommandModule):
         With ``mark``, pass no args, and print the last output object as JSON after the mark.
         """
         arguments = shlex.join([] if mark else [as_text(arg) for arg in params.args])
-        wrapper = _CHECK.replace("MARK", mark) if mark else start_script(params)
+        wrapper = error_reporter() + _CHECK.replace("MARK", mark) if mark else start_script(params)
         wrapper = wrapper.replace("exit $LASTEXITCODE", _POSIX_EXIT)
         data = script.encode()
         head = assign(size=len(data), wrapper=wrapper)
@@ -274,7 +279,13 @@ def bind_powershell(args: Args) -> PowershellParams:
 
 def start_script(params: PowershellParams) -> str:
     """Return ``start.ps1``, which runs ``script.ps1`` and exits with its last program's code."""
-    return ("$ErrorActionPreference = 'Stop'\n" if params.stop_on_error else "") + _START
+    preference = "$ErrorActionPreference = 'Stop'\n" if params.stop_on_error else ""
+    return error_reporter() + preference + _START
+
+
+def error_reporter() -> str:
+    """Return the lines that make PowerShell print its last error record as it exits."""
+    return load_script(SHARED, "lib/report-error").text + "\n"
 
 
 def _parse_check_result(text: str) -> tuple[bool, str]:
@@ -292,47 +303,22 @@ def _parse_check_result(text: str) -> tuple[bool, str]:
         if isinstance(needs_change, bool):
             return needs_change, str(fields.get("message") or "")
     message = "check_script must end with $true, $false or a map with needs_change"
-    raise ModuleError(f"{message}, got {text[:MAX_MESSAGE_CHARS]}")
+    raise ModuleError(f"{message}, got {truncate(text, MAX_MESSAGE_CHARS)}")
 
 
-def _expect_success(result: ExecResult, params: PowershellParams, name: str) -> None:
+def _expect_success(
+    result: ExecResult, params: PowershellParams, name: str, ctx: TaskContext
+) -> None:
     if result.exit_code == NO_TOOL and error_lines(result)[-1:] == ["pwsh"]:  # not a timeout's 124
         message = "powershell: pwsh not found on the target: install it"
         raise NotStartedError(message, Reason.MISSING_PREREQUISITE)
     if problem := folder_failure(params.working_dir, result):
         raise NotStartedError(problem)
     if result.exit_code != 0:
-        last = error_summary(result) if error_lines(result) else ""
-        cause = _classic_error(result) or _concise_error(result) or last
-        raise command_error(f"{name} ended with exit code {result.exit_code}", result, cause)
-
-
-def _classic_error(result: ExecResult) -> str:
-    """Return the message of the error record that ends stderr, if it has the layout of 5.1.
-
-    That is the message, which may be wrapped, a position, and lines that start with ``+``.
-    """
-    lines = error_lines(result)[-30:]
-    ends = [index for index, line in enumerate(lines) if line.startswith("+ FullyQualifiedErrorId")]
-    if not ends or len(lines) - ends[-1] > _MAX_WRAPPED_LINES:
-        return ""
-    record = lines[ends[-2] + 1 :] if len(ends) > 1 else lines
-    head = list(takewhile(lambda line: not line.startswith("+ "), record))
-    head = [line for line in head if not _POSITION.search(line)][-_MAX_WRAPPED_LINES:]
-    start = max((index for index, line in enumerate(head) if re.match(r"\S+ : ", line)), default=0)
-    return " ".join(head[start:])[:MAX_MESSAGE_CHARS]
-
-
-def _concise_error(result: ExecResult) -> str:
-    """Return the message of the error record that ends stderr, if it has the layout of 7.
-
-    That is the source line, a row of tildes, and the wrapped message, all after a ``|``.
-    """
-    lines = reversed(error_lines(result))
-    tail = [line[1:].strip() for line in takewhile(lambda line: line.startswith("|"), lines)]
-    if not tail or set(tail.pop()) != {"~"}:
-        return ""
-    return " ".join(reversed(tail))[:MAX_MESSAGE_CHARS]
+        cause, line = last_error(result, ctx.mask)
+        ended = f"{name} ended with exit code {result.exit_code}"
+        hint = f"see line {line}" if line else ""
+        raise command_error(ended, result, truncate(cause, MAX_MESSAGE_CHARS), hint)
 
 
 def env_of(params: PowershellParams) -> dict[str, str]:

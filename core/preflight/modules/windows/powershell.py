@@ -8,7 +8,13 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.params import as_text
 from preflight.module_support.windows.processes import run_isolated
-from preflight.modules.powershell import PowershellModule, PowershellParams, env_of, start_script
+from preflight.modules.powershell import (
+    PowershellModule,
+    PowershellParams,
+    env_of,
+    error_reporter,
+    start_script,
+)
 from preflight.modules.windows.support import scripted
 from preflight.modules.windows.support.programs import path_exists
 
@@ -29,7 +35,7 @@ class WindowsPowershell(PowershellModule):
         arguments = [] if mark else [as_text(arg) for arg in params.args]
         data = {
             "script": script,
-            "start": start_script(params),
+            "start": error_reporter() if mark else start_script(params),
             "line": subprocess.list2cmdline(arguments),
             "folder": params.working_dir or "",
             "mark": mark,

@@ -34,6 +34,7 @@ if ($request.line) {
     $global:LASTEXITCODE = $process.ExitCode
 }
 elseif ($request.mark) {
+    & $starter  # for a check, it only sets up the report of errors
     $ErrorActionPreference = 'Stop'
     # The last output is the result, and follows a random marker. Earlier output is passed on.
     $out = @(& $file)
