@@ -81,7 +81,7 @@ from preflight.modules.shell import (
     result_of_run,
     validate_env,
 )
-from preflight.project.playbook.model import OtherModule
+from preflight.project.playbook.model import OtherModule, is_builtin_action
 from preflight.warnings import Warn
 
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
@@ -317,7 +317,7 @@ def _expect_success(
     if result.exit_code != 0:
         cause, line = last_error(result, ctx.mask)
         ended = f"{name} ended with exit code {result.exit_code}"
-        hint = f"see line {line}" if line else ""
+        hint = f"see line {line}" if line and not is_builtin_action(ctx.folder) else ""
         raise command_error(ended, result, truncate(cause, MAX_MESSAGE_CHARS), hint)
 
 
