@@ -24,6 +24,13 @@ def write_project(folder: Path, server, **accounts: str) -> None:
     (folder / "site.yml").write_text(json.dumps(playbook))
 
 
+def remove_keys(folder: Path, server) -> None:
+    """Leave the hosts of the project without a key that the server accepts."""
+    config = folder / "preflight.yml"
+    key = f'"private_key": "{server.key_file}"'
+    config.write_text(config.read_text().replace(key, '"ssh_config": false'))
+
+
 def store_old_password(folder: Path) -> None:
     """Give all hosts of the project a stored password that sudo refuses."""
     secrets = json.dumps(store_secrets(folder, {"sudo": "outdated"}))

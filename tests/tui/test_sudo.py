@@ -21,7 +21,12 @@ from preflight_tui.views.run_screens.sudo_question import describe
 from tests.support.command import environment, preflight
 from tests.support.ssh_fixtures import servers as servers
 from tests.support.sshd import PASSWORD
-from tests.support.sudo_project import files_with_password, store_old_password, write_project
+from tests.support.sudo_project import (
+    files_with_password,
+    remove_keys,
+    store_old_password,
+    write_project,
+)
 from tests.tui.harness import open_app
 
 
@@ -60,6 +65,23 @@ async def test_a_session_asks_once_and_keeps_the_password_in_no_file(servers, pr
         await answer(ui, PASSWORD)
         assert await exit_code(ui) == 0
         assert await exit_code(ui, "apply", "site.yml", "--processes=2") == 0
+    assert files_with_password(project) == []
+
+
+async def test_a_session_asks_for_each_login_until_a_password_is_shared(servers, project):
+    server = servers.isolated()
+    write_project(project, server, one="asks", two="plain", three="asks")
+    remove_keys(project, server)
+    command = "exec", "--target=all", "--concurrency=1", "--fail-fast", "--", "id"
+    async with open_app(ConsoleApp()) as ui:
+        ui.app.start_run(list(command))
+        await ui.sees("one needs the login password of asks@", server.host_key.get_fingerprint())
+        await answer(ui, PASSWORD)
+        await ui.sees("two needs the login password of plain@")
+        await ui.click("Use it for all machines")
+        await answer(ui, PASSWORD)
+        assert await exit_code(ui) == 0
+        assert await exit_code(ui, *command) == 0
     assert files_with_password(project) == []
 
 

@@ -16,7 +16,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, partial
 
 from msgspec.structs import replace
 
@@ -41,6 +41,7 @@ from preflight.run.rollout.halt_rules import entries_about
 from preflight.run.rollout.outcome import RolloutOutcome, follow_rollout
 from preflight.run.rollout.planning import halt_not_noted
 from preflight.run.state.digests import Digests
+from preflight.run.sudo.asker import postpone_timeout
 from preflight.system.open_files import connections_that_fit
 from preflight.templating.scope import Scope
 
@@ -233,8 +234,9 @@ async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> boo
         note = NoteKeeper(context.notes)
         target = note.attach(context.make_target(plan.host))
         try:
-            async with asyncio.timeout(_VISIT_TIMEOUT_S):
-                await target.__aenter__()
+            async with asyncio.timeout(_VISIT_TIMEOUT_S) as limit:
+                with context.sudo.postponing(target.name, partial(postpone_timeout, limit)):
+                    await target.__aenter__()
                 note.open(target)
                 return await note.note_halts(halts)
         finally:

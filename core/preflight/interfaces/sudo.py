@@ -1,15 +1,31 @@
-"""How a transport gets a sudo password when it has none that works, and when to run sudo anew."""
+"""How a transport gets a password when it has none that works, and when to run sudo anew."""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from typing import Protocol, runtime_checkable
 
-from preflight.errors import TargetError
+from preflight.errors import TargetError, TargetUnreachable
+
+
+class LoginRefusedError(TargetUnreachable):
+    """An SSH server that takes passwords has refused ``account``, which is ``user@address``."""
+
+    account = ""
+    host_key = ""
 
 
 class PasswordSource(Protocol):
-    """The operator's password for one target."""
+    """The operator's passwords for one target."""
+
+    login_password: str
+    """The typed password that the SSH server has accepted, if any."""
+
+    async def obtain_login(
+        self, attempt: Callable[[str], Awaitable[None]], refusal: LoginRefusedError
+    ) -> None:
+        """Ask until ``attempt`` accepts a password, or raise the server's last ``refusal``."""
+        ...
 
     def password_for(self, stored: str) -> str:
         """Return what to send: the operator's password if ``stored`` is empty or was refused."""

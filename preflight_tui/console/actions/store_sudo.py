@@ -98,6 +98,7 @@ class SudoStore:
             if not answer.use_login:
                 reference = await self._encrypt(folder, answer.password)
             elif not (reference := logins.get(target, "")):
+                self._news.append(f"Not stored for {target}: store its login password first.")
                 continue
             elif not reference.startswith(REFERENCE):
                 reference = await self._encrypt(folder, reference)

@@ -100,8 +100,11 @@ class _DialogPrompt:
                 )
                 self._app.push_screen(self._dialog)
                 self._app.bell()
+            self._dialog.question = lambda: describe(question())  # each login has its own
             if choice := await self._dialog.ask():
-                answer = SudoAnswer(password=choice.password, use_login=not choice.password)
+                answer = SudoAnswer(
+                    password=choice.password, use_login=not choice.password, is_shared=choice.share
+                )
                 self._to_store.discard(answer)
                 if choice.store:
                     self._to_store.add(answer)

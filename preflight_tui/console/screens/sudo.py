@@ -1,4 +1,4 @@
-"""The dialog that asks for a sudo password.
+"""The dialog that asks for the password of sudo or of a login.
 
 It opens by itself, so it must tell a password from other keys. It ignores keys that begin sooner
 than anybody could have read it. And it stays open while a password is tried, or while somebody is
@@ -22,12 +22,13 @@ from textual.widgets import Button, Input, Label
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import Key, bindings, by_id, key_name
 from preflight_tui.console.screens.dialogs import Dialog, dialog_key
-from preflight_tui.views.run_screens.sudo_question import QuestionText
+from preflight_tui.views.run_screens.sudo_question import STORE_LOGIN, QuestionText
 
 _REACTION_S = 0.3
 _PAUSE_S = 0.6  # ends a series of keys
 _REFRESH_S = 0.2
 _STORE = "Store it as a secret of this project"
+_SHARE = "Use it for all machines of this run"
 
 
 class Choice(NamedTuple):
@@ -35,6 +36,7 @@ class Choice(NamedTuple):
 
     password: str
     store: bool
+    share: bool = False
 
 
 class _PasswordInput(Input):
@@ -77,9 +79,10 @@ class SudoDialog(Dialog[None]):
         super().__init__()
         self.is_declined = False
         self.is_gone = False
-        self._question = question
-        self._can_store = can_store
-        self._store = False
+        self.question = question
+        self._is_login = question().is_login
+        self._can_store = can_store and not self._is_login
+        self._store = self._share = False
         self._choice = asyncio.Future[Choice | None]()
         self._is_finished = False
         self.ignores_until = math.inf
@@ -103,9 +106,9 @@ class SudoDialog(Dialog[None]):
         self._update()
 
     def compose(self) -> ComposeResult:
-        """Create the field and the two offers."""
+        """Create the field and the offers."""
         with VerticalScroll(id="box", can_focus=False) as box:
-            box.border_title = "Root rights"
+            box.border_title = "Login" if self._is_login else "Root rights"
             close = key_name("dialog.close", console(self).key_overrides)
             box.border_subtitle = f"enter confirm, tab next, {close} go on without"
             yield Label(id="need", markup=False)
@@ -113,6 +116,7 @@ class SudoDialog(Dialog[None]):
             yield Horizontal(Label("Password"), self._field)
             yield _Offer("Use the login password", id="login", compact=True)
             yield _Offer(_STORE, id="store", compact=True)
+            yield _Offer(_SHARE, id="share", compact=True)
             yield Label(id="note", markup=False)
 
     def hints(self) -> list[Key]:
@@ -151,7 +155,8 @@ class SudoDialog(Dialog[None]):
         if message.button.id == "login":
             self._choose("")
         else:
-            self._store = not self._store
+            self._store ^= message.button.id == "store"
+            self._share ^= message.button.id == "share"
             self._field.focus()
             self._update()
 
@@ -168,7 +173,8 @@ class SudoDialog(Dialog[None]):
         self._field.focus()
         self._last_key_at = -math.inf
         if not self._choice.done():
-            self._choice.set_result(Choice(password, self._store))
+            self._choice.set_result(Choice(password, self._store, self._share))
+            self._share = False  # the next question may be about another machine
         self._update()
 
     def _update(self) -> None:
@@ -178,7 +184,7 @@ class SudoDialog(Dialog[None]):
         if self._is_finished and not is_typing and self.is_active:
             self.dismiss()
             return
-        question = self._question()
+        question = self.question()
         if question.need and not self._choice.done():
             self._set_text("#need", question.need)
             self.query_one("#login").display = question.offers_login
@@ -187,6 +193,9 @@ class SudoDialog(Dialog[None]):
         store = self.query_one("#store", Button)
         store.label = Content(f"[{'x' if self._store else ' '}] {_STORE}")
         store.display = self._can_store
+        share = self.query_one("#share", Button)
+        share.label = Content(f"[{'x' if self._share else ' '}] {_SHARE}")
+        share.display = self._is_login
 
     def _note(self) -> str:
         if self._is_finished:
@@ -195,6 +204,8 @@ class SudoDialog(Dialog[None]):
             return "Trying it…"
         if self._has_ignored and not self._field.value:
             return "The keys that you pressed as this opened were ignored."
+        if self._is_login:
+            return STORE_LOGIN
         if self._store:
             return "It is encrypted, and stored for the machines that accept it."
         return "It serves all machines that need it, until you quit the console."

@@ -1,4 +1,4 @@
-"""The words of the question for a sudo password, in the console and on a terminal."""
+"""The words of the question for a password, in the console and on a terminal."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from preflight.run.sudo.questions import Question
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import join_names
 
+STORE_LOGIN = "To store a password, see `preflight help ssh password`."
 _MAX_NAMES = 5
 
 
@@ -17,9 +18,14 @@ class QuestionText(NamedTuple):
     need: str
     refusal: str
     offers_login: bool
+    is_login: bool = False
 
 
 def describe(question: Question) -> QuestionText:
+    if login := question.login:
+        need = plain(f"{login.target} needs the login password of {login.account}.")
+        key = f"\nIts host key is {login.host_key}" if login.host_key else ""
+        return QuestionText(need + key, _refusal(question), offers_login=False, is_login=True)
     need = f"sudo needs a password on {name_machines(question.targets)}."
     return QuestionText(need if question.targets else "", _refusal(question), question.offers_login)
 

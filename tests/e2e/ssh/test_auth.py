@@ -114,7 +114,7 @@ async def test_two_authentication_methods(servers: Servers, methods: str) -> Non
 async def test_refused_key_is_reported(servers: Servers, folder: Path) -> None:
     new_key(folder / "id")
     message = await connect_error(ssh_target(servers.get(), private_key=str(folder / "id")))
-    assert message.endswith("offered: 1 key")
+    assert "offered: 1 key; to store a password, run " in message
 
 
 @pytest.fixture

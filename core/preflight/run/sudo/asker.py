@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from typing import TypeAlias
 
 from preflight.errors import Reason, TargetError
-from preflight.interfaces.sudo import UsesSudo
+from preflight.interfaces.sudo import LoginRefusedError, UsesSudo
 from preflight.interfaces.target import Target
 from preflight.project.inventory.hosts import Host
 from preflight.run.sudo.messages import (
@@ -60,6 +60,7 @@ class _Source:
     """The ``PasswordSource`` of one target."""
 
     def __init__(self, asker: SudoAsker, host: Host) -> None:
+        self.login_password = ""
         self._password = ""
         self._outdated: set[str] = set()  # the stored passwords that sudo has refused
         self._asker = asker
@@ -86,15 +87,37 @@ class _Source:
             finally:
                 postponing.cancel()
 
+    async def obtain_login(
+        self, attempt: Callable[[str], Awaitable[None]], refusal: LoginRefusedError
+    ) -> None:
+        need = SudoNeed(self._host.name, refusal.account, is_login=True, host_key=refusal.host_key)
+        while True:
+            accepted = None
+            postponing = asyncio.create_task(self._postpone_deadlines())
+            try:
+                if (answer := await self._ask(need)) is None:
+                    break
+                self._asker.hide(answer.password)
+                await attempt(answer.password)
+            except LoginRefusedError as exc:
+                accepted, refusal = False, exc
+            else:
+                accepted, self.login_password = True, answer.password
+                return
+            finally:
+                postponing.cancel()
+                self._asker.operator.result(SudoResult(need.target, accepted))
+        raise refusal
+
     async def _ask_until_accepted(
         self, attempt: Callable[[str], Awaitable[None]], refusal: TargetError
     ) -> str:
         while True:
             accepted, password = None, ""
             try:
-                if (answer := await self._ask()) is None:
+                if (answer := await self._ask(self._sudo_need())) is None:
                     break
-                password = self._host.password if answer.use_login else answer.password
+                password = self._login if answer.use_login else answer.password
                 self._asker.hide(password)
                 await attempt(password)
             except TargetError as exc:
@@ -109,22 +132,28 @@ class _Source:
                 self._asker.operator.result(SudoResult(self._host.name, accepted))
         raise refusal
 
-    async def _ask(self) -> SudoAnswer | None:
+    async def _ask(self, need: SudoNeed) -> SudoAnswer | None:
         answer = asyncio.Future[SudoAnswer | None]()
 
         def on_reply(reply: SudoReply) -> None:
             if not answer.done():
                 answer.set_result(reply.answer)
 
-        host = self._host
-        need = SudoNeed(
-            target=host.name,
-            account=f"{host.username} {host.endpoint}",
-            has_login_password=bool(host.password) and host.password not in self._outdated,
-            is_outdated=bool(self._outdated),
-        )
         self._asker.operator.need(need, on_reply)
         return await answer
+
+    @property
+    def _login(self) -> str:
+        return self._host.password or self.login_password
+
+    def _sudo_need(self) -> SudoNeed:
+        host = self._host
+        return SudoNeed(
+            target=host.name,
+            account=f"{host.username} {host.endpoint}",
+            has_login_password=bool(self._login) and self._login not in self._outdated,
+            is_outdated=bool(self._outdated),
+        )
 
     async def _postpone_deadlines(self) -> None:
         while True:

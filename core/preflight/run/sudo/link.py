@@ -14,6 +14,7 @@ import msgspec
 
 from preflight.events import to_json
 from preflight.run.link.protocol import SOCKET_NAME, LinkRequest
+from preflight.run.sudo.logins import LoginPasswords
 from preflight.run.sudo.messages import (
     OnReply,
     Operator,
@@ -38,8 +39,9 @@ class Consoles:
     def __init__(self) -> None:
         self._consoles: list[asyncio.StreamWriter] = []
         self._waiting: dict[str, tuple[SudoNeed, OnReply]] = {}
-        self._trying: dict[str, SudoAnswer] = {}
+        self._trying: dict[str, tuple[SudoNeed, SudoAnswer]] = {}
         self._keyring = Keyring()
+        self._logins = LoginPasswords({})
         self._is_closed = False
         self._is_expected = True  # the first console is still starting
         self._timer = asyncio.get_running_loop().call_later(_CONSOLE_START_S, self._stop_expecting)
@@ -49,13 +51,18 @@ class Consoles:
         if self._consoles:
             _send(self._consoles[0], need)
         elif not self._is_expected:
-            self._reply(SudoReply(need.target, self._keyring.answer_for(need)))
+            known = self._logins if need.is_login else self._keyring
+            self._reply(SudoReply(need.target, known.answer_for(need)))
 
     def result(self, result: SudoResult) -> None:
         self._waiting.pop(result.target, None)
-        answer = self._trying.pop(result.target, None)
-        if answer is not None and result.accepted is not None:
-            self._keyring.note(result.target, answer, accepted=result.accepted)
+        tried = self._trying.pop(result.target, None)
+        if tried is not None and result.accepted is not None:
+            need, answer = tried
+            if need.is_login:
+                self._logins.note(need, answer, accepted=result.accepted)
+            else:
+                self._keyring.note(result.target, answer, accepted=result.accepted)
         if self._consoles:
             _send(self._consoles[0], result)
 
@@ -93,9 +100,10 @@ class Consoles:
 
     def _reply(self, reply: SudoReply) -> None:
         if reply.target in self._waiting:
+            need, on_reply = self._waiting.pop(reply.target)
             if reply.answer is not None:
-                self._trying[reply.target] = reply.answer
-            self._waiting.pop(reply.target)[1](reply)
+                self._trying[reply.target] = need, reply.answer
+            on_reply(reply)
 
 
 async def answer_run(folder: Path, operator: Operator) -> None:

@@ -13,6 +13,7 @@ class SudoAnswer(msgspec.Struct, frozen=True, kw_only=True):
 
     password: str = ""
     use_login: bool = False
+    is_shared: bool = False  # a login's password may go to the run's other machines
 
     def __repr__(self) -> str:  # keeps the password out of tracebacks
         return f"SudoAnswer(use_login={self.use_login})"
@@ -22,12 +23,15 @@ class SudoNeed(msgspec.Struct, frozen=True, tag_field="type", tag="sudo_need"):
     """Sudo wants a password on a target. Targets with the same login share an ``account``.
 
     ``is_outdated`` means that the target has a stored password, and sudo has refused it.
+    With ``is_login``, it is the SSH server that wants one, and ``host_key`` describes its key.
     """
 
     target: str
     account: str
     has_login_password: bool = False
     is_outdated: bool = False
+    is_login: bool = False
+    host_key: str = ""
 
     def can_use(self, answer: SudoAnswer) -> bool:
         return self.has_login_password or not answer.use_login

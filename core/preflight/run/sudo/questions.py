@@ -11,6 +11,7 @@ import asyncio
 from collections.abc import Callable
 from typing import NamedTuple, Protocol
 
+from preflight.run.sudo.logins import LoginPasswords
 from preflight.run.sudo.messages import OnReply, SudoAnswer, SudoNeed, SudoReply, SudoResult
 
 _GATHER_S = 0.5  # so that machines which connect together are named together
@@ -19,13 +20,15 @@ _GATHER_S = 0.5  # so that machines which connect together are named together
 class Question(NamedTuple):
     """The machines that wait, and those of them that have refused an answer.
 
-    ``outdated`` are those that have refused their stored password.
+    ``outdated`` are those that have refused their stored password. ``login`` is set if the
+    question is not sudo's, but that of one machine's SSH server.
     """
 
     targets: list[str]
     refused: list[str]
     offers_login: bool
     outdated: list[str]
+    login: SudoNeed | None = None
 
 
 class Prompt(Protocol):
@@ -53,6 +56,7 @@ class Keyring:
 
     def __init__(self) -> None:
         self.accepted: dict[str, SudoAnswer] = {}
+        self.logins: dict[tuple[str, str], str] = {}
         self.outdated: set[str] = set()
         self._latest: SudoAnswer | None = None
         self._refused: set[tuple[str, SudoAnswer]] = set()
@@ -83,24 +87,23 @@ class Questions:
 
     def __init__(self, keyring: Keyring, prompt: Prompt | None) -> None:
         self._keyring = keyring
+        self._logins = LoginPasswords(keyring.logins)
         self._prompt = prompt
         self._waiting: dict[str, tuple[SudoNeed, OnReply]] = {}
-        self._trying: dict[str, tuple[SudoAnswer, asyncio.Future[bool | None]]] = {}
-        self._accounts: dict[str, str] = {}  # by target
+        self._trying: dict[str, tuple[SudoNeed, SudoAnswer, asyncio.Future[bool | None]]] = {}
         self._refused: set[tuple[str, SudoAnswer]] = set()  # with the account
         self._refusers: set[str] = set()
-        self._is_declined = False
+        self._is_stopped = self._is_sudo_declined = self._is_login_declined = False
         self._asking: asyncio.Task[None] | None = None
 
     def need(self, need: SudoNeed, on_reply: OnReply) -> None:
         self._waiting[need.target] = need, on_reply
-        self._accounts[need.target] = need.account
         if need.is_outdated:
             self._keyring.outdated.add(need.target)
-        if self._prompt is None:
+        if self._prompt is None and not need.is_login:
             known = None if need.is_outdated else self._keyring.accepted.get(need.target)
             self._reply(need.target, known)
-        elif (answer := self._keyring.answer_for(need)) or self._is_declined:
+        elif (answer := self._known(need)) or self._prompt is None or self._is_declined(need):
             self._reply(need.target, answer)
         elif self._asking is None or self._asking.done():
             self._asking = asyncio.create_task(self._ask(self._prompt))
@@ -110,20 +113,24 @@ class Questions:
         self._waiting.pop(target, None)
         if target not in self._trying:
             return
-        answer, verdict = self._trying.pop(target)
-        if result.accepted is not None:
-            self._keyring.note(target, answer, accepted=result.accepted)
-        if result.accepted is False:
-            self._refused.add((self._accounts[target], answer))
-            self._refusers.add(target)
-        elif result.accepted and self._prompt is not None:
-            self._prompt.accepted(target, answer)
+        need, answer, verdict = self._trying.pop(target)
         if not verdict.done():
             verdict.set_result(result.accepted)
+        if result.accepted is None:
+            return
+        if need.is_login:
+            self._logins.note(need, answer, accepted=result.accepted)
+            return
+        self._keyring.note(target, answer, accepted=result.accepted)
+        if not result.accepted:
+            self._refused.add((need.account, answer))
+            self._refusers.add(target)
+        elif self._prompt is not None:
+            self._prompt.accepted(target, answer)
 
     def stop(self) -> None:
         """Withdraw the question, and ask no other."""
-        self._is_declined = True
+        self._is_stopped = True
         if self._asking is not None:
             self._asking.cancel()
 
@@ -135,53 +142,87 @@ class Questions:
     async def _ask(self, prompt: Prompt) -> None:
         try:
             while self._waiting:
-                await asyncio.sleep(_GATHER_S)
-                if self._reply_from_keyring():
-                    if (answer := await prompt.ask(self._question)) is None:
-                        return
-                    if await self._try_on_one(answer) is False:
-                        await asyncio.sleep(_GATHER_S)  # that machine is about to ask again
-                    self._reply_from_keyring()
-        finally:
-            self._is_declined |= bool(self._waiting)
+                # Logins come first, so that their machines can join the question for sudo.
+                await self._ask_for_logins(prompt)
+                prompt.finish()
+                await self._ask_for_sudo(prompt)
+                prompt.finish()
+        except BaseException:
+            self._is_stopped = True
             for target in list(self._waiting):
                 self._reply(target, None)
             prompt.finish()
+            raise
 
-    def _reply_from_keyring(self) -> bool:
-        """Serve the machines for which an answer is known. Return whether others are left."""
+    async def _ask_for_logins(self, prompt: Prompt) -> None:
+        while needs := self._needs(is_login=True):
+            # Stay with a machine that has refused, or the corrected password would go to another.
+            refusers = [need for need in needs if self._logins.has_refused(need.target)]
+            need = refusers[-1] if refusers else needs[0]
+            question = Question([need.target], [need.target] if refusers else [], False, [], need)
+            if (answer := await prompt.ask(lambda question=question: question)) is None:
+                self._is_login_declined = True
+            elif need in self._needs(is_login=True):  # unless it was cancelled meanwhile
+                await self._reply(need.target, answer)
+                await asyncio.sleep(_GATHER_S)  # that machine may be about to ask again
+            self._reply_without_asking()
+
+    async def _ask_for_sudo(self, prompt: Prompt) -> None:
+        while self._needs(is_login=False):
+            await asyncio.sleep(_GATHER_S)
+            self._reply_without_asking()
+            if not self._needs(is_login=False):
+                return
+            if (answer := await prompt.ask(self._question)) is None:
+                self._is_sudo_declined = bool(self._needs(is_login=False))
+            elif await self._try_on_one(answer) is False:
+                await asyncio.sleep(_GATHER_S)  # that machine is about to ask again
+            self._reply_without_asking()
+
+    def _needs(self, *, is_login: bool) -> list[SudoNeed]:
+        return [need for need, _ in self._waiting.values() if need.is_login == is_login]
+
+    def _known(self, need: SudoNeed) -> SudoAnswer | None:
+        return (self._logins if need.is_login else self._keyring).answer_for(need)
+
+    def _is_declined(self, need: SudoNeed) -> bool:
+        is_declined = self._is_login_declined if need.is_login else self._is_sudo_declined
+        return is_declined or self._is_stopped
+
+    def _reply_without_asking(self) -> None:
         for need, _ in list(self._waiting.values()):
-            if answer := self._keyring.answer_for(need):
+            if (answer := self._known(need)) or self._is_declined(need):
                 self._reply(need.target, answer)
-        return bool(self._waiting)
 
     async def _try_on_one(self, answer: SudoAnswer) -> bool | None:
         """Return the verdict of the first machine that gives one."""
-        for target, (need, _) in list(self._waiting.items()):
+        for need in self._needs(is_login=False):
             is_new = need.can_use(answer) and (need.account, answer) not in self._refused
-            if not is_new or target not in self._waiting:
+            if not is_new or need not in self._needs(is_login=False):
                 continue
-            if (accepted := await self._reply(target, answer)) is not None:
+            if (accepted := await self._reply(need.target, answer)) is not None:
                 return accepted
         return None
 
     def _reply(self, target: str, answer: SudoAnswer | None) -> asyncio.Future[bool | None]:
         """Send a reply, and return the verdict to come."""
-        _, on_reply = self._waiting.pop(target)
+        need, on_reply = self._waiting.pop(target)
         verdict = asyncio.Future[bool | None]()
         if answer is not None:
-            self._trying[target] = answer, verdict
+            self._trying[target] = need, answer, verdict
         on_reply(SudoReply(target, answer))
         return verdict
 
     def _question(self) -> Question:
         login = SudoAnswer(use_login=True)
+        needs = self._needs(is_login=False)
+        targets = sorted(need.target for need in needs)
         return Question(
-            targets=sorted(self._waiting),
-            refused=sorted(self._refusers.intersection(self._waiting)),
+            targets=targets,
+            refused=sorted(self._refusers.intersection(targets)),
             offers_login=any(
                 need.has_login_password and (need.account, login) not in self._refused
-                for need, _ in self._waiting.values()
+                for need in needs
             ),
-            outdated=sorted(need.target for need, _ in self._waiting.values() if need.is_outdated),
+            outdated=sorted(need.target for need in needs if need.is_outdated),
         )

@@ -9,6 +9,8 @@ from collections.abc import Awaitable, Callable
 from contextlib import closing, suppress
 from typing import TypeVar
 
+from msgspec.structs import replace
+
 from preflight.errors import (
     PreflightError,
     Reason,
@@ -16,7 +18,8 @@ from preflight.errors import (
     TargetOfflineError,
     TargetUnreachable,
 )
-from preflight.interfaces.target import Become
+from preflight.interfaces.sudo import LoginRefusedError, PasswordSource
+from preflight.interfaces.target import Become, Notice
 from preflight.system.asyncssh_adapter import asyncssh
 from preflight.system.cancellation import run_shielded, wait_at_most
 from preflight.targets.pace import Pace
@@ -112,7 +115,9 @@ class ConnectionPool:
         """Load the keys of every hop. Raises :class:`TargetUnreachable` for an unusable one."""
         self.upload_pace = Pace(_MAX_UPLOAD_BYTES)
         """Shared by all uploads, so that only the first has to find out how fast the line is."""
-        self._route = [Login(endpoint, load_credentials(endpoint.auth)) for endpoint in route]
+        self._route = [
+            Login(hop, load_credentials(hop.auth), is_jump=hop is not route[-1]) for hop in route
+        ]
         self._main: Connection | None = None
         self._spares: list[Connection] = []
         self._lock = asyncio.Lock()
@@ -130,6 +135,26 @@ class ConnectionPool:
                 await self._close_all()
                 self._main = await Connection.open(self._route)
             return self._main
+
+    async def log_in(self, source: PasswordSource, notice: Callable[[Notice], None]) -> None:
+        """Open the main connection, with the operator's password if the keys fail.
+
+        No connection is open while the operator types, so the server's LoginGraceTime cannot end.
+        """
+
+        async def attempt(password: str) -> None:
+            self._route[-1] = replace(self._route[-1], typed_password=password)
+            await self.main()
+
+        try:
+            await attempt(source.login_password)
+        except LoginRefusedError as refusal:
+            if source.login_password:  # once accepted, it counts as stored for this run
+                raise
+            for message in refusal.notices:  # the next attempt finds a new host key known
+                notice(message)
+            refusal.notices = ()
+            await source.obtain_login(attempt, refusal)
 
     async def with_free_channel(self, use: Callable[[Connection], Awaitable[T]]) -> T:
         """Call ``use`` with each connection, and finally a new one, until it gets a channel."""

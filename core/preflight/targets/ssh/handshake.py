@@ -14,6 +14,7 @@ from typing import Any
 import msgspec
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
+from preflight.interfaces.sudo import LoginRefusedError
 from preflight.interfaces.target import Notice
 from preflight.project.untemplated import password_hint
 from preflight.system.asyncssh_adapter import (
@@ -37,6 +38,10 @@ _DROPPED_TRIES = 4  # a busy sshd drops connections at random (MaxStartups)
 _DROPPED_WAIT_S = (0.2, 2.0)
 _GREETING_S = 2.0
 _BUSY_GREETINGS = ("Not allowed at this time", "Exceeded MaxStartups")  # from OpenSSH's sshd.c
+_STORE_ADVICE = (
+    "; to store a password, run `preflight secret encrypt login`, and give the host "
+    "`password: secret:login`"
+)
 
 _log = logging.getLogger(__name__)
 
@@ -48,6 +53,8 @@ class Login(msgspec.Struct, frozen=True):
     credentials: Credentials
     host_certificates: bool = True
     agent_first: bool = False
+    typed_password: str = ""
+    is_jump: bool = False
 
 
 class _DroppedError(Exception):
@@ -111,7 +118,8 @@ class Client(asyncssh.SSHClient):
         self._connection: asyncssh.SSHClientConnection | None = None
         self._deadline: asyncio.Timeout | None = None
         self._resolved = self._reached = self._saw_certificate = False
-        self._greeting = ""
+        self._greeting = self._fingerprint = ""
+        self._takes_password = False
         self._host_key: HostKeyResult | None = None
         self._keys: Iterator[asyncssh.SSHKeyPair] = iter(())
         self._last_key: asyncssh.SSHKeyPair | None = None
@@ -220,12 +228,15 @@ class Client(asyncssh.SSHClient):
         # Only asyncssh sees the key inside a certificate, so it has to check its revocation.
         has_authority = any(entry.marker == "cert-authority" for entry in entries)
         revoked = [entry.key for entry in entries if has_authority and entry.marker == "revoked"]
+        # A typed password goes first, since the keys have failed and could use up MaxAuthTries.
+        typed = self._login.typed_password
+        methods = "password,publickey" if typed else "publickey,password,keyboard-interactive"
         return algorithm_options(endpoint, certificates=self._login.host_certificates) | {
             "client_factory": lambda: self,
             "config": None,
             "username": endpoint.username,
-            "password": self._login.credentials.password or None,
-            "preferred_auth": "publickey,password,keyboard-interactive",
+            "password": typed or self._login.credentials.password or None,
+            "preferred_auth": methods,
             "client_keys": None,
             "agent_path": None,
             "gss_host": None,
@@ -312,9 +323,11 @@ class Client(asyncssh.SSHClient):
                     )
                 return error
             case asyncssh.PermissionDenied():
-                return TargetUnreachable(_denied_message(login))
+                return self._refusal(_denied_message(login))
             case asyncssh.DisconnectError() if "authentication failures" in exc.reason:
-                error = TargetUnreachable(f"{_denied_message(login)}: too many attempts")
+                error = self._refusal(f"{_denied_message(login)}: too many attempts")
+                if login.typed_password:  # a retry would send it again
+                    return error
                 if not login.agent_first and login.credentials.agent and login.credentials.keys:
                     return _RetryError(error, msgspec.structs.replace(login, agent_first=True))
                 return error
@@ -336,6 +349,22 @@ class Client(asyncssh.SSHClient):
                     f"{self.step} with {endpoint} failed: {describe_error(exc)}"
                 )
 
+    def _refusal(self, message: str) -> TargetUnreachable:
+        login = self._login
+        if login.credentials.password or not (self._takes_password or login.typed_password):
+            return TargetUnreachable(message)
+        if login.is_jump:
+            return TargetUnreachable(message + _STORE_ADVICE)
+        error = LoginRefusedError(message + _STORE_ADVICE)
+        error.account = f"{self.endpoint.username}@{self.endpoint}"
+        is_new = self._host_key is not None and self._host_key.is_new
+        error.host_key = f"new: {self._fingerprint}" if is_new else self._fingerprint
+        return error
+
+    def password_auth_requested(self) -> None:
+        """Note that the server takes a password, and send none."""
+        self._takes_password = True
+
     def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
         self._connection = conn
 
@@ -346,6 +375,8 @@ class Client(asyncssh.SSHClient):
 
     def public_key_auth_requested(self) -> list[asyncssh.SSHKeyPair] | None:
         """Supply keys one at a time, to learn which one the server accepts."""
+        # With many keys, the server hangs up before the password's turn.
+        self._takes_password = "password" in self.ssh.get_server_auth_methods()
         self._last_key = next(self._keys, None)
         if self._last_key is None:
             return None
@@ -356,6 +387,7 @@ class Client(asyncssh.SSHClient):
         self, host: str, addr: str, port: int, key: asyncssh.SSHKey
     ) -> bool:
         """Check the server's key against ``known_hosts``."""
+        self._fingerprint = key.get_fingerprint()
         name, port = self.endpoint.known_name, self.endpoint.known_port
         return self._record(
             self.endpoint.known_hosts.check_key(name, port, key, self.endpoint.policy)
@@ -395,7 +427,7 @@ def _denied_message(login: Login) -> str:
     count = len(credentials.keys)
     tried = [f"{count} key{'' if count == 1 else 's'}"] if count else []
     tried += ["the agent"] if credentials.agent else []
-    tried += ["the password"] if credentials.password else []
+    tried += ["the password"] if credentials.password or login.typed_password else []
     offered = ", ".join(tried) or "nothing: no private_key, password, agent or default key"
     offered += password_hint(credentials.password)
     return f"authentication as {endpoint.username} refused by {endpoint}; offered: {offered}"

@@ -73,6 +73,8 @@ async def open_session(
 
     Raises :class:`TargetUnreachable`, or :class:`TargetError` if no shell can be started.
     """
+    if sudo_source is not None:
+        await connections.log_in(sudo_source, notice)
     connection = await connections.main()
     begin_step("shell")
     for message in connection.notices:

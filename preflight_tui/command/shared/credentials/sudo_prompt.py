@@ -1,4 +1,4 @@
-"""Ask for a sudo password on the terminal, while the run goes on for the other machines.
+"""Ask for a password on the terminal, while the run goes on for the other machines.
 
 ``getpass`` would block the event loop, and with it a cancel. So this polls the keyboard.
 """
@@ -16,7 +16,7 @@ from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
 from preflight.system import terminal
 from preflight_tui.command.shared.terminal.live_lines import paused_live_lines
-from preflight_tui.views.run_screens.sudo_question import describe
+from preflight_tui.views.run_screens.sudo_question import STORE_LOGIN, QuestionText, describe
 
 _POLL_S = 0.03
 _ESCAPE_SEQUENCE = re.compile(rb"\x1b(\[[0-9;]*[@-~]|O.)")  # such as an arrow key
@@ -41,14 +41,16 @@ class TerminalPrompt:
             return None
         asked, restore = describe(question()), terminal.save_settings()
         login = "Tab uses the login password, " if asked.offers_login else ""
-        lines = asked.refusal, asked.need, f"Password ({login}Esc declines): "
+        share = "Tab first uses it for all machines, " if asked.is_login else ""
+        store = STORE_LOGIN if asked.is_login else ""
+        lines = asked.refusal, asked.need, store, f"Password ({login}{share}Esc declines): "
         with paused_live_lines(), suppress(EOFError, OSError):
             try:
                 self.is_open = True
                 terminal.read_hidden()  # keys that were typed before the question are no answer
                 terminal.flush_input()
                 _write(_ERASE_LINE + "\n".join(filter(None, lines)))
-                return await _read_answer(offers_login=asked.offers_login)
+                return await _read_answer(asked)
             finally:
                 self.is_open = False
                 if terminal.owns_input():
@@ -64,17 +66,20 @@ class TerminalPrompt:
         pass
 
 
-async def _read_answer(*, offers_login: bool) -> SudoAnswer | None:
-    typed = b""
+async def _read_answer(asked: QuestionText) -> SudoAnswer | None:
+    typed, is_shared = b"", False
     while terminal.owns_input():
         for key in _ESCAPE_SEQUENCE.sub(b"", terminal.read_hidden()):
             if key in _DECLINE:
                 return None
             if key in _ENTER and typed:
-                return SudoAnswer(password=typed.decode(errors="replace"))
-            if key in _TAB and offers_login and not typed:
+                return SudoAnswer(password=typed.decode(errors="replace"), is_shared=is_shared)
+            if key in _TAB and asked.offers_login and not typed:
                 return SudoAnswer(use_login=True)
-            if key in _ERASE:
+            if key in _TAB and asked.is_login and not typed:
+                is_shared = not is_shared
+                _write(f"\nPassword for {'all machines' if is_shared else 'this machine'}: ")
+            elif key in _ERASE:
                 typed = _LAST_CHARACTER.sub(b"", typed, count=1)
             elif key in _ERASE_ALL:
                 typed = b""

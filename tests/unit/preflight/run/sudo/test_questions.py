@@ -79,7 +79,10 @@ async def test_a_wrong_password_reaches_one_machine_and_the_right_one_all():
     typist, machines = Typist("wrong", "right"), [Machine(name) for name in "abc"]
     assert await run(Questions(Keyring(), typist), *machines) == ["root"] * 3
     assert [each.tried for each in machines] == [["wrong", "right"], ["right"], ["right"]]
-    assert typist.asked == [(list("abc"), [], False, []), (list("abc"), ["a"], False, [])]
+    assert typist.asked == [
+        (list("abc"), [], False, [], None),
+        (list("abc"), ["a"], False, [], None),
+    ]
 
 
 async def test_an_account_never_gets_a_refused_password_again():
@@ -92,7 +95,7 @@ async def test_an_account_never_gets_a_refused_password_again():
 async def test_only_the_machines_with_another_password_ask_again():
     typist, machines = Typist("right", "other"), [Machine("a"), Machine("b", "other")]
     assert await run(Questions(Keyring(), typist), *machines) == ["root"] * 2
-    assert typist.asked[1] == (["b"], ["b"], False, [])
+    assert typist.asked[1] == (["b"], ["b"], False, [], None)
 
 
 @pytest.mark.parametrize(("answer", "tried"), [(None, []), (LOGIN, ["right"])])
@@ -129,7 +132,7 @@ async def test_a_refused_stored_password_is_replaced_for_the_run_where_it_was_re
     operator = Questions(Keyring(), typist)
     assert await run(operator, *machines, stored="old", connections=2) == ["root"] * 3
     assert [each.tried for each in machines] == [["old", "right", "right"]] * 2 + [["old", "old"]]
-    assert typist.asked == [(["a", "b"], [], False, ["a", "b"])]
+    assert typist.asked == [(["a", "b"], [], False, ["a", "b"], None)]
 
 
 async def test_a_refused_stored_password_is_not_sent_again_when_typed():

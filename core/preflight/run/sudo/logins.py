@@ -1,0 +1,37 @@
+"""The side of the operator, for the passwords of SSH logins.
+
+Sudo's password goes to machines that have let us in. This one goes to whatever answers at an
+address. So each question is about one machine, and the others get its answer only on request.
+"""
+
+from __future__ import annotations
+
+from preflight.run.sudo.messages import SudoAnswer, SudoNeed
+
+
+class LoginPasswords:
+    """The answers of one run. ``accepted``, by target and account, may outlast the run."""
+
+    def __init__(self, accepted: dict[tuple[str, str], str]) -> None:
+        self._accepted = accepted
+        self._shared: SudoAnswer | None = None
+        self._refused: set[tuple[str, str]] = set()  # target and password
+
+    def note(self, need: SudoNeed, answer: SudoAnswer, *, accepted: bool) -> None:
+        if accepted:
+            self._accepted[need.target, need.account] = answer.password
+            if answer.is_shared:
+                self._shared = answer
+        else:
+            self._accepted.pop((need.target, need.account), None)
+            self._refused.add((need.target, answer.password))
+
+    def answer_for(self, need: SudoNeed) -> SudoAnswer | None:
+        if password := self._accepted.get((need.target, need.account)):
+            return SudoAnswer(password=password)
+        if self._shared and (need.target, self._shared.password) not in self._refused:
+            return self._shared
+        return None
+
+    def has_refused(self, target: str) -> bool:
+        return any(name == target for name, _ in self._refused)

@@ -1,0 +1,143 @@
+"""On a terminal, a run asks for the password that a real OpenSSH server wants."""
+
+import json
+
+import pytest
+
+from tests.support.command import environment, preflight
+from tests.support.on_terminal import finish, start
+from tests.support.sshd import PASSWORD, new_key, sshd, sudo_skip_reason
+from tests.support.sudo_project import files_with_password, remove_keys, write_project
+from tests.support.waiting import wait_until
+
+pytestmark = pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
+
+PROMPT = "Esc declines): "
+
+
+@pytest.fixture
+def server(request):
+    with sshd(*getattr(request, "param", ())) as server:
+        yield server
+
+
+@pytest.fixture
+def project(server, tmp_path):
+    (folder := tmp_path / "project").mkdir()
+    write_project(folder, server, one="asks", two="asks")
+    remove_keys(folder, server)
+    return folder
+
+
+def logged(server, text):
+    return (server.folder / "sshd.log").read_text().count(text)
+
+
+def answer(command, question, keys):
+    command.until(question)
+    command.until(PROMPT)
+    command.type(keys)
+
+
+@pytest.mark.parametrize("processes", ["1", "2"])
+def test_a_wrong_password_is_sent_once_each_time_and_kept_nowhere(project, server, processes):
+    command = start(project, "apply", "site.yml", "--debug", "--processes", processes)
+    answer(command, f"login password of asks@127.0.0.1:{server.port}", f"\tnot {PASSWORD}\r")
+    answer(command, "refused the password", f"\tnot {PASSWORD}\r")
+    answer(command, "refused the password", f"\t{PASSWORD}\r")
+    answer(command, "sudo needs a password", "\t")
+    done = finish(command)
+    assert (done.code, done.out.count(PROMPT)) == (0, 4), done
+    assert logged(server, "Failed password") == 2
+    assert "pässword" not in command.shown
+    assert files_with_password(project) == []
+
+
+def test_a_password_is_for_one_machine_and_escape_leaves_sudo_its_question(project, server):
+    write_project(project, server, one="asks", two="asks", three="asks")
+    remove_keys(project, server)
+    command = start(project, "exec", "-t", "all", "--become", "--", "id")
+    answer(command, "needs the login password", f"{PASSWORD}\r")
+    answer(command, "needs the login password", "\x1b")
+    answer(command, "sudo needs a password", "\t")
+    done = finish(command)
+    assert done.out.count(PROMPT) == 3, done
+    assert "uid=0" in done.out
+    assert logged(server, "Accepted password") == 1
+
+
+@pytest.mark.parametrize("server", [["MaxAuthTries 1"]], indirect=True)
+def test_a_new_machine_that_hangs_up_on_our_keys_is_asked_about_once(project, server, tmp_path):
+    new_key(server.key_file)
+    write_project(project, server, one="asks")
+    server.known_hosts().unlink()
+    hang = {"shell": {"script": "sleep 60"}, "ignore_errors": True}
+    after = {"shell": {"script": "true"}}
+    (project / "site.yml").write_text(json.dumps({"tasks": [hang, after]}))
+    command = start(project, "apply", "site.yml")
+    answer(command, f"is new: {server.host_key.get_fingerprint()}", "wrong\r")
+    answer(command, "refused the password", f"{PASSWORD}\r")
+    wait_until(lambda: any(process.command == "sleep 60" for process in server.ops()))
+    server.cut()
+    done = finish(command)
+    assert done.out.count(PROMPT) == 2, done
+    assert logged(server, "Failed password") == 1
+    assert logged(server, "Accepted password") > 1, done
+
+
+@pytest.mark.parametrize("server", [["PasswordAuthentication no"]], indirect=True)
+def test_a_server_that_takes_no_password_causes_no_question(project):
+    done = finish(start(project, "facts", "-t", "one"))
+    assert "refused by" in done.out
+    assert "store a password" not in done.out
+
+
+def test_a_changed_host_key_causes_no_question(project, server, tmp_path):
+    server.host_key = new_key(tmp_path / "other")
+    server.known_hosts()
+    assert "has changed" in finish(start(project, "facts", "-t", "one")).out
+
+
+def test_without_a_terminal_the_error_says_how_to_store_a_password(project):
+    done = preflight(project, "apply", "site.yml")
+    assert "`preflight secret encrypt login`" in " ".join(done.out.split())
+    env = environment(project.parent)
+    done = preflight(project, "secret", "encrypt", "login", "--from-stdin", env=env, stdin=PASSWORD)
+    assert done.code == 0, done
+    config = project / "preflight.yml"
+    config.write_text(config.read_text().replace('"port"', '"password": "secret:login", "port"'))
+    assert preflight(project, "facts", "-t", "one", env=env).code == 0
+
+
+def test_a_machine_that_refuses_the_shared_password_gets_it_once(project, server):
+    write_project(project, server, one="asks", two="free")
+    remove_keys(project, server)
+    command = start(project, "exec", "-t", "all", "--concurrency=1", "--fail-fast", "--", "id")
+    answer(command, "one needs", f"\t{PASSWORD}\r")
+    answer(command, "two refused the password", "\x1b")
+    finish(command)
+    assert logged(server, "Failed password") == 1
+
+
+def test_the_waves_of_a_rollout_ask_no_more(project):
+    flags = "--waves=1,rest", "--soak=1s", "--processes=2"
+    command = start(project, "apply", "site.yml", *flags)
+    answer(command, "needs the login password", f"\t{PASSWORD}\r")
+    answer(command, "sudo needs a password", "\t")
+    done = finish(command)
+    assert (done.code, done.out.count(PROMPT)) == (0, 2), done
+
+
+@pytest.mark.parametrize("server", [["LoginGraceTime 2"]], indirect=True)
+def test_other_machines_go_on_and_typing_is_no_timeout(project, server):
+    """The task of ``two`` outlasts the time limits of the other's login."""
+    config = project / "preflight.yml"
+    hosts = config.read_text().replace('"two"', f'"two", "private_key": "{server.key_file}"')
+    config.write_text(hosts.replace('"one"', '"one", "timeout": "2s"'))
+    mark = server.home("asks") / "done"
+    script = f"[ -e {mark} ] || sleep 3; touch {mark}"
+    command = start(project, "exec", "-t", "all", "--", "sh", "-c", script)
+    command.until(PROMPT)
+    wait_until(mark.exists)
+    command.type(f"{PASSWORD}\r")
+    assert finish(command).code == 0
