@@ -1,5 +1,23 @@
 project: museum
 
+# These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
+warnings:
+  app_edits_saved: error
+  constant_condition: error
+  folder_emptied: error
+  inline_template_tag: error
+  lfs_pointer: error
+  lost_backslashes: error
+  never_tag: error
+  newer_commit: error
+  private_source: error
+  rollout_stopped: error
+  secret_as_text: error
+  vars_file_ignored: error
+  # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.
+  older_version: error
+  others_files_deleted: error
+
 inventory:
   vars_dir: . # read group_vars/ and host_vars/
   groups:

@@ -53,6 +53,7 @@ warnings:
 
 inventory:
   vars_dir: .  # read group_vars/ and host_vars/, if you add them
+  # hosts_file: hosts  # read the machines from an Ansible inventory or a CSV file
   groups:
     kiosks: {{}}
   hosts:
@@ -74,6 +75,21 @@ _PLAYBOOK = """\
 # yaml-language-server: $schema=schemas/playbook.json
 name: Set up the kiosks
 targets: all  # for now, that is the placeholder in preflight.yml
+
+# Change one machine first, and go on only if it is healthy: see `preflight help waves`.
+rollout:
+  waves: [1, 25%, rest]
+  # soak: 2m  # each wave must stay healthy for this long
+
+# These checks run after the tasks. Replace them along with the tasks: see `preflight help health`.
+health:
+  - name: Look for the welcome text
+    tags: [content]
+    stat: {path: "{{ vars.content_folder }}/welcome.txt"}
+    register: welcome
+  - name: The welcome text is there
+    tags: [content]
+    assert: {that: welcome.exists}
 
 tasks:
   - name: Create the content folder
@@ -115,6 +131,11 @@ def run(args: Namespace) -> int:
     for name in sorted(files, key=lambda name: name == CONFIG_NAME):
         outcome = "created" if _create(folder / name, files[name]) else "kept"
         print(f"{outcome:<8}{plain(str(folder / name))}")
+    if is_new and (folder / "hosts").is_file():
+        print(
+            "\nThe file 'hosts' is not read yet. If it lists your machines, "
+            f"set 'hosts_file: hosts' under 'inventory' in {CONFIG_NAME}."
+        )
     change_folder = "" if folder == Path() else f"cd {plain(shlex.quote(str(folder)))}, then "
     alternative = ", or preflight check site.yml" if is_new else ""
     step = "follow README.md" if args.example else f"run preflight-tui{alternative}"

@@ -14,6 +14,19 @@ GDM_SETTINGS = "/etc/gdm3/daemon.conf"
 _ADDRESS = "192.0.2.10"
 
 
+def write_block(folder: Path, block: str) -> None:
+    """Replace the file that a block's first line names. After "NAME, continued" or such, append."""
+    name, comma = re.match(r"# ([\w.]+)(,?)", block).groups()
+    with open(folder / name, "a" if comma else "w") as file:
+        file.write(block)
+
+
+def assert_all_is_well(folder: Path) -> None:
+    for command in (["status", "--exit-code"], ["watch"]):
+        outcome = on_terminal(folder, *command)
+        assert outcome.code == 0, outcome.out
+
+
 class Tutorial:
     """A reader's folder, for a machine on 127.0.0.1 that keeps its sign-in in ``login_file``."""
 
@@ -27,6 +40,8 @@ class Tutorial:
     def follow(self, *steps: int) -> None:
         for step in steps:
             (section,) = (text for text in self._sections if text.startswith(f"{step}. "))
+            if "`preflight init`" in section:
+                assert on_terminal(self._folder, "init").code == 0
             for language, block in re.findall(r"^```(\w+)\n(.*?)^```", section, re.M | re.S):
                 if language == "yaml":
                     self._add_to_file(block)
@@ -34,8 +49,8 @@ class Tutorial:
                     self._run(block)
 
     def _add_to_file(self, block: str) -> None:
-        with open(self._folder / re.match(r"# ([\w.]+)", block)[1], "a") as file:
-            file.write(block.replace(_ADDRESS, f"127.0.0.1, port: {self._port}, timeout: 5m"))
+        address = f"127.0.0.1, port: {self._port}, timeout: 5m"
+        write_block(self._folder, block.replace(_ADDRESS, address))
 
     def _run(self, block: str) -> None:
         command, _, shown = block.removeprefix("$ preflight ").partition("\n")

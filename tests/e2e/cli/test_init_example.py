@@ -8,12 +8,10 @@ from tests.support.example import SECRETS
 
 def test_copy_is_valid_after_the_steps_of_its_readme(tmp_path):
     assert preflight(tmp_path, "init", "--example", "museum").code == 0
-    museum, key = tmp_path / "museum", str(tmp_path / "key.txt")
+    museum = tmp_path / "museum"
     (museum / "films/first.mp4").touch()
-    preflight(museum, "secret", "identity", "generate", "--out", key)
     for name, value in SECRETS.items():
-        flags = "--identity", key, "--from-stdin"
-        assert preflight(museum, "secret", "encrypt", name, *flags, stdin=value).code == 0
+        assert preflight(museum, "secret", "encrypt", name, "--from-stdin", stdin=value).code == 0
     assert preflight(museum, "plugin", "list").code == 0
     done = preflight(museum, "validate", "site.yml", "--strict")
     assert (done.code, done.err) == (0, "")

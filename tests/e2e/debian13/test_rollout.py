@@ -16,7 +16,7 @@ GREEN = (0, 128, 0)
 
 
 def write_playbook(folder, browser):
-    playbook = yaml.safe_load(blocks("README.md", "yaml")[0])
+    playbook = yaml.safe_load(blocks("README.md", "yaml")[1])
     playbook["vars"]["greeting"] = "<style>html {background: green}</style>Welcome"
     (task,) = (task for task in playbook["tasks"] if task["name"] == "Browser")
     task["with"] |= {"browser": browser, "package": browser}
@@ -49,7 +49,7 @@ def test_blank_page_stops_at_the_first_of_two_machines(tmp_path, desktop, browse
         write_playbook(tmp_path, browser)
         for machine in (first, second):
             machine.mark_display_manager_as_installed()
-        before_sign_in = run(tmp_path, "apply", "kiosk.yml")
+        before_sign_in = run(tmp_path, "apply", "kiosk.yml", "--waves", "rest", "--soak", "0")
         assert "it starts when visitor next signs in" in before_sign_in.out
         for machine in (first, second):
             machine.sign_in()

@@ -6,7 +6,7 @@ from PIL import Image
 from preflight.modules.capture.measures import content_percent
 from tests.support.command import preflight
 from tests.support.debian13 import TIMEOUT_S, Debian13
-from tests.support.tutorial import GDM_SETTINGS, Tutorial
+from tests.support.tutorial import GDM_SETTINGS, Tutorial, assert_all_is_well
 from tests.support.waiting import wait_until
 from tests.tui.terminal import PYTHON, tmux
 
@@ -47,6 +47,7 @@ def test_each_step_prints_what_the_page_shows(tmp_path, desktop):
         tutorial.follow(5)
         look_at_the_wall(tmp_path)
         tutorial.follow(6, 7)
+        assert_all_is_well(tmp_path)
 
         machine.sign_out()
-        assert preflight(tmp_path, "health", "kiosk.yml").code == 1
+        assert preflight(tmp_path, "health", "site.yml").code == 1

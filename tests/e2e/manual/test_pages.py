@@ -35,7 +35,7 @@ EXCLUDED = {
     r"preflight doctor .* --modules": "creates accounts and services; see ssh/test_doctor.py",
     r"(uv lock --script|pip) .*": "needs a package registry",
     r"preflight stage .* --python .*": "needs a Windows Python; see test_windows_stick.py",
-    r"preflight (\w+ kiosk.yml.*|exec -t lobby -- uname -s)": "see debian13/test_tutorial.py",
+    r"preflight exec -t lobby -- uname -s": "see debian13/test_tutorial.py",
     r"git (lfs |add \.(gitattributes|lfsconfig)|.*/mnt/nas/).*": "see modules/test_git_lfs.py",
     r"preflight (apply cms.yml|stage cms.yml .*|plugin run cms .*|apply .* key.txt)": (
         "needs a CMS; see ssh/test_cms_plugin.py"
@@ -50,6 +50,13 @@ EXCLUDED = {
     r"preflight(-tui)? (--no-ui|exec|fetch|plan|validate)": "incomplete command",
 }
 """Patterns of commands that are not run, with the reason."""
+
+KIOSK_PAGES = {
+    "README.md": "see debian13/test_readme.py",
+    "docs/start/tutorial.md": "see debian13/test_tutorial.py",
+    "docs/start/windows-kiosk.md": "see windows/test_kiosk.py",
+}
+"""Pages whose ``site.yml`` is not run, because it would make this machine a kiosk."""
 
 SUBSTITUTIONS = {
     "uv run ": "",  # the same command, in a clone
@@ -79,6 +86,7 @@ INTERACTIVE = {
     "preflight secret encrypt windows-login --identity ~/.config/preflight/key.txt": (
         *(0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     ),
+    "preflight secret encrypt login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt kiosk-password": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
 }
 """Interactive commands: the exit code, then alternating expected text and keys to press."""
@@ -182,12 +190,14 @@ def sandbox(tmp_path_factory: pytest.TempPathFactory) -> Sandbox:
     return sandbox
 
 
-def _is_excluded(command: str) -> bool:
+def _is_excluded(page: str, command: str) -> bool:
+    if page in KIOSK_PAGES and "site.yml" in command:
+        return True
     return any(re.fullmatch(pattern, command) for pattern in EXCLUDED)
 
 
 def _runnable(page: str) -> list[DocumentedCommand]:
-    return [example for example in commands(page) if not _is_excluded(example.command)]
+    return [example for example in commands(page) if not _is_excluded(page, example.command)]
 
 
 def test_tables_have_no_stale_entries() -> None:

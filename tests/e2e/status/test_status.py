@@ -35,7 +35,7 @@ def test_status_follows_a_new_project_through_partial_and_pruned_runs(tmp_path):
     assert (folder / "example-kiosk/welcome.txt").read_text() == "Welcome to this-machine\n"
     heading, row, *_ = run(folder, "status").splitlines()
     assert heading.split() == ["TARGET", "HEALTH", "PLAYBOOKS", "APPLIED", "REASON"]
-    assert row.split()[:6] == ["this-machine", "online", "up", "to", "date", "now"]
+    assert row.split()[:6] == ["this-machine", "healthy", "up", "to", "date", "now"]
 
 
 def test_a_new_project_never_changes_the_controller_by_accident(tmp_path):

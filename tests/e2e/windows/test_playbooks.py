@@ -98,6 +98,8 @@ def test_the_playbook_of_init_works_on_a_machine_without_variables(server, tmp_p
         assert result.code == 0, result
     written = server.folder / "C/Users/operator/example-kiosk/welcome.txt"
     assert written.read_text() == "Welcome to lobby\n"
+    written.unlink()
+    assert preflight(tmp_path, "health", "site.yml").code == 1
 
 
 def test_service_restarts_once_after_a_change(server, tmp_path):

@@ -58,15 +58,6 @@ def test_version_is_the_top_heading_of_the_changelog(tmp_path):
 def test_readme_shows_the_kiosk_of_the_tutorial():
     """``tests/e2e/debian13/test_tutorial.py`` runs that one."""
     tutorial = "docs/start/tutorial.md"
-    parts = [text for text in blocks(tutorial, "yaml") if text.startswith("# kiosk.yml")]
-    playbook, _app = blocks("README.md", "yaml")
-    (check,) = blocks("README.md", "console")
+    parts = [text for text in blocks(tutorial, "yaml") if text.startswith("# site.yml")]
+    _hosts, playbook = blocks("README.md", "yaml")
     assert yaml.safe_load(playbook) == yaml.safe_load("".join(parts))
-    assert check in blocks(tutorial, "console")
-
-
-def test_readme_shows_the_app_of_the_museum():
-    (shown,) = yaml.safe_load(blocks("README.md", "yaml")[1])
-    tasks = yaml.safe_load((DOCS / "example/exhibits.yml").read_text("utf-8"))["tasks"]
-    (app,) = (task for task in tasks if task.get("uses") == shown["uses"])
-    assert shown["with"].items() <= app["with"].items()
