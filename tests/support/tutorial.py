@@ -15,10 +15,14 @@ _ADDRESS = "192.0.2.10"
 
 
 def write_block(folder: Path, block: str) -> None:
-    """Replace the file that a block's first line names. After "NAME, continued" or such, append."""
-    name, comma = re.match(r"# ([\w.]+)(,?)", block).groups()
-    with open(folder / name, "a" if comma else "w") as file:
-        file.write(block)
+    """Put a block where its first line says: as a whole file, at its end, or among its hosts."""
+    name, _, place = block.splitlines()[0].removeprefix("# ").partition(", ")
+    file = folder / name
+    if place == "continued":
+        block = file.read_text() + block
+    elif place == 'below "hosts:"':
+        block = file.read_text().replace("  hosts:\n", f"  hosts:\n{block}")
+    file.write_text(block)
 
 
 def assert_all_is_well(folder: Path) -> None:

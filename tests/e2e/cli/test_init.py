@@ -1,8 +1,12 @@
 """The safeguards of a project from ``init``."""
 
+import re
+
 import yaml
 
 from tests.support.command import preflight
+from tests.support.pages import ROOT, blocks
+from tests.support.tutorial import write_block
 
 
 def test_first_apply_passes_and_a_bad_change_stops_at_one_machine(tmp_path):
@@ -36,3 +40,14 @@ def test_a_file_named_hosts_gets_a_hint_that_works(tmp_path):
     config = tmp_path / "preflight.yml"
     config.write_text(config.read_text().replace("# hosts_file", "hosts_file"))
     assert "lobby" in preflight(tmp_path, "inventory", "list").out
+
+
+def test_project_of_the_readme_is_valid_with_a_stored_password(tmp_path):
+    preflight(tmp_path, "init")
+    hosts, playbook = blocks("README.md", "yaml")
+    login, sudo = re.findall(r"`([^`]+secret:login}?)`", (ROOT / "README.md").read_text("utf-8"))
+    write_block(tmp_path, re.sub(r"192[.\d]+", f"127.0.0.1, {login}, {sudo}", hosts))
+    write_block(tmp_path, playbook)
+    preflight(tmp_path, "secret", "encrypt", "login", "--from-stdin", stdin="rosebud")
+    outcome = preflight(tmp_path, "validate", "--strict", "site.yml")
+    assert (outcome.code, "targets 3" in outcome.out) == (0, True), outcome

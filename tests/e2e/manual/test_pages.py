@@ -83,9 +83,7 @@ INTERACTIVE = {
     "preflight-tui apply --review site.yml": (0, "FINISHED", "q"),
     "preflight secret encrypt db": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
     "preflight secret encrypt kiosk": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
-    "preflight secret encrypt windows-login --identity ~/.config/preflight/key.txt": (
-        *(0, ": ", "rosebud\r", "again: ", "rosebud\r"),
-    ),
+    "preflight secret encrypt windows-login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt kiosk-password": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
 }
