@@ -75,9 +75,12 @@ from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
+from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
 from preflight.validation.ansible_vault import encrypted_variables
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
+from preflight.validation.false_words import false_words
+from preflight.validation.letter_case import miscased_vars
 from preflight.validation.lint import lint_playbook
 from preflight.validation.readable_secrets import world_readable_warnings
 from preflight.validation.silent_mistakes import silent_mistakes
@@ -263,6 +266,9 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += items_in_conditional_names(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
         warnings += silent_mistakes(self.playbook, self.plans, self.templates)
+        warnings += false_words(self.plans, self.templates)
+        warnings += miscased_vars(self.playbook, self.project, self.plans, self.templates)
+        warnings += lost_overrides(self.playbook, self.project, self.plans, overrides)
         warnings += shadowed_vars(self.playbook, self.plans, self.templates)
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += unknown_groups(self.playbook, self.project, self.plans)
@@ -370,6 +376,7 @@ def try_prepare(
     problems += [*plan_problems, *pin_problems(playbook, discovery)]
     if project is None:
         return None, problems
+    problems += other_endpoints(project, plans, _overrides(request))
     _log.debug("loaded %s in project %s for %d targets", playbook.path, project.folder, len(plans))
     for plugin in discovery.plugins:
         _log.debug("found plugin %s at %s", plugin.name, plugin.path)

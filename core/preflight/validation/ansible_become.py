@@ -33,13 +33,13 @@ def lost_become(
         for name, locate in layer.locations.items():
             if name in found or not is_become_variable(name):
                 continue
-            if advice := _advice(name, layer.values[name], playbook, plans):
+            if advice := become_advice(name, layer.values[name], playbook, plans):
                 problem = locate(f"{name} is not carried over: {advice}")
                 found[name] = Warn.ANSIBLE_SETTING_LOST.about(problem)
     return list(found.values())
 
 
-def _advice(name: str, value: object, playbook: Playbook, plans: Sequence[TargetPlan]) -> str:
+def become_advice(name: str, value: object, playbook: Playbook, plans: Sequence[TargetPlan]) -> str:
     """Return what replaces a variable, or "" if that is set already."""
     if name.startswith(_PASSWORDS):
         is_set = any(PASSWORD_VARIABLE in plan.vars for plan in plans)

@@ -20,6 +20,7 @@ from preflight.parsing.suggest import did_you_mean
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions.remote import is_remote
+from preflight.project.inventory.ansible_connection import is_connection_variable
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
@@ -37,6 +38,7 @@ from preflight.project.variables import OVERRIDE_FORMS, value_at
 from preflight.templating import ansible_names
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.template import check_template, has_template, required_vars
+from preflight.validation.ansible_become import is_become_variable
 from preflight.validation.enabled import is_enabled, role_values_read
 from preflight.validation.lint import condition_params
 from preflight.validation.template_files import TemplateFile, TemplateFiles
@@ -546,6 +548,8 @@ def misspelt_vars(
     for plan in plans:
         defined |= merge_vars(project, plan.host, playbook.vars, ())
     defined = every_value(defined, playbook.tasks)
+    if project.variables.ansible_hosts:  # these have a warning of their own
+        names = {n for n in names if not (is_connection_variable(n) or is_become_variable(n))}
     if not (unknown := names - set(defined)):
         return []
     texts = TaskTexts(playbook)

@@ -231,6 +231,12 @@ def is_connection_variable(name: str) -> bool:
     return name.startswith(_PREFIX) and name.removeprefix(_PREFIX) in _KNOWN
 
 
+def field_of(name: str, transport: str) -> str:
+    """Return the setting that a variable gives a host with that transport, or ""."""
+    settings = {"ssh": _SSH, "winrm": _WINRM}.get(transport, {}).items()
+    return next((key for key, names in settings for each in names if _PREFIX + each == name), "")
+
+
 def _loss(name: str, value: object, connects: bool) -> NamedWarning | None:
     lost = Warn.ANSIBLE_SETTING_LOST.saying
     if is_connection_variable(name):

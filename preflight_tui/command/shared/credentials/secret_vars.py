@@ -61,11 +61,18 @@ def _plain_secrets(overrides: Iterable[str]) -> list[tuple[str, str]]:
     ]
 
 
+def safer_way(name: str, usual: str) -> str:
+    """Return the ``usual`` advice for a password in ``-e``, unless that would not work either."""
+    is_ansibles = name.startswith("ansible_") and name.endswith(("_pass", "_password"))
+    return "see 'preflight help ansible_setting_lost'" if is_ansibles else usual
+
+
 def plain_secret_warnings(overrides: Iterable[str]) -> list[NamedWarning]:
     """Warn about each ``-e`` that looks like a secret. The run stores it, as a retry needs it."""
     return [
         Warn.PLAINTEXT_PASSWORD.saying(
-            f"-e {name} may be printed, and is stored in plain text: use --secret-var"
+            f"-e {name} may be printed, and is stored in plain text: "
+            + safer_way(name, f"use {FLAG}")
         )
         for name, _ in _plain_secrets(overrides)
     ]

@@ -16,6 +16,7 @@ from preflight.events.masking.credentials import has_credential
 from preflight.events.masking.names import WARNED_IN_SAVED_REVIEW
 from preflight.request import Request, read_reviewed, reviewed_request, write_reviewed
 from preflight.warnings import Warn
+from preflight_tui.command.shared.credentials.secret_vars import safer_way
 from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.rollout_markdown import rollout_markdown
@@ -88,7 +89,7 @@ class ReviewWriter:
                 engine.warn_at_start(
                     Warn.PLAINTEXT_PASSWORD.saying(
                         f"--save stores -e {name} in plain text, and it looks like a password: "
-                        f"use --secret-var {name} instead"
+                        + safer_way(name, f"use --secret-var {name} instead")
                     )
                 )
 
