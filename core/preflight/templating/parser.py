@@ -286,6 +286,8 @@ def _check_names(bare: Iterable[str], source: str, names: tuple[str, ...]) -> No
             hint = "it only exists in a task with for_each, and not in the task's name or in vars"
         elif name == "self":  # reserved by Jinja
             hint = "write vars.self for the variable"
+        elif f"-{name}" not in source:  # the search below is slow in a large file
+            continue
         elif dashed := re.search(rf"([\w.]+)\.([\w-]+-{name}\b[\w-]*)", source):
             hint = f"write {dashed[1]}['{dashed[2]}'] for a name with a dash"
         else:
