@@ -20,6 +20,7 @@ async def test_continues_after_a_non_terminating_error(bench):
     await bench.apply("powershell", script=text, env={"A": "é"}, working_dir="/")
     assert {("out", "é /"), ("err", "bad")} <= set(bench.output)
     assert "stop_on_error" in bench.output[-1][1]
+    assert "in line 1 (Cannot convert" in bench.output[-1][1]
 
 
 @pytest.mark.parametrize(

@@ -203,13 +203,17 @@ class PowershellModule(CommandModule):
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Run the script, streaming its output. A non-zero exit code fails the task."""
         params = bind_powershell(args)
-        result = await self.run_script(params, ctx)
+        with_record = await self._run_with_record(params, ctx)
+        result = without_record(with_record)
         self.record(result, ctx)
         applied = result_of_run(result, _quoted(params))
         if not params.stop_on_error and any(map(_ERROR_RECORD.search, error_lines(result))):
+            cause, line = last_error(with_record, ctx.mask)
+            error = f" in line {line} ({truncate(cause, MAX_MESSAGE_CHARS)})" if line else ""
             ctx.warn(
                 Warn.SCRIPT_ERROR_IGNORED.saying(
-                    "the script continued after an error: set stop_on_error to fail the task"
+                    f"the script continued after an error{error}: "
+                    "set stop_on_error to fail the task"
                 )
             )
             return replace(applied, message=f"{applied.message} (with errors)")
@@ -217,12 +221,15 @@ class PowershellModule(CommandModule):
 
     async def run_script(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
         """Run the script, and raise if it fails. The caller records a success."""
+        return without_record(await self._run_with_record(params, ctx))
+
+    async def _run_with_record(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
         script = params.script or await source_text("file", params.file or "", ctx)
         result = await self.run(script, params, hiding_record(ctx))
         if result.exit_code != 0:
             self.record(without_record(result), ctx)
             _expect_success(result, params, _display_name(params), ctx)
-        return without_record(result)
+        return result
 
     async def _run_check_script(self, params: PowershellParams, ctx: TaskContext) -> CheckResult:
         mark = f"preflight-{secrets.token_hex(8)}:"
