@@ -14,7 +14,7 @@ LIST, FILM = "/playlist.json", "/42/film%20%231.mp4"
 FAULTS = {
     "silent": (LIST, None, "timed out"),
     "empty-list": (LIST, ("application/json", b'{"version": 42, "films": []}'), "lists no films"),
-    "page-for-list": (LIST, ("text/html", b"Back soon"), "JSONDecodeError"),
+    "page-for-list": (LIST, ("text/html", b"Back soon"), "a playlist that is not JSON"),
     "page": (FILM, ("text/html", b"Back soon"), "sent no film"),
     "mislabelled-page": (FILM, ("video/mp4", b"\n<!DOCTYPE html>"), "sent no film"),
     "json": (FILM, ("application/json", b"[]"), "sent no film"),
