@@ -3,6 +3,7 @@
 import json
 
 import pytest
+import yaml
 
 from tests.support.command import environment, preflight
 from tests.support.on_terminal import finish, start
@@ -90,6 +91,19 @@ def test_a_server_that_takes_no_password_causes_no_question(project):
     done = finish(start(project, "facts", "-t", "one"))
     assert "refused by" in done.out
     assert "store a password" not in done.out
+
+
+def test_the_question_stays_in_view_when_another_machine_prints(project):
+    settings = yaml.safe_load((project / "preflight.yml").read_text())
+    settings["inventory"]["hosts"][1] = {"name": "here", "transport": "local"}
+    (project / "preflight.yml").write_text(json.dumps(settings))
+    late = f"until [ -e {project}/asked ]; do sleep 0.1; done; echo hello"
+    command = start(project, "exec", "-t", "all", "--", late)
+    command.until(PROMPT)
+    (project / "asked").touch()
+    command.until("Still waiting for the password: ")
+    command.type("\x1b")
+    assert finish(command).code == 1
 
 
 def test_a_changed_host_key_causes_no_question(project, server, tmp_path):

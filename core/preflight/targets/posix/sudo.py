@@ -58,7 +58,8 @@ def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetEr
     if wrong or _PASSWORD_REQUIRED.search(text):
         message = (
             f"sudo requires a password to become {user}: set become_password in the inventory's "
-            "variables, or allow it without one (NOPASSWD); see 'preflight help become_password'"
+            "variables to a secret, as in 'vars: {become_password: secret:login}', or allow it "
+            "without one (NOPASSWD); see 'preflight help become_password'"
         )
         return TargetError(message, Reason.SUDO_PASSWORD_REQUIRED)
     if _MISSING.search(text):

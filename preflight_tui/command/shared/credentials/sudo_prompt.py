@@ -41,10 +41,10 @@ class TerminalPrompt:
             return None
         asked, restore = describe(question()), terminal.save_settings()
         login = "Tab uses the login password, " if asked.offers_login else ""
-        share = "Tab first uses it for all machines, " if asked.is_login else ""
+        share = "Tab before typing: for all machines, " if asked.is_login else ""
         store = STORE_LOGIN if asked.is_login else ""
         lines = asked.refusal, asked.need, store, f"Password ({login}{share}Esc declines): "
-        with paused_live_lines(), suppress(EOFError, OSError):
+        with paused_live_lines("Still waiting for the password: "), suppress(EOFError, OSError):
             try:
                 self.is_open = True
                 terminal.read_hidden()  # keys that were typed before the question are no answer

@@ -46,17 +46,21 @@ def without_live_lines() -> Generator[None]:
 
 
 @contextmanager
-def paused_live_lines() -> Generator[None]:
-    """Like :func:`without_live_lines`, for a prompt that waits in the event loop."""
+def paused_live_lines(reminder: str) -> Generator[None]:
+    """Like :func:`without_live_lines`, for a prompt that waits in the event loop.
+
+    Other machines still print meanwhile. ``reminder`` follows their lines, so that the question
+    stays in view.
+    """
     paused = list(_shown)
     for lines in paused:
-        lines.is_paused = True
+        lines.reminder = reminder
         lines.erase()
     try:
         yield
     finally:
         for lines in paused:
-            lines.is_paused = False
+            lines.reminder = ""
 
 
 def terminal_size() -> tuple[int, int]:
@@ -76,7 +80,7 @@ class LiveLines:
         self._out = out
         self._describe = describe
         self._colour = colour
-        self.is_paused = False
+        self.reminder = ""  # set while a prompt waits
         self._is_drawn = False
         self._task: asyncio.Task[None] | None = None
         self._pid = os.getpid()
@@ -92,6 +96,8 @@ class LiveLines:
     def print(self, lines: Sequence[Parts]) -> None:
         """Write lines that stay."""
         text = "".join(f"{paint(line, colour=self._colour)}\n" for line in lines)
+        if text and self.reminder:
+            text = f"\n{text}{self.reminder}"
         self._out.write(_ERASE + text if self._is_drawn else text)
         self._is_drawn = False
         self._out.flush()
@@ -115,7 +121,7 @@ class LiveLines:
             with before_suspend(self.erase), suppress(OSError):  # the next print reports it
                 while True:
                     await asyncio.sleep(_FRAME_S)
-                    if self.is_paused:
+                    if self.reminder:
                         continue
                     if is_foreground() and not self._is_stalled() and _screen.acquire(False):
                         try:
