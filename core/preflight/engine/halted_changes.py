@@ -14,7 +14,7 @@ The checkout that ran the rollout can derive the same entry from its record.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property, partial
 
@@ -28,16 +28,17 @@ from preflight.errors import PreflightError
 from preflight.events import Basis, RunStarted
 from preflight.events.warning_gate import warning_event
 from preflight.history.past_applies import last_changes, past_applies
-from preflight.notes.answers import EarlierRollouts
-from preflight.notes.keeper import MAX_HALTS, NoteKeeper
-from preflight.notes.storage import Halt, Origin, Run
+from preflight.notes.answers import Blame, EarlierRollouts
+from preflight.notes.halts import MAX_HALTS, with_halts, with_repairs
+from preflight.notes.keeper import NoteKeeper
+from preflight.notes.storage import Halt, Note, Origin, Run
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.scopes import Scopes
 from preflight.records.run_folders import list_runs
 from preflight.run.context import RunContext
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.rollout.halt_rules import entries_about
+from preflight.run.rollout.halt_rules import entries_about, open_entries
 from preflight.run.rollout.outcome import RolloutOutcome, follow_rollout
 from preflight.run.rollout.planning import halt_not_noted
 from preflight.run.state.digests import Digests
@@ -66,7 +67,7 @@ class HaltedChanges:
 
     async def blame_absent(
         self, silent: list[str], notes: Mapping[str, EarlierRollouts], needs: Mapping[str, set[str]]
-    ) -> dict[str, set[str]]:
+    ) -> Blame:
         """Return the tasks that a rollout must hold back, by the absent machine that they broke.
 
         The record is asked about the machines that are ``silent``. Those that have answered have
@@ -85,10 +86,8 @@ class HaltedChanges:
         for name, run, outcome in last_changes(prepared.project.folder, prepared.playbook, silent):
             recorded = await self._of_record(run, outcome)
             halts += [halt for halt in recorded if halt.target == name and halt.digest]
-        blamed: dict[str, set[str]] = {}
-        for halt in halts:
-            blamed.setdefault(halt.target, set()).update(halt.suspects)
-        return blamed
+        awaited = [halt for halt in open_entries(notes) if halt.target in absent]
+        return Blame(unedited=_suspects_by_target(halts), awaited=_suspects_by_target(awaited))
 
     async def recorded(self) -> dict[str, tuple[Halt, ...]]:
         """Return the entries that the record has for each target, in case it has no note.
@@ -114,8 +113,8 @@ class HaltedChanges:
     async def tell_waiting_targets(
         self, plans: Sequence[TargetPlan], context: RunContext, outcome: RolloutOutcome
     ) -> None:
-        """After a halt, give every waiting machine the entries that it lacks. A cancel ends it."""
-        if not (outcome.halt and context.notes):
+        """Tell the waiting machines of a halt, or of the end of one. A cancel ends it."""
+        if not (context.notes and (outcome.halt or self._notes)):
             return
         run = Run(context.notes.run_id, context.notes.started_at)
         passed = outcome.changed - outcome.unproven
@@ -128,17 +127,38 @@ class HaltedChanges:
             if entries := await self._entries_for(plan.host.name, halts, outcome):
                 untold.add(plan.host.name)
                 async with slots:
-                    if await _tell(plan, context, entries):
+                    if await _tell(plan, context, partial(with_halts, entries)):
                         untold.remove(plan.host.name)
+
+        async def tell_of_repairs(plan: TargetPlan) -> None:
+            if entries := self._repaired(plan.host.name, outcome):
+                async with slots:
+                    await _tell(plan, context, partial(with_repairs, entries))
 
         with suppress(Stopped):
             async with context.control.scope(""):
+                if not outcome.halt:
+                    await asyncio.gather(*map(tell_of_repairs, plans))
+                    return
                 new = await self._halts(run, context.notes.origin, outcome)
                 new = [halt for halt in new if self._has_known_sources(halt.target, outcome)]
                 halts = [*{halt.key: halt for halt in self._held}.values(), *new]
                 await asyncio.gather(*(visit(p, halts) for p in plans if p.host.name in waiting))
         if untold:
             context.emit(warning_event(halt_not_noted(untold)))
+
+    def _repaired(self, name: str, outcome: RolloutOutcome) -> list[Halt]:
+        """Return the entries by which ``name`` still waits for a machine that is healthy again.
+
+        A revert changes only the broken machine. Unless the others are told, they would wait for
+        it whenever it is off, even months later.
+        """
+        return [
+            halt
+            for halt in open_entries({name: self._notes.get(name, EarlierRollouts())})
+            if halt.target in self._notes and outcome.has_left_healthy(halt.target)
+            if halt.suspects.isdisjoint(outcome.applied.get(name, ()))  # else it has gone on
+        ]
 
     async def _entries_for(
         self, name: str, halts: list[Halt], outcome: RolloutOutcome
@@ -229,7 +249,14 @@ class HaltedChanges:
         return self._plans.get(name)
 
 
-async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> bool:
+def _suspects_by_target(halts: list[Halt]) -> dict[str, set[str]]:
+    suspects: dict[str, set[str]] = {}
+    for halt in halts:
+        suspects.setdefault(halt.target, set()).update(halt.suspects)
+    return suspects
+
+
+async def _tell(plan: TargetPlan, context: RunContext, edit: Callable[[Note], Note]) -> bool:
     with suppress(PreflightError, TimeoutError):
         note = NoteKeeper(context.notes)
         target = note.attach(context.make_target(plan.host))
@@ -238,7 +265,7 @@ async def _tell(plan: TargetPlan, context: RunContext, halts: list[Halt]) -> boo
                 with context.sudo.postponing(target.name, partial(postpone_timeout, limit)):
                     await target.__aenter__()
                 note.open(target)
-                return await note.note_halts(halts)
+                return await note.store(edit)
         finally:
             await target.__aexit__(None, None, None)
     return False

@@ -410,7 +410,7 @@ class Engine:
         self._context = replace(self._context, change_settings=settings)
 
     async def _recall_halts(self) -> None:
-        """Complete the settings of the notes with the commit, and with what the record knows."""
+        """Complete the notes' settings with the commit, the soak, and what the record knows."""
         notes, changes = self._config.notes, self._config.change_settings
         if not (notes and notes.run_id and changes):
             return
@@ -418,6 +418,7 @@ class Engine:
         notes = replace(
             notes,
             origin=replace(notes.origin, user=by.user, commit=by.commit, has_edits=by.has_edits),
+            has_soak=bool(self._rollout and self._rollout.soak_ms),
             recorded_halts={} if self._rollout else await self._halts.recorded(),
         )
         self._config = replace(self._config, notes=notes)
@@ -567,7 +568,7 @@ class Engine:
             self._workers.show_wire()
 
     async def _finish(self) -> None:
-        """Note a halt on targets, and close all that could emit after ``run_finished``."""
+        """Note a halt or its end, and close all that could emit after ``run_finished``."""
         await self._halts.tell_waiting_targets(self._plans, self._context, self._outcome)
         await self._context.sudo.operator.close()
         await self._inspector.close()

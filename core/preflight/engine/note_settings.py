@@ -17,7 +17,7 @@ from preflight.events.types import timestamp
 from preflight.history.past_applies import last_changes, past_applies
 from preflight.notes.answers import Stop
 from preflight.notes.changes import ChangeNote, ChangeSettings
-from preflight.notes.keeper import NoteSettings
+from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import Origin, Run
 from preflight.project.checkout import read_checkout
 from preflight.project.rollout import RolloutOptions

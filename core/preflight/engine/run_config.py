@@ -24,7 +24,7 @@ from preflight.module_support.by_runtime import WITH_DEVICES
 from preflight.module_support.effects import plugin_effects
 from preflight.modules import BUILTINS, is_builtin
 from preflight.notes.changes import ChangeSettings
-from preflight.notes.keeper import NoteSettings
+from preflight.notes.settings import NoteSettings
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache, may_become

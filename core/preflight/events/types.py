@@ -526,11 +526,13 @@ class NotedHalts(msgspec.Struct, frozen=True, kw_only=True):
     ``broken_at`` says when one broke each target: this one, or another with a change that this one
     still needs. ``passed_at`` says when one last left this target healthy.
     ``has_later_apply`` means that an apply has followed the halt in ``halted_at``.
+    ``gone_on`` has the id of each run whose halt kept this target waiting, and if it has gone on.
     """
 
     broken_at: dict[str, str] = {}
     passed_at: str = ""
     has_later_apply: bool = False
+    gone_on: dict[str, bool] = {}
 
 
 class HaltNotice(msgspec.Struct, frozen=True, kw_only=True):
@@ -558,7 +560,7 @@ class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
     ``status``: ok, failed, unreachable, refused, cancelled or not_started. A dry run names the
     health checks that an apply would run, and has a digest of them for a review.
     ``last_change`` is set if the target has stored this run as its last change.
-    Outside a rollout, ``noted_halts`` is set if the target remembers a rollout. ``halts`` has the
+    ``noted_halts`` is set if the target remembers a rollout. ``halts`` has the
     earlier halts that still concern it after this run, the oldest first.
     ``warning`` is the name of the warning, set to ``error``, that failed it outside any task.
     ``no_contact`` says why it is unreachable: ``offline`` or ``no_login``.

@@ -33,6 +33,7 @@ class EarlierRollouts(msgspec.Struct, frozen=True):
     overtaken_runs: frozenset[Run] = frozenset()  # it has passed a rollout after these
     breaking_tasks: frozenset[str] = frozenset()  # they broke it, or have changed it since
     breaking_handlers: tuple[str, ...] = ()  # they broke it, though their causes ran earlier
+    unproven_at: str = ""  # when a rollout changed the target, without ending its soak
 
 
 class Stop(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,9 +45,16 @@ class Stop(msgspec.Struct, frozen=True, kw_only=True):
     is_broken: bool
 
 
+class Blame(msgspec.Struct, frozen=True):
+    """The tasks of halted changes, by the absent machine that they broke."""
+
+    unedited: dict[str, set[str]]
+    awaited: dict[str, set[str]]  # edited or not, while that machine must go first
+
+
 BlameAbsent: TypeAlias = Callable[
     [list[str], Mapping[str, EarlierRollouts], Mapping[str, set[str]]],
-    Awaitable[dict[str, set[str]]],
+    Awaitable[Blame],
 ]
 """Finds the tasks that broke absent targets: see ``HaltedChanges.blame_absent``."""
 AreEdited: TypeAlias = Callable[[str, list[Halt]], Awaitable[list[bool]]]

@@ -4,73 +4,36 @@ The note says what last happened on the target, and comes with the login. It bea
 record only where it names the recorded run and shows what followed, so a note that could not be
 written cancels nothing. An apply without waves or handlers starts no note, but updates one.
 
-=========================================  ===============================================
-a task is about to make a change           the run is noted, and the task's handlers are due
-the target's tasks have ended              only those stay that the state still has as due
-a handler has run for another controller   that entry is done, so its state can drop it
-a rollout leaves a healthy target failing  it is noted as broken
-an apply finds it healthy                  it is no longer broken
-a rollout breaks another target and halts  that adds an entry, with the suspect tasks
-a suspect is about to make a change        it leaves the entry, and the others stay
-=========================================  ===============================================
+This file reads and writes the note. Its rules are in ``halts.py`` and ``restarts.py``.
 """
 
 from __future__ import annotations
 
 import asyncio
 import hashlib
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
-from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
-from preflight.events import Basis, HealthChecked, HealthPhase
+from preflight.events import HealthChecked, HealthPhase
 from preflight.interfaces.target import Target
+from preflight.notes import halts, restarts
 from preflight.notes.answers import EarlierRollouts, NotedHandler, Stop
+from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import (
     Due,
     Halt,
     Note,
-    Origin,
     Run,
     decode_note,
     exchange,
+    latest,
     read_file,
     write_file,
 )
 from preflight.warnings import NamedWarning, Warn
-
-T = TypeVar("T")
-
-_MAX_HISTORY = 100
-MAX_HALTS = 20
-
-
-class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
-    """What the keepers of one run share. Tasks are given by their keys."""
-
-    project: str = ""
-    playbook: str = ""
-    run_id: str = ""
-    started_at: str = ""
-    reviewed_at: str = ""
-    known_runs: frozenset[str] = frozenset()
-    retried: dict[str, Run | None] = {}  # by target that has tasks left
-    retried_bases: dict[str, Basis] = {}  # by task; a part that differed between targets is empty
-    recorded_stops: dict[str, Stop] = {}  # by target, as this controller has recorded them
-    recorded_halts: dict[str, tuple[Halt, ...]] = {}  # by target, in case it has no note
-    left_out: frozenset[str] = frozenset()  # the targets that are excluded by name
-    unchecked: frozenset[str] = frozenset()  # the targets without health checks
-    origin: Origin = Origin()  # of this run
-    has_tags: bool = False
-    changing_tasks: frozenset[str] = frozenset()
-    handlers: dict[str, list[str]] = {}  # with their causes
-    definitions: dict[str, str] = {}  # the digest of each handler as it is written
-    has_waves: bool = False
-    has_fleet: bool = False  # it has several targets, and so could have waves
-    may_write: bool = False
 
 
 class NoteKeeper:
@@ -83,12 +46,13 @@ class NoteKeeper:
     ) -> None:
         self._settings = settings or NoteSettings()
         self._warn = warn
-        self._run = Run(self._settings.run_id, self._settings.started_at)
+        self._run = self._settings.run
         self._target: Target | None = None
         self._found = self._note = Note()  # before this run's first change, and now
         self._stored: Note = Note()  # as last read or written
         self._stored_text = msgspec.json.encode(self._stored)  # its sets may be in any order
         self._has_changed = False
+        self._was_healthy = False  # in a rollout's first check
         self._changed_by = ""  # another run, since this one's first change
         self._handlers_asked: set[str] = set()  # the handlers that the state has been told about
         self._writing = asyncio.Lock()  # background tasks share the note
@@ -122,24 +86,8 @@ class NoteKeeper:
 
     @property
     def earlier_rollouts(self) -> EarlierRollouts:
-        note, handlers = self._note, self._settings.handlers
-        broke, starts = Run(note.broken_by, note.broken_at), [run.started_at for run in note.runs]
-        since = note.runs[note.runs.index(broke) :] if broke in note.runs else note.runs
-        suspect_runs = {broke, *since} if note.broken_at else note.runs[-1:]
-        breaking_runs = {run.id for run in suspect_runs if note.broken_at}
-        last_pass = starts.index(note.passed_at) if note.passed_at in starts else 0
-        ran = {task for task, run in note.changed_by.items() if run == note.broken_by}
-        restarts = tuple(key for key in handlers if key in ran and ran.isdisjoint(handlers[key]))
-        return EarlierRollouts(
-            has_later_apply=self._has_apply_since_halt(),
-            broken_at=note.broken_at,
-            passed_at=note.passed_at,
-            halts=note.halts,
-            suspect_runs=frozenset(suspect_runs),
-            overtaken_runs=frozenset(note.runs[:last_pass]),
-            breaking_tasks=frozenset(t for t, by in note.changed_by.items() if by in breaking_runs),
-            breaking_handlers=restarts,
-        )
+        earlier = halts.earlier_rollouts(self._note, self._settings.handlers)
+        return replace(earlier, has_later_apply=self._has_apply_since_halt())
 
     @property
     def halts(self) -> tuple[Halt, ...]:
@@ -150,7 +98,7 @@ class NoteKeeper:
 
     @property
     def own_stop(self) -> Stop | None:
-        """The rollout that has stopped at this target. No note tells of an interrupted soak."""
+        """The rollout that has stopped at this target. A soak in the note alone is no stop."""
         note, recorded = self._note, self._settings.recorded_stops.get(self._name)
         if note.broken_at:
             run, tasks = Run(note.broken_by, note.broken_at), self.earlier_rollouts.breaking_tasks
@@ -171,15 +119,10 @@ class NoteKeeper:
         return {task: run for task, run in self._found.changed_by.items() if run in others}
 
     def about_handler(self, handler: str) -> NotedHandler:
-        settings, found = self._settings, self._found
         self._handlers_asked.add(handler)
-        causes = [due.cause for due in self._due_from_other_controllers() if due.handler == handler]
-        last_ran = found.definitions.get(handler)
-        if found.broken_by and last_ran and last_ran not in settings.definitions.values():
-            causes = causes or settings.handlers.get(handler, [])
         return NotedHandler(
-            causes=causes if causes or found.settled_at > settings.reviewed_at else None,
-            done=[due for due in found.done if due.handler == handler],
+            causes=restarts.causes_of(self._settings, self._found, handler),
+            done=[due for due in self._found.done if due.handler == handler],
             has_later_apply=self._has_apply_since_halt(),
         )
 
@@ -192,106 +135,76 @@ class NoteKeeper:
         """Keep what the state has ``left`` as due, after tasks with these ``statuses``."""
         await self._update(partial(self._settled, left, statuses))
 
-    async def note_halts(self, halts: Collection[Halt]) -> bool:
-        """Add entries, and return whether the target has stored them."""
-        await self._update(partial(with_halts, halts))
+    async def store(self, edit: Callable[[Note], Note]) -> bool:
+        """Edit the note, and return whether the target has stored it."""
+        await self._update(edit)
         return self._note == self._stored
 
-    async def release(self, halts: Collection[Halt], tasks: Collection[str]) -> None:
+    async def release(self, entries: Collection[Halt], tasks: Collection[str]) -> None:
         """Take ``tasks`` out of these entries, although they have made no change."""
-        keys = {halt.key for halt in halts}
-
-        def released(note: Note) -> Note:
-            entries = (
-                replace(halt, suspects=halt.suspects.difference(tasks))
-                if halt.key in keys
-                else halt
-                for halt in note.halts
-            )
-            return replace(note, halts=tuple(entries))
-
+        released = partial(halts.without_suspects, entries, tasks)
         self._found = released(self._found)  # so that a pass does not count as their proof
         await self._update(released)
 
     async def note_health(
-        self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked]
+        self,
+        health: HealthChecked,
+        earlier: Mapping[HealthPhase, HealthChecked],
+        *,
+        ends_soak: bool,
     ) -> HealthChecked:
         """Note a result, unless it is about another run's change. Return it with that run."""
         if health.phase == "soak":  # the checks take time, so the login's note may be outdated
             await self._read()
-        await self._update(partial(self._with_health, health, earlier))
-        if health.phase != "before":
+        await self._update(partial(self._with_health, health, earlier, ends_soak=ends_soak))
+        if health.phase == "before":
+            self._was_healthy = health.verdict == "healthy"
+        else:
             self._has_changed = True  # a resumed target may soak without a change
         return replace(health, changed_by=self._changed_by)
 
     def _with_change(self, task: str, note: Note) -> Note:
-        added = [Due(handler, task, self._run.id) for handler in self._handlers_of(task)]
-        if definition := self._settings.definitions.get(task):
-            note = replace(note, definitions=note.definitions | {task: definition})
-        return replace(
-            note,
-            runs=_latest([*note.runs, self._run]),
-            due=tuple(dict.fromkeys([*note.due, *added])),
-            done=tuple(due for due in note.done if due not in added),
-            halts=tuple(replace(halt, suspects=halt.suspects - {task}) for halt in note.halts),
-        )
+        if self._was_healthy:  # noted now, because a run that is killed writes nothing more
+            note = replace(note, unproven_at=self._run.started_at)
+        note = restarts.with_change(self._settings, task, note)
+        note = halts.without_suspects(note.halts, [task], note)
+        return replace(note, runs=latest([*note.runs, self._run]))
 
     def _settled(self, left: Collection[Due], statuses: Mapping[str, str], note: Note) -> Note:
         changed = (task for task, status in statuses.items() if status == "changed")
-        if latest := dict.fromkeys(
-            self._settings.changing_tasks.intersection(changed), self._run.id
-        ):
+        if own := dict.fromkeys(self._settings.changing_tasks.intersection(changed), self._run.id):
             runs = {run.id for run in note.runs}
             kept = {task: run for task, run in note.changed_by.items() if run in runs}
-            note = replace(note, changed_by=kept | latest)
+            note = replace(note, changed_by=kept | own)
         if self._name in self._settings.unchecked and not self._settings.has_tags:
-            note = _not_broken(note)  # nothing would ever find it healthy
-        if not self._settings.handlers:
-            return note
-        unknown = self._due_from_other_controllers()
-        done = [due for due in unknown if statuses.get(due.handler) in ("ok", "changed")]
-        seen = [due for due in unknown if due.handler in self._handlers_asked and due not in done]
-        unseen = [due for due in unknown if due.handler not in self._handlers_asked]
-        newer = [due for due in note.due if due not in self._found.due and due.run != self._run.id]
-        due = tuple(dict.fromkeys([*_latest(seen), *unseen, *newer, *sorted(left)]))
-        all_done = _latest(each for each in (*note.done, *done) if each not in due)
-        if set(due) == set(note.due) and note.settled_at >= self._settings.reviewed_at:
-            return note
-        return replace(note, due=due, done=all_done, settled_at=self._run.started_at)
+            note = replace(halts.not_broken(note), unproven_at="")  # no check would end either
+        asked = self._handlers_asked
+        return restarts.settled(
+            self._settings, self._found, note, asked=asked, left=left, statuses=statuses
+        )
 
     def _with_health(
-        self, health: HealthChecked, earlier: Mapping[HealthPhase, HealthChecked], note: Note
+        self,
+        health: HealthChecked,
+        earlier: Mapping[HealthPhase, HealthChecked],
+        note: Note,
+        *,
+        ends_soak: bool,
     ) -> Note:
         """Only a target that a rollout changes has a result from before."""
         if self._changed_by:
             return note
-        before = None if health.phase == "before" else earlier.get("before")
-        if health.verdict == "healthy":
-            if before and not self._settings.has_tags:
-                note = replace(note, passed_at=self._run.started_at)
-            halts = (self._after_pass(halt, in_rollout=bool(before)) for halt in note.halts)
-            return replace(_not_broken(note), halts=tuple(halts))
-        if health.verdict and before and any(e.verdict == "healthy" for e in earlier.values()):
-            gone_on = {halt.key for halt in self._found.halts if halt.has_gone_on}
-            return replace(
-                note,
-                broken_at=self._run.started_at,
-                broken_by=self._run.id,
-                broken_origin=self._settings.origin,
-                passed_at=self._found.passed_at,  # a failed soak takes the pass back
-                halts=tuple(replace(halt, has_gone_on=halt.key in gone_on) for halt in note.halts),
-            )
-        return note
-
-    def _after_pass(self, halt: Halt, *, in_rollout: bool) -> Halt:
-        """Note if the broken target was left out, or a suspect has proved harmless without it."""
-        found = next((each for each in self._found.halts if each.key == halt.key), halt)
-        has_got_suspect = halt.suspects != found.suspects
-        if self._settings.has_tags:  # they may have left out the bad task
-            goes_on = has_got_suspect and not halt.suspects
-        else:
-            goes_on = has_got_suspect or (in_rollout and halt.target in self._settings.left_out)
-        return replace(halt, has_gone_on=True) if goes_on else halt
+        in_rollout = health.phase != "before" and "before" in earlier
+        if health.verdict in ("unhealthy", "unknown"):
+            has_broken = in_rollout and any(each.verdict == "healthy" for each in earlier.values())
+            return halts.broken(self._settings, self._found, note) if has_broken else note
+        if ends_soak or (health.phase == "after" and not self._settings.has_soak):
+            note = replace(note, unproven_at="")
+        elif health.phase == "after" and self._has_changed:  # a repair must last through a soak too
+            note = replace(note, unproven_at=self._run.started_at)
+        if health.verdict is None:
+            return note
+        return halts.healthy(self._settings, self._found, note, in_rollout=in_rollout)
 
     def _has_apply_since_halt(self) -> bool:
         stop = self._settings.recorded_stops.get(self._name)
@@ -309,21 +222,6 @@ class NoteKeeper:
         else:
             later = [run.id for run in runs if run.started_at > retried.started_at]
         return [run for run in later if run not in self._settings.known_runs]
-
-    def _due_from_other_controllers(self) -> list[Due]:
-        """Return the entries of unknown runs. The cause's handlers stand in for one now gone."""
-        entries: list[Due] = []
-        for due in self._found.due:
-            if due.run in self._settings.known_runs:
-                continue
-            if due.handler in self._settings.handlers:
-                entries.append(due)
-            else:
-                entries += [replace(due, handler=key) for key in self._handlers_of(due.cause)]
-        return entries
-
-    def _handlers_of(self, cause: str) -> list[str]:
-        return [key for key, causes in self._settings.handlers.items() if cause in causes]
 
     async def _read(self) -> None:
         if self._target and self._target.note_file:
@@ -355,19 +253,3 @@ class NoteKeeper:
             if is_written:
                 self._stored, self._stored_text = note, encode(note)
             self._note = note
-
-
-def with_halts(halts: Iterable[Halt], note: Note) -> Note:
-    """Add the entries that a note lacks. To make room, those without suspects go first."""
-    known = {halt.key for halt in note.halts}
-    entries = [*note.halts, *(halt for halt in halts if halt.key not in known)]
-    kept = sorted(entries, key=lambda halt: bool(halt.suspects))[-MAX_HALTS:]
-    return replace(note, halts=tuple(halt for halt in entries if halt in kept))
-
-
-def _not_broken(note: Note) -> Note:
-    return replace(note, broken_at="", broken_by="", broken_origin=None)
-
-
-def _latest(entries: Iterable[T]) -> tuple[T, ...]:
-    return tuple(dict.fromkeys(entries))[-_MAX_HISTORY:]

@@ -6,14 +6,18 @@ The controller has its own record, so a note that cannot be read or written fail
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from contextlib import suppress
-from typing import Literal, cast
+from typing import Literal, TypeVar, cast
 
 import msgspec
 
 from preflight.errors import PreflightError
 from preflight.interfaces.target import Script, ScriptTarget, Target
 
+T = TypeVar("T")
+
+_MAX_HISTORY = 100
 _TIMEOUT_S = 15.0
 _MAX_BYTES = 16 * 1024 * 1024
 _FOLDER = """\
@@ -80,6 +84,7 @@ class Halt(msgspec.Struct, frozen=True, kw_only=True):
     origin: Origin | None = None
     own_digest: str = ""  # with the variables of the note's own target
     has_gone_on: bool = False  # an apply has since passed here, without waiting for ``target``
+    is_repaired: bool = False  # a later rollout has left ``target`` healthy; since 0.10
 
     @property
     def key(self) -> tuple[Run, str]:
@@ -102,6 +107,11 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     broken_at: str = ""  # that rollout found it healthy, and left it unhealthy
     broken_by: str = ""  # the id of that run
     broken_origin: Origin | None = None  # of that run, since 0.9
+    unproven_at: str = ""  # that rollout began a change, and has not ended its soak; since 0.10
+
+
+def latest(entries: Iterable[T]) -> tuple[T, ...]:
+    return tuple(dict.fromkeys(entries))[-_MAX_HISTORY:]
 
 
 def decode_note(text: str) -> Note:

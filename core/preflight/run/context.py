@@ -18,7 +18,8 @@ from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
 from preflight.notes.answers import AreEdited, NotedHandler
 from preflight.notes.changes import ChangeSettings, ChangeTracker
-from preflight.notes.keeper import NoteKeeper, NoteSettings
+from preflight.notes.keeper import NoteKeeper
+from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import Due
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review

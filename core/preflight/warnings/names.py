@@ -57,6 +57,7 @@ class Warn(StrEnum):
     WRONG_RECIPIENTS = auto()
 
     # Runs
+    BROKEN_TARGET_ABSENT = auto()
     BUNDLE_INCOMPLETE = auto()
     BUNDLED_PLUGIN_MAY_FAIL = auto()
     CHANGES_NOT_KEPT = auto()

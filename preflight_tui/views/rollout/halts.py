@@ -60,6 +60,8 @@ class OpenHalts:
         """Whether a plain apply was refused a held change, as its retry would be."""
         self._stopped_at: set[str] = set()
         self._offline: set[str] = set()
+        self._gone_on: dict[str, bool] = {}  # by the halted run, if a machine has waited in it
+        self._last_pass = ""
         self._old = OldHalts()
 
     def __call__(self, event: Event) -> None:
@@ -71,6 +73,10 @@ class OpenHalts:
         elif isinstance(event, TargetFinished):
             if event.halts:
                 self._by_target[event.target] = event.halts
+            if noted := event.noted_halts:
+                self._last_pass = max(self._last_pass, noted.passed_at)
+                for run, has_gone_on in noted.gone_on.items():
+                    self._gone_on[run] = has_gone_on or self._gone_on.get(run, False)
             if event.status == "unreachable":
                 self._offline.add(event.target)
             # A rollout may have repaired the machine since the others were checked.
@@ -91,7 +97,14 @@ class OpenHalts:
     def notices(self) -> list[HaltNotice]:
         halts = (halt for target in sorted(self._by_target) for halt in self._by_target[target])
         unrepaired = self._stopped_at | self._offline
-        return [halt for halt in halts if halt.broke in unrepaired]
+        return [halt for halt in halts if halt.broke in unrepaired and not self._is_over(halt)]
+
+    def _is_over(self, halt: HaltNotice) -> bool:
+        """Return whether the others have gone on. If none was waiting, a later pass shows it."""
+        if halt.kind != "broken" and not self._has_waves:  # a plain apply still heeds the entry
+            return False
+        has_later_pass = halt.kind == "broken" and self._last_pass > halt.applied.at
+        return self._gone_on.get(halt.applied.run_id, has_later_pass)
 
     @property
     def broken_by_held_change(self) -> set[str]:

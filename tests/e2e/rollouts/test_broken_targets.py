@@ -428,3 +428,27 @@ def test_a_halt_is_open_in_every_check_until_a_fix_has_passed(site):
     site.apply("-e", "style=bad2", code=1)
     site.apply_elsewhere("-e", "style=new")
     assert "halt" not in site.run("check", "site.yml")
+
+
+@pytest.mark.parametrize("processes", ["1", "2"])
+def test_a_finished_soak_is_not_repeated(site, processes):
+    site.configure(style="new")
+    site.apply("--soak", "1ms", "--processes", processes)
+    assert "begins there" not in site.apply()
+
+
+def test_a_healthy_target_whose_task_failed_has_no_unfinished_soak(site):
+    site.configure(sh("false"), style="new")
+    site.apply("--soak", "1ms", code=1)
+    site.configure(style="new")
+    assert "begins there" not in site.apply()
+
+
+def test_the_others_wait_before_an_edit_that_the_first_check_cannot_foresee(site):
+    site.configure(style="bad")
+    site.apply(code=1)
+    site.edit("preflight.yml", '{"inv', '{"warnings": {"broken_target_absent": "error"}, "inv')
+    wipe = {"name": "Wipe", **sh("echo wiped >{{ screen }}")}
+    site.playbook(wipe, SHOW, health=HEALTH, vars={"style": "old"}, rollout={"waves": 1})
+    assert "the others wait for a" in site.apply("-t", "b,c", code=1)
+    assert site.showing("wiped") == "b"

@@ -25,6 +25,7 @@ from hypothesis.stateful import (
 
 from preflight.errors import TargetOfflineError
 from preflight.notes.changes import ChangeTracker
+from preflight.run.rollout.driver import Rollout
 from preflight.targets.local.target import LocalTarget
 from preflight.warnings import Warn
 from preflight_tui.command.main import run
@@ -73,10 +74,11 @@ class Team(RuleBasedStateMachine):
         config = {"inventory": {"hosts": hosts}, "warnings": self.levels}
         (project / "preflight.yml").write_text(json.dumps(config))
         screen = f"{self.folder}/{{{{ target.name }}}}"
+        is_dark = f"grep -q 'darkens [a-c]*{{{{ target.name }}}}' {screen}"
         playbook = {
             "rollout": {"waves": 1, "soak": "1ms"},
             "tasks": [{"name": "Show", "file": {"dest": screen, "content": self.wanted}}],
-            "health": [sh(f"! grep -q 'darkens [a-c]*{{{{ target.name }}}}' {screen}")],
+            "health": [sh(f"test -e ../no-harm-yet || ! {is_dark}")],
         }
         if not self.has_waves:
             del playbook["rollout"]
@@ -326,3 +328,132 @@ def test_a_revert_reaches_the_machines_that_had_passed(new_team, harm):
     assert team.having(team.wanted) == [*NAMES]
     team.revert_and_follow_the_offer(with_repair=True)
     assert team.having("version 0") == [*NAMES]
+
+
+STRICT = {"rollout_stopped": "error", "broken_target_absent": "error"}  # as init writes them
+
+
+def apply_with(team, *flags, by="ci"):
+    return team.command(by, "apply", "site.yml", *flags)
+
+
+def cancel_in_soak(team, checkout):
+    """Roll out a change whose harm shows only after the first soak was cancelled."""
+    soak, grace = Rollout._soak, team.folder / "no-harm-yet"
+
+    async def cancelled(rollout):
+        rollout._control.cancel("", "operator")
+        await soak(rollout)
+
+    grace.touch()
+    with team.monkeypatch.context() as patch:
+        patch.setattr(Rollout, "_soak", cancelled)
+        assert apply_with(team, "--soak", "1m", by=checkout)[0] == 130
+    grace.unlink()
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "6"))))
+def test_a_bad_change_and_all_wrong_fixes_break_one_machine(new_team, seed):
+    team, random = new_team(), Random(seed)
+    team.levels, team.page = STRICT, "first"
+    team.edit(f"darkens {NAMES}")
+    has_halted = False
+    for day in range(7):
+        checkout = random.choice(["laptop", "ci"])
+        if random.random() < 0.5:
+            team.page = f"day {day}"
+        else:
+            team.edit(f"darkens {NAMES}")
+        # An interrupted soak alone keeps nobody waiting, so a is absent only after a halt.
+        event = random.choice(["cancel", "apply", *["off", "unselected"] * has_halted])
+        team.switched_off = {"a"} if event == "off" else set()
+        if event == "cancel":
+            cancel_in_soak(team, checkout)
+        else:
+            flags = ["-t", "b,c"] if event == "unselected" else []
+            code, output = apply_with(team, *flags, by=checkout)
+            assert code == 1
+            assert "-t '!a'" in output
+            has_halted = True
+        assert [name for name in NAMES if team.suffers(name, "darkens")] == ["a"], (day, event)
+    team.switched_off = set()
+    team.edit("mends")
+    assert team.apply("ci")[0] == 0
+
+
+@pytest.fixture
+def waiting(new_team):
+    """A strict team has broken the first machine, switched it off, and edited the change."""
+    team = new_team()
+    team.levels = STRICT
+    team.edit(f"darkens {NAMES}")
+    team.apply("laptop")
+    team.switched_off = {"a"}
+    team.edit("darkens a")
+    return team
+
+
+def test_the_wait_is_only_a_warning_in_an_older_project(waiting):
+    _, output = apply_with(waiting)
+    assert "broken_target_absent, set to error" in output
+    assert waiting.having(waiting.wanted) == []
+    waiting.levels = {"rollout_stopped": "error"}
+    code, output = apply_with(waiting, "-t", "b,c")
+    assert (code, waiting.having(waiting.wanted)) == (0, ["b", "c"])
+    assert output.index("-t '!a'") < output.index("broken_target_absent") < output.index("wave 1")
+
+
+@pytest.mark.parametrize("flags", ["-t b", "--waves rest --soak 0"])
+def test_applies_that_never_wait(waiting, flags):
+    apply_with(waiting, *flags.split())
+    assert "b" in waiting.having(waiting.wanted)
+
+
+def test_nobody_waits_for_a_machine_that_has_left_the_inventory(waiting, monkeypatch):
+    monkeypatch.setitem(globals(), "NAMES", "bc")
+    assert waiting.apply("ci")[0] == 0
+
+
+def test_other_tags_neither_wait_nor_end_the_wait(waiting):
+    for waiting.page in ("b,c", "!a"):
+        assert apply_with(waiting, "--tags", "content", "-t", waiting.page)[0] == 0
+    apply_with(waiting)
+    assert waiting.having(waiting.wanted) == []
+
+
+def test_leaving_the_machine_out_once_ends_the_halt_for_every_checkout(waiting):
+    assert apply_with(waiting, "-t", "!a,!c")[0] == 0
+    waiting.edit("darkens a")
+    assert waiting.try_out("ci", "apply", "site.yml")[1].count(waiting.wanted) == 2
+    waiting.switched_off = set()
+    for command in ("check", "apply"):
+        assert "A halt is open" not in waiting.command("laptop", command, "site.yml")[1]
+    assert waiting.having(waiting.wanted) == [*NAMES]
+
+
+def test_nobody_waits_for_a_machine_that_a_revert_has_repaired(waiting):
+    waiting.wanted, waiting.switched_off = waiting.last_good, set()
+    waiting.apply("ci")
+    waiting.edit()
+    assert apply_with(waiting, "-t", "b,c")[0] == 0
+
+
+def test_an_interrupted_soak_is_no_halt_and_ends_when_the_others_go_on(new_team):
+    team = new_team()
+    team.levels = STRICT
+    team.edit("darkens a")
+    cancel_in_soak(team, "laptop")
+    assert "A halt is open" not in team.command("ci", "check", "site.yml")[1]
+    assert apply_with(team, "-t", "b,c")[0] == 0
+    team.edit("darkens a")
+    apply_with(team)
+    assert team.having(team.wanted) == [*NAMES]
+
+
+def test_a_halt_in_the_last_wave_is_open_until_the_others_pass_again(new_team):
+    team = new_team()
+    team.a_change_breaks_only_the_last_machine("darkens", "ci")
+    assert "A halt is open" in team.command("ci", "check", "site.yml")[1]
+    team.edit()
+    apply_with(team, "-t", "!c")
+    assert "A halt is open" not in team.command("ci", "check", "site.yml")[1]

@@ -74,3 +74,9 @@ def test_a_halt_that_was_reverted_costs_no_round_trip(cost):
     assert cost("check", "bad", code=1) == before[0]
     cost(ROLLOUT, "good")
     assert [cost(command, "good") for command in ("check", "apply")] == before
+
+
+def test_a_soak_costs_one_round_trip_to_note_its_end(cost):
+    """0.9.0 took 24 scripts for these two targets."""
+    cost("apply", "good 1")
+    assert cost("apply --waves 1,rest --soak 1ms", "good 2") == (7, 24 + len(NAMES))

@@ -5,13 +5,14 @@ Each has a checkout of its own, so they learn of each other only through the tar
 
 import shutil
 import subprocess
+import sys
 from functools import partial
 from itertools import permutations
 from pathlib import Path
 
 import pytest
 
-from tests.support.command import preflight
+from tests.support.command import environment, preflight
 from tests.support.folders import read_tree, write_tree
 from tests.support.releases import COMMITS, Release
 from tests.support.site import Site, sh
@@ -202,3 +203,18 @@ def test_new_bundle_that_0_7_would_misread_is_refused_by_it(computer, player):
     computer("0.8.0", "stick").apply_bundle(bundle)
     assert read_tree(player) == {"slide": b"slide", "intro": b"intro"}
     assert "tasks 2 ok" in computer(TODAY, "stick").apply_bundle(bundle)
+
+
+def test_the_note_of_a_killed_rollout_is_read_by_0_9(computer, player):
+    killed, old, colleague = computer(TODAY), computer("0.9.0"), computer(TODAY, "ci")
+    setting = {"id": "setting", "file": {"dest": f"{player}/setting", "content": "new"}}
+    script = f"if [ -e pid ]; then kill -9 $(cat pid); else touch {player}/restarted; fi"
+    for each in (killed, old, colleague):
+        restart = {"name": "Restart", "on_change": "setting", **sh(script)}
+        each.playbook(setting, restart, health=[sh("true")], rollout={"waves": 1, "soak": "1ms"})
+    apply = 'echo $$ >pid; exec "$0" -m preflight_tui apply site.yml --no-ui'
+    command, folder = ["sh", "-c", apply, sys.executable], killed.folder
+    done = subprocess.run(command, cwd=folder, env=environment(folder), check=False)
+    assert done.returncode == -9
+    assert "Restart" in old.run("check", "site.yml", "--exit-code", code=4), "only the note has it"
+    assert "begins there" in colleague.apply()

@@ -99,7 +99,9 @@ class RemoteTargetRun(TargetRun):
             raise self._crash
         return self._final_event.status if self._final_event is not None else "failed"
 
-    async def check_health(self, *, retries_connection: bool = False) -> HealthChecked | None:
+    async def check_health(
+        self, *, retries_connection: bool = False, ends_soak: bool = False
+    ) -> HealthChecked | None:
         if not self._plan.health or self._context.control.request_for(self.name) is not None:
             return None
         send = self._assign(self)
@@ -107,7 +109,11 @@ class RemoteTargetRun(TargetRun):
             return self.report.health_unknown("soak", "no worker is left to run its health checks")
         earlier = self.health.get("soak")
         self._health_done, self._crash = asyncio.Event(), None
-        send(CheckHealth(target=self.name, retries_connection=retries_connection))
+        send(
+            CheckHealth(
+                target=self.name, retries_connection=retries_connection, ends_soak=ends_soak
+            )
+        )
         await self._health_done.wait()
         if self._crash is not None:
             raise self._crash

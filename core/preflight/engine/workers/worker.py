@@ -111,8 +111,8 @@ class Worker:
                 match await messages.get():
                     case Begin(target=target):
                         group.create_task(self._run_target(target), name=target)
-                    case CheckHealth(target=target, retries_connection=retries):
-                        group.create_task(self._check_health(target, retries), name=target)
+                    case CheckHealth(target=target, retries_connection=retries, ends_soak=ends):
+                        group.create_task(self._check_health(target, retries, ends), name=target)
                     case Cancel(path=path, by=by, kill=kill):
                         self._control.cancel(path, by, kill=kill)
                     case Reply() as reply:
@@ -157,9 +157,9 @@ class Worker:
         except Exception as exc:  # an internal error must not stop the other targets
             self._report_crash(target, exc)
 
-    async def _check_health(self, target: str, retries_connection: bool) -> None:
+    async def _check_health(self, target: str, retries: bool, ends_soak: bool) -> None:
         try:
-            await self._runs[target].check_health(retries_connection=retries_connection)
+            await self._runs[target].check_health(retries_connection=retries, ends_soak=ends_soak)
         except Exception as exc:  # as above
             self._report_crash(target, exc)
         else:

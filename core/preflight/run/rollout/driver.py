@@ -30,7 +30,7 @@ from preflight.events.warning_gate import warning_event
 from preflight.notes.answers import BlameAbsent
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, FirstCheckResult, Sources, Stage, TaskChange
-from preflight.run.rollout.halt_rules import goes_first
+from preflight.run.rollout.halt_rules import entries_about, goes_first
 from preflight.run.rollout.held_changes import HeldChanges, free_to_change
 from preflight.run.rollout.judging import Judge, describe
 from preflight.run.rollout.members import (
@@ -42,7 +42,7 @@ from preflight.run.rollout.members import (
     Members,
     State,
 )
-from preflight.run.rollout.planning import going_on_without
+from preflight.run.rollout.planning import broken_target_absent, going_on_without
 from preflight.run.rollout.proof import Proof
 from preflight.run.rollout.versions import Versions
 from preflight.run.rollout.watching import MemberRun, Watcher
@@ -89,8 +89,11 @@ class Rollout:
         self._updated = asyncio.Event()
         self._sources: Sources = {}  # as each was first used
         self._unselected_halts: list[str] = []  # broken by a change that this rollout has too
-        has_fleet = context.notes is not None and context.notes.has_fleet
-        self._is_strict = has_fleet and context.warning_gate.policy.is_error(Warn.ROLLOUT_STOPPED)
+        self._awaited: dict[str, set[str]] = {}  # the tasks of halted changes, by absent machine
+        self._has_fleet = context.notes is not None and context.notes.has_fleet
+        policy = context.warning_gate.policy
+        self._is_strict = self._has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
+        self._must_wait = policy.is_error(Warn.BROKEN_TARGET_ABSENT)
         self._wave = 0
         self._is_paused = False
         self._is_health_current = True  # no target has ended since all were last checked
@@ -126,18 +129,19 @@ class Rollout:
         await self._recall_earlier_halts()
         self._emit_plan()
         if self._is_strict and self._unselected_halts:
-            name = self._unselected_halts[0]
-            self._halt(
-                f"this change broke {name}, which is not selected: fix or revert the change, "
-                f"or select {name} too"
-            )
+            names = first_few(self._unselected_halts, _MAX_NAMES)
+            advice = self._judge.ways_on_without(self._unselected_halts)
+            self._halt(f"this change broke {names}, which is not selected: {advice}")
             return
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
             needs = {member: member.first_check.needs for member in queue}
             held = self._held.among(needs)
-            if ready := free_to_change(queue, held):
+            awaited = {m: self._awaited_by(m, needs[m]) for m in queue if self._must_wait}
+            if ready := [m for m in free_to_change(queue, held) if not awaited.get(m)]:
                 await self._run_wave(former.next_wave(ready))
+            elif absent := set(chain(*awaited.values())):
+                self._halt_for(absent)
             else:
                 self._halt(self._judge.describe_held(held, chain(*needs.values())))
         if not self._is_over and not self._is_health_current:
@@ -150,13 +154,29 @@ class Rollout:
         if is_all_at_once(self._plan):
             notes.clear()
         for name in notes:
-            members[name].is_resumed |= goes_first(name, notes)
+            if goes_first(name, notes):
+                members[name].is_resumed = True
+            elif notes[name].broken_at and entries_about(name, notes) and not self._is_retry:
+                members[name].is_resumed = False  # the others went on, unknown to this checkout
         if self._halted_changes:
             absent = [member.name for member in self._absent()]
             needs = {name: {c.task for c in members[name].first_check.needs} for name in notes}
-            blamed = await self._halted_changes(absent, notes, needs)
+            blame = await self._halted_changes(absent, notes, needs)
+            blamed, self._awaited = blame.unedited, blame.awaited if self._has_fleet else {}
             self._held.absent = {each: blamed[each.name] for each in members if each.name in blamed}
             self._unselected_halts = sorted(blamed.keys() - {each.name for each in members})
+
+    def _awaited_by(self, member: Member, changes: Sequence[TaskChange]) -> set[str]:
+        """Return the absent machines that should try these changes before ``member`` does."""
+        if member.is_resumed and member.is_unhealthy:  # it is broken too, and can try the fix
+            return set()
+        tasks = {change.task for change in changes}
+        return {name for name, suspects in self._awaited.items() if suspects & tasks}
+
+    def _halt_for(self, absent: set[str]) -> None:
+        self._emit(warning_event(broken_target_absent(absent)))
+        names = first_few(sorted(absent), _MAX_NAMES)
+        self._halt(f"the others wait for {names}: {self._judge.ways_on_without(absent)}")
 
     async def _run_wave(self, wave: PlannedWave) -> None:
         self._wave += 1
@@ -208,7 +228,7 @@ class Rollout:
             if remaining_s > interval_s:
                 self._watcher.start_checks(members.having(*ON_TRIAL))
         while await self._until(lambda: not self._is_blocked()):
-            await self._watcher.check_all(members.having(*WATCHED))
+            await self._watcher.check_all(members.having(*WATCHED), ends_soak=True)
             if not self._is_blocked():
                 self._is_health_current = True
                 return
@@ -263,11 +283,14 @@ class Rollout:
         member = self._members[target]
         member.first_check, member.has_reported = first_check, True
         member.is_resumed &= not first_check.earlier.has_later_apply
+        if self._awaited.pop(target, None):  # it has come online, under --wait-for-targets
+            member.is_resumed = True
         self._proof.note(member, [*first_check.has, *first_check.needs])
         if not first_check.is_up_to_date:
             member.health = self._runs[target].health.get("before")
             self._set_aside(member, State.QUEUED)
-        may_go_first = member.is_resumed or first_check.earlier.broken_at
+        earlier = first_check.earlier
+        may_go_first = member.is_resumed or earlier.broken_at or earlier.unproven_at
         return first_check.is_up_to_date and not may_go_first
 
     async def begin(self, target: str, sources: Sources) -> bool:
@@ -275,7 +298,9 @@ class Rollout:
         if member.state is State.CHECKING:  # it was offline when it was called
             self._set_aside(member, State.QUEUED)
             return False
-        member.is_changed = member.is_resumed
+        # Only a soak ends an unfinished one, even after the others have gone on.
+        owes_soak = member.first_check.earlier.unproven_at and not member.is_unhealthy_or_unknown
+        member.is_changed = member.is_resumed or bool(owes_soak)
         return await self._until(lambda: not self._is_blocked()) and self._are_unedited(sources)
 
     async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:
@@ -283,6 +308,9 @@ class Rollout:
         if not self._are_unedited(sources):
             return "stop"
         self._proof.note(member, [change])
+        if self._must_wait and (absent := self._awaited_by(member, [change])):
+            self._halt_for(absent)
+            return "stop"
         is_unforeseen = self._proof.is_unforeseen(member, change)
         is_at_risk = is_unforeseen and not member.is_unhealthy_or_unknown
         if is_at_risk and (held := self._held.among({member: [change]})):
@@ -386,9 +414,23 @@ class Rollout:
             names = first_few(waves[0].targets, _MAX_NAMES)
             summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
             self._emit(Diagnostic(level="info", summary=summary))
-        absent = [m.name for m in self._absent() if m not in self._held.absent]
-        if waves and (left_out := absent + ([] if self._is_strict else self._unselected_halts)):
-            self._emit(warning_event(going_on_without(left_out)))
+        if waves:
+            self._warn_of_absent()
+
+    def _warn_of_absent(self) -> None:
+        """Warn once of each machine that should go first, unless the rollout will halt for it."""
+        held = {member.name for member in self._held.absent}
+        awaited = {name for m in self._queue() for name in self._awaited_by(m, m.first_check.needs)}
+        stopped = {member.name for member in self._absent()} - held
+        stopped.update([] if self._is_strict else self._unselected_halts)
+        if self._must_wait:
+            stopped -= awaited
+        elif edited := awaited.difference(held, self._unselected_halts):
+            stopped -= edited
+            advice = self._judge.ways_on_without(edited)
+            self._emit(warning_event(broken_target_absent(edited, advice)))
+        if stopped:
+            self._emit(warning_event(going_on_without(stopped)))
 
     def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
         names = [member.name for member in members]

@@ -1,4 +1,4 @@
-"""What a halt means for later runs. These functions are pure, and none compares clocks.
+"""What a halt means for later runs. These functions are pure.
 
 When a rollout halts, each machine that was still to get the bad change notes it as *held*. Only a
 rollout gives a machine a held change. An edit or a revert makes it another change, which is not
@@ -35,13 +35,23 @@ def decide(
 
 
 def goes_first(name: str, notes: Mapping[str, EarlierRollouts]) -> bool:
-    """Rule 5: return whether a machine is noted as broken, and the others still wait for it."""
-    if not notes[name].broken_at:
+    """Rule 5: return whether a machine is broken or unproven, and the others have not gone on."""
+    own = notes[name]
+    if not (own.broken_at or own.unproven_at):
         return False
     if entries := entries_about(name, notes):
         return not any(halt.has_gone_on for halt in entries)
+    if not own.broken_at:  # a cancel leaves no trace on the others, so only clocks can tell
+        return all(note.unproven_at or note.passed_at <= own.unproven_at for note in notes.values())
     # It broke in the last wave, so the others have had that rollout. Have they passed a later one?
     return all(notes[name].suspect_runs.isdisjoint(note.overtaken_runs) for note in notes.values())
+
+
+def open_entries(notes: Mapping[str, EarlierRollouts]) -> list[Halt]:
+    """Return the entries whose broken machine is still awaited. One copy can end that for all."""
+    entries = [halt for note in notes.values() for halt in note.halts]
+    ended = {halt.key for halt in entries if halt.has_gone_on or halt.is_repaired}
+    return [halt for halt in entries if halt.suspects and halt.key not in ended]
 
 
 def entries_about(name: str, notes: Mapping[str, EarlierRollouts]) -> list[Halt]:

@@ -117,13 +117,25 @@ class Judge:
             )
         return reason + self._way_around(holders)
 
+    def ways_on_without(self, absent: Collection[str]) -> str:
+        """Say how to go on, although these broken machines cannot go first."""
+        names = first_few(sorted(absent), _MAX_LISTED)
+        statuses = [member.status for member in self._members if member.name in absent]
+        if "failed" in statuses or "refused" in statuses:
+            return f"fix the error that kept this run from checking {names}"
+        remedy = f"bring {names} online" if len(statuses) == len(absent) else f"select {names} too"
+        return f"{remedy}, or {self._leaving_out(absent)}"
+
+    def _leaving_out(self, names: Iterable[str]) -> str:
+        selector = shlex.quote(",".join(sorted(f"!{name}" for name in names)))
+        return self._leave_out.format(selector=selector)
+
     def _way_around(self, members: Collection[Member]) -> str:
         if self._unfinished.intersection(members) or not self._members.count(*WAITING, *IN_ROUND):
             return ""
-        others = shlex.quote(",".join(sorted(f"!{member.name}" for member in members)))
         were_broken = all(member.first_check.earlier.broken_at for member in members)
         change = "the earlier rollout's change" if were_broken else "the change"
-        return f"; if {change} is not the cause, {self._leave_out.format(selector=others)}"
+        return f"; if {change} is not the cause, {self._leaving_out(m.name for m in members)}"
 
     def _raises_doubt(self, member: Member, health: HealthChecked) -> bool:
         if member in self._accepted or member.state is State.IN_DOUBT:

@@ -73,6 +73,11 @@ class RolloutOutcome(msgspec.Struct):
     def has_broken(self, target: str) -> bool:
         return target in self.unhealthy or self._went_silent(target)
 
+    def has_left_healthy(self, target: str) -> bool:
+        if (health := self._latest.get(target)) is None:  # it may have no health checks
+            return target in self.changed - self.unproven
+        return target not in self.unproven and not failed_checks(health)
+
     def tasks_to_blame(self, target: str, handlers: Collection[str] = ()) -> set[str]:
         """Return the tasks that changed a target which then broke, except the ``handlers``.
 

@@ -21,7 +21,9 @@ class MemberRun(Protocol):
     @property
     def counts(self) -> Counts: ...
 
-    async def check_health(self, *, retries_connection: bool = False) -> HealthChecked | None: ...
+    async def check_health(
+        self, *, retries_connection: bool = False, ends_soak: bool = False
+    ) -> HealthChecked | None: ...
 
 
 class Watcher:
@@ -52,16 +54,16 @@ class Watcher:
             if not self._locks[member].locked():
                 self._group.create_task(self._check(member))
 
-    async def check_all(self, members: Iterable[Member]) -> None:
-        if checks := [self._group.create_task(self._check(member)) for member in members]:
+    async def check_all(self, members: Iterable[Member], *, ends_soak: bool = False) -> None:
+        if checks := [self._group.create_task(self._check(m, ends_soak)) for m in members]:
             await asyncio.wait(checks)
 
-    async def _check(self, member: Member) -> None:
+    async def _check(self, member: Member, ends_soak: bool = False) -> None:
         async with self._locks[member], self._slots:
             if self.is_stopped:
                 return
             run, is_soaking = self._runs[member.name], member.state in ON_TRIAL
-            health = await run.check_health(retries_connection=is_soaking)
+            health = await run.check_health(retries_connection=is_soaking, ends_soak=ends_soak)
             if health and health.verdict == "unknown" and health.checks and not is_soaking:
                 health = await run.check_health()  # it may have been switched off in mid-check
         self._on_result(member, health)

@@ -12,7 +12,7 @@ from preflight.advice import Advice
 from preflight.events import HaltNotice, LastChange, NotedHalts
 from preflight.events.warning_gate import WarningError, warning_event
 from preflight.interfaces.module import ItemResult
-from preflight.notes.keeper import NoteSettings
+from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import Halt, Origin, Run
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions import BUILTIN_PREFIX
@@ -118,15 +118,17 @@ class HaltGuard:
         return [each for each in notices if each.kind == "broken" and self._context.note.own_stop]
 
     def noted_halts(self, changes: Collection[str]) -> NotedHalts | None:
-        """Return the summary that events had before they had notices."""
+        """Summarize the note, for readers that compare those of several targets."""
         earlier = self._context.note.earlier_rollouts
         broken_at = {halt.target: halt.run.started_at for halt, _ in self._decisions(changes)}
         if earlier.broken_at:
             broken_at[self._name] = earlier.broken_at
+        waits = {halt.run for halt in earlier.halts if not halt.has_gone_on}
         noted = NotedHalts(
             broken_at=broken_at,
             passed_at=earlier.passed_at,
             has_later_apply=earlier.has_later_apply,
+            gone_on={halt.run.id: halt.run not in waits for halt in earlier.halts},
         )
         return None if noted == NotedHalts() else noted
 

@@ -151,6 +151,7 @@ class TargetRun:
             release = partial(HaltGuard(plan, context).release_needless, tasks.outcomes.statuses)
             await self._unless_cancelled(release)
         report.halts = HaltGuard(plan, context).still_broken(report.halts)
+        report.noted_halts = HaltGuard(plan, context).noted_halts(())
         return ending
 
     async def _run_without_waves(
@@ -252,6 +253,7 @@ class TargetRun:
         if changes := guard.changes(first.outcomes.statuses):
             await guard.load()
         self.report.halts = [each for each in guard.notices(changes) if each.kind != "unproven"]
+        self.report.noted_halts = guard.noted_halts(changes)
 
     async def _admit(self, stage: Stage) -> bool:
         return self._turn is None or await self._turn.admit(stage)
@@ -262,7 +264,9 @@ class TargetRun:
                 return bool(await step())
         return False
 
-    async def check_health(self, *, retries_connection: bool = False) -> HealthChecked | None:
+    async def check_health(
+        self, *, retries_connection: bool = False, ends_soak: bool = False
+    ) -> HealthChecked | None:
         """Evaluate the health again after :meth:`run`, on a new connection.
 
         Returns ``None`` if the target has no health checks or is cancelled. With
@@ -279,7 +283,7 @@ class TargetRun:
                     self._note.open(target)
                     scope = await self._build_scope(target)
                 async with self._target_context(target, scope) as context:
-                    return await self._evaluate_health(context, "soak")
+                    return await self._evaluate_health(context, "soak", ends_soak=ends_soak)
             finally:
                 await target.__aexit__(None, None, None)
         except Stopped:
@@ -290,7 +294,12 @@ class TargetRun:
             return self.report.health_unknown("soak", f"cannot connect: {exc.message}")
 
     async def _evaluate_health(
-        self, context: TargetContext, phase: HealthPhase, *, has_new_facts: bool = False
+        self,
+        context: TargetContext,
+        phase: HealthPhase,
+        *,
+        has_new_facts: bool = False,
+        ends_soak: bool = False,
     ) -> HealthChecked | None:
         if not self._plan.health:
             return None
@@ -308,9 +317,12 @@ class TargetRun:
             return self.report.health_unknown(phase, difference)
         before = self.health.get("before")
         health = await evaluate_health(self._plan, context, phase, before)
+        ends_soak |= self.counts.failed > 0  # a failed target gets none
         with suppress(Stopped):
             async with context.control.scope(self.name):
-                health = health and await self._note.note_health(health, self.health)
+                health = health and await self._note.note_health(
+                    health, self.health, ends_soak=ends_soak
+                )
         return health and self.report.report_health(health)
 
     @asynccontextmanager

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from preflight.notes.answers import EarlierRollouts
-from preflight.notes.keeper import with_halts
+from preflight.notes.halts import with_halts
 from preflight.notes.storage import Halt, Note, Run
 from preflight.run.rollout.halt_rules import decide, goes_first
 

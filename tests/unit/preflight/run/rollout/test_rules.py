@@ -29,7 +29,7 @@ from preflight.events import (
 from preflight.events.bus import Bus
 from preflight.interfaces.module import ApplyResult, CheckResult, Requirements
 from preflight.interfaces.target import Account, ExecResult
-from preflight.notes.keeper import NoteSettings
+from preflight.notes.settings import NoteSettings
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import VERSION, Review
 from preflight.project.inventory.hosts import Host
