@@ -3,6 +3,7 @@ project: museum
 # These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
 warnings:
   app_edits_saved: error
+  broken_target_absent: error
   constant_condition: error
   folder_emptied: error
   inline_template_tag: error

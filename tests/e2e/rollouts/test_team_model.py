@@ -404,8 +404,9 @@ def test_the_wait_is_only_a_warning_in_an_older_project(waiting):
 
 
 @pytest.mark.parametrize("flags", ["-t b", "--waves rest --soak 0"])
-def test_applies_that_never_wait(waiting, flags):
-    apply_with(waiting, *flags.split())
+@pytest.mark.parametrize("checkout", ["laptop", "ci"])
+def test_applies_that_never_wait(waiting, flags, checkout):
+    apply_with(waiting, *flags.split(), by=checkout)
     assert "b" in waiting.having(waiting.wanted)
 
 

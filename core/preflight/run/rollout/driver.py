@@ -14,6 +14,8 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from itertools import chain
 
+from msgspec.structs import replace
+
 from preflight.control import RolloutCommand, Stopped
 from preflight.events import (
     Diagnostic,
@@ -90,9 +92,12 @@ class Rollout:
         self._sources: Sources = {}  # as each was first used
         self._unselected_halts: list[str] = []  # broken by a change that this rollout has too
         self._awaited: dict[str, set[str]] = {}  # the tasks of halted changes, by absent machine
-        self._has_fleet = context.notes is not None and context.notes.has_fleet
+        has_fleet = context.notes is not None and context.notes.has_fleet
+        # The record may add a wave for the broken machine, even to `--waves rest --soak 0`.
+        as_asked = replace(plan, waves=[wave for wave in plan.waves if wave.kind != "resumed"])
+        self._may_wait = has_fleet and not is_all_at_once(as_asked)
         policy = context.warning_gate.policy
-        self._is_strict = self._has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
+        self._is_strict = has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
         self._must_wait = policy.is_error(Warn.BROKEN_TARGET_ABSENT)
         self._wave = 0
         self._is_paused = False
@@ -162,7 +167,7 @@ class Rollout:
             absent = [member.name for member in self._absent()]
             needs = {name: {c.task for c in members[name].first_check.needs} for name in notes}
             blame = await self._halted_changes(absent, notes, needs)
-            blamed, self._awaited = blame.unedited, blame.awaited if self._has_fleet else {}
+            blamed, self._awaited = blame.unedited, blame.awaited if self._may_wait else {}
             self._held.absent = {each: blamed[each.name] for each in members if each.name in blamed}
             self._unselected_halts = sorted(blamed.keys() - {each.name for each in members})
 
