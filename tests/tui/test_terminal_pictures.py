@@ -15,7 +15,8 @@ from tests.tui.terminal import PYTHON, tmux
 
 GREEN, ORANGE, PINK = (20, 140, 90), (240, 130, 20), (230, 40, 200)
 TERMINALS = {  # both are wider than xterm's limit of 1,000 pixels
-    "xterm": "xterm -ti vt340 -fa Mono -fs 11 -geometry 130x40 -e",
+    # The cell's size decides the layout, so this font is the one built into the X server.
+    "xterm": "xterm -ti vt340 -xrm *renderFont:false -fn 6x13 -geometry 195x55 -e",
     "kitty": "kitty -o remember_window_size=no -o initial_window_width=1170"
     " -o initial_window_height=760",
 }
