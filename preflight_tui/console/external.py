@@ -5,18 +5,21 @@ from __future__ import annotations
 import asyncio
 import os
 import shlex
-import shutil
 import signal
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Iterator
 from pathlib import Path
 
 from textual.app import App
 
 from preflight_tui.views.text.wording import pluralize
 
-_TMUX_TIMEOUT_S = 2.0
+_COPY_TIMEOUT_S = 5.0
+# clip.exe guesses the encoding of its input, and garbles some texts.
+_SET_CLIPBOARD = (
+    "Set-Clipboard ([IO.StreamReader]::new([Console]::OpenStandardInput()).ReadToEnd())"
+)
 _VIEWER_START_S = 1.0
 OSC_52_BYTES = 74_000
 """The largest OSC 52 payload that common terminals accept. Longer text goes to a file."""
@@ -27,38 +30,69 @@ def copy(app: App[int], text: str, folder: Path) -> None:
     if not text:
         app.notify("Nothing to copy.")
         return
+    app.run_worker(_copy(app, text, folder))
+
+
+async def _copy(app: App[int], text: str, folder: Path) -> None:
+    """Offer ``text`` to the terminal as well as the desktop, at which the user may not sit."""
+    data, size = text.encode(), pluralize(text.count("\n") + 1, "line")
+    message = ""
+    # By default tmux (checked with 3.3a) drops OSC 52 from applications, so it is called directly.
+    if os.environ.get("TMUX") and await _pipe_to(["tmux", "load-buffer", "-w", "-"], data):
+        message = f"Copied {size} to tmux (prefix ] pastes)"
+    elif len(data) <= OSC_52_BYTES:
+        app.copy_to_clipboard(text)
+        message = f"Sent {size} to the terminal, which may ignore it (OSC 52)"
+    for argv in _clipboard_programs():
+        if await _pipe_to(argv, data):
+            message = f"Copied {size} to the clipboard"
+            break
     try:
-        destination = _copy(text, app.copy_to_clipboard, folder)
-    except (OSError, subprocess.TimeoutExpired) as exc:
+        app.notify(message or f"Copied {size} to {_save(text, folder)}", timeout=3)
+    except OSError as exc:
         app.notify(f"Cannot copy: {exc}", severity="error")
-    else:
-        size = pluralize(text.count("\n") + 1, "line")
-        app.notify(f"Copied {size} {destination}", timeout=2)
 
 
-def _copy(text: str, to_terminal: Callable[[str], None], folder: Path) -> str:
-    """Copy ``text`` to tmux, the terminal or a file, and describe the destination.
+def _clipboard_programs() -> Iterator[list[str]]:
+    """Yield the commands that may put UTF-8 input on this desktop's clipboard."""
+    if "SSH_CONNECTION" not in os.environ:
+        if sys.platform == "win32":
+            yield ["powershell", "-NoProfile", "-NonInteractive", "-Command", _SET_CLIPBOARD]
+        elif sys.platform == "darwin":
+            yield ["env", "LC_ALL=en_US.UTF-8", "pbcopy"]
+    if os.environ.get("WAYLAND_DISPLAY"):
+        yield ["wl-copy", "--type", "text/plain;charset=utf-8"]
+    if os.environ.get("DISPLAY"):
+        yield ["xclip", "-selection", "clipboard"]
+        yield ["xsel", "--clipboard", "--input"]
 
-    By default tmux (checked with 3.3a) drops OSC 52 from applications, so it is called directly.
-    """
-    if os.environ.get("TMUX") and shutil.which("tmux"):
-        result = subprocess.run(
-            ["tmux", "load-buffer", "-w", "-"],
-            input=text.encode(),
-            timeout=_TMUX_TIMEOUT_S,
-            check=False,
-            capture_output=True,
+
+async def _pipe_to(argv: list[str], data: bytes) -> bool:
+    """Run a program with ``data`` as its input, and return whether it succeeded."""
+    try:
+        # A child stays to serve the clipboard: it must hold no pipe, and outlive the terminal.
+        await asyncio.to_thread(
+            subprocess.run,
+            argv,
+            input=data,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+            creationflags=subprocess.CREATE_NO_WINDOW if sys.platform == "win32" else 0,
+            timeout=_COPY_TIMEOUT_S,
+            check=True,
         )
-        if result.returncode == 0:
-            return "to tmux (prefix ] pastes)"
-    if len(text.encode()) <= OSC_52_BYTES:
-        to_terminal(text)
-        return "to the terminal (OSC 52)"
+    except (OSError, subprocess.SubprocessError):
+        return False
+    return True
+
+
+def _save(text: str, folder: Path) -> Path:
     folder.mkdir(parents=True, exist_ok=True)
     path = folder / "clip.txt"
     path.touch(mode=0o600, exist_ok=True)
     path.write_text(text, encoding="utf-8")
-    return f"to {path}"
+    return path
 
 
 async def open_on_desktop(path: Path) -> bool:

@@ -262,7 +262,7 @@ async def test_copied_lines_are_those_that_the_filter_keeps(
         await ui.sees("&77 19 of 1 001 lines ·")
         for key in ("y", "Y"):
             await ui.press(key)
-            await ui.sees("Copied 19 lines")
+            await ui.sees("Sent 19 lines")
             text = ui.app.clipboard
             assert ["77" in line for line in text.splitlines()] == [True] * 19
             ui.app.copy_to_clipboard("")
@@ -318,7 +318,7 @@ async def test_copy_reports_its_destination(
 ) -> None:
     monkeypatch.delenv("TMUX", raising=False)
     async with console(scene_lines("running"), keys=("2", key)) as ui:
-        await ui.sees("Copied 6 lines to the terminal (OSC 52)")
+        await ui.sees("Sent 6 lines to the terminal, which may ignore it (OSC 52)")
         assert "copied img/hall-a/0003.png" in ui.app.clipboard
 
 

@@ -87,7 +87,7 @@ async def test_short_terminal_shows_both_result_and_problems(
 async def test_summary_is_copied_in_full(console: Opener, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("TMUX", raising=False)
     async with console(failed_run(), live=False, size=(80, 24), keys=("6", "y")) as ui:
-        await ui.sees("Copied 8 lines to the terminal")
+        await ui.sees("Sent 8 lines to the terminal")
         lines = ui.app.clipboard.splitlines()
     assert lines[0] == "site.yml, apply"
     assert lines[2] == "machines 24 failed, 2 offline, 14 up to date  12 at a time"

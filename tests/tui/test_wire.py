@@ -112,7 +112,7 @@ async def test_the_text_of_a_frame_is_copied(
 ) -> None:
     monkeypatch.delenv("TMUX", raising=False)
     async with console(scene_lines("wire"), keys=("5", "home", "y")) as ui:
-        await ui.sees("Copied")
+        await ui.sees("Sent", "to the terminal")
         assert '"method": "check"' in ui.app.clipboard
 
 
