@@ -33,6 +33,7 @@ from preflight_tui.console.keys.user_keys import load_user_keys
 from preflight_tui.console.launcher import REPORT_NAME
 from preflight_tui.demo.scenes import SCENES
 from preflight_tui.views.store import Store
+from preflight_tui.views.tasks.states import ascii_symbols
 from preflight_tui.views.text.clock import EngineClock
 from preflight_tui.views.text.sanitize import plain
 
@@ -116,7 +117,8 @@ def main(argv: list[str] | None = None) -> int:
         if (code := run_app(app, args)) is None:
             return EXIT_BUG
         for line in app.closing_lines():
-            print(plain(line), flush=True)  # noqa: T201  # the UI has closed
+            text = ascii_symbols(line) if app.options.ascii else line
+            print(plain(text), flush=True)  # noqa: T201  # the UI has closed
         report(code)
     return code
 
@@ -129,6 +131,7 @@ def _create_app(
         ascii=uses_ascii,
         letters=has_letters,
         theme=args.theme,
+        adapt_colours=True,
         report=user_folder("XDG_STATE_HOME", ".local", "state") / REPORT_NAME,
         executable_folder=args.executable_folder,
     )

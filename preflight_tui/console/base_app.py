@@ -22,7 +22,7 @@ from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.textual_adapter import AppAdapter
-from preflight_tui.console.theme import THEMES, save_theme, start_theme
+from preflight_tui.console.theme import THEMES, adapted, save_theme, start_theme
 from preflight_tui.views.tasks.states import ascii_symbols, in_ascii
 from preflight_tui.views.text.parts import text_of
 from preflight_tui.views.text.sanitize import plain_lines
@@ -59,8 +59,9 @@ class BaseApp(AppAdapter):
         self._input_at = -1.0
         self.key_queue = KeyQueue(self)
         self._filter_cache: tuple[Sequence[LineFilter], list[LineFilter]] = ((), [])
+        colour_system = self.console.color_system if self.options.adapt_colours else None
         for theme in THEMES:
-            self.register_theme(theme)
+            self.register_theme(adapted(theme, colour_system))
         theme_name = self.options.theme or start_theme()
         self.theme = theme_name if theme_name in self.available_themes else THEMES[0].name
         self.animation_level = "none"

@@ -35,6 +35,8 @@ class Options(NamedTuple):
     zone: tzinfo | None = UTC
     """The time zone for display. None is local time."""
     theme: str = ""
+    adapt_colours: bool = False
+    """Whether to adapt the themes to the terminal. Screenshots always have true colour."""
     report: Path | None = None
     """Where a crash is reported while no run is displayed."""
     run_id: str = ""

@@ -76,6 +76,8 @@ def _run_console(folder: Path | None, args: Sequence[str], answers: dict[str, st
     parent_end, child_end = pair()
     argv = module_command("preflight_tui.console")
     argv = [*argv, *args]
+    if _has_c_locale():
+        argv.append("--ascii")
     if folder:
         argv += ["--folder", str(folder)]
     argv += ["--executable-folder", engine_process.executable_folder()]
@@ -109,6 +111,16 @@ def _run_console(folder: Path | None, args: Sequence[str], answers: dict[str, st
     if code < 0:  # ended by a signal
         return 128 - code
     return code or EXIT_BUG
+
+
+def _has_c_locale() -> bool:
+    """Whether the user chose the C locale. Without any locale, a terminal usually has UTF-8.
+
+    In that locale, Python enters UTF-8 mode and exports a UTF-8 ``LC_CTYPE`` (PEPs 540 and 538),
+    so the console, as a child process, cannot tell.
+    """
+    chosen = os.environ.get("LC_ALL") or os.environ.get("LANG")
+    return chosen in ("C", "POSIX") and bool(sys.flags.utf8_mode) and sys.platform != "win32"
 
 
 def reopen_hint(folder: Path) -> str:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import os
+from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from rich.style import Style
 from textual.color import Color
@@ -84,6 +86,32 @@ ANSI = Theme(
 
 THEMES = (DARK, LIGHT, CONTRAST, ANSI)
 
+# Rich rounds each colour to one that the terminal has. That would merge the selection with the
+# background, and turn green into grey. These replacements survive the rounding. Those for 16
+# colours are from the VGA palette, which Rich assumes.
+_DARK_256 = {"panel": "#1c1c1c", "selection": "#3a3a3a", "foreground": "#e4e4e4"}
+_DARK_16 = {"selection": "#0000aa", "selection-text": "#ffffff", "success": "#55ff55"}
+_LIGHT_16 = {
+    "selection": "#aaaaaa",
+    "primary": "#0000aa",
+    "accent": "#5555ff",
+    "success": "#00aa00",
+    "warning": "#aa00aa",  # yellow is unreadable on white
+    "quiet": "#000000",
+    "faint": "#555555",
+    "frame": "#555555",
+    "text-disabled": "#555555",
+    "attributes": "not bold not dim",  # terminals brighten bold text, which makes it pale
+}
+_REPLACEMENTS: dict[tuple[str, str], dict[str, Any]] = {
+    (DARK.name, "256"): _DARK_256 | {"frame": "#4e4e4e", "quiet": "#a8a8a8", "faint": "#767676"},
+    (LIGHT.name, "256"): {"selection": "#d0d0d0", "faint": "#808080"},
+    (CONTRAST.name, "256"): {"selection": "#3a3a3a"},
+    (DARK.name, "standard"): _DARK_16,
+    (LIGHT.name, "standard"): _LIGHT_16,
+    (CONTRAST.name, "standard"): _DARK_16,
+}
+
 # style name -> (theme variable for the colour, text attributes)
 STYLES: dict[str, tuple[str, str]] = {
     "": ("foreground", ""),
@@ -119,6 +147,13 @@ STYLES: dict[str, tuple[str, str]] = {
 }
 
 
+def adapted(theme: Theme, colour_system: str | None) -> Theme:
+    """Return the variant of a theme for one of Rich's colour systems."""
+    changes = _REPLACEMENTS.get((theme.name, colour_system or ""), {})
+    fields = {name: value for name, value in changes.items() if hasattr(theme, name)}
+    return replace(theme, **fields, variables=theme.variables | changes)
+
+
 def start_theme() -> str:
     """Return the initial theme: ANSI under NO_COLOR, else ``TEXTUAL_THEME`` or the saved one."""
     requested = os.environ.get("TEXTUAL_THEME", "").split(",")[0].strip()
@@ -145,4 +180,4 @@ def paint_style(name: str, variables: dict[str, str]) -> Style:
     """Resolve a style name against a theme's variables, without a background."""
     variable, attributes = STYLES.get(name, STYLES[""])
     colour = Color.parse(variables.get(variable, variables["foreground"])).rich_color
-    return Style(color=colour) + Style.parse(attributes)
+    return Style(color=colour) + Style.parse(f"{attributes} {variables.get('attributes', '')}")

@@ -37,14 +37,18 @@ _SYMBOLS = """
 """
 
 _TAIL = """
-The console uses the ASCII symbols by itself in a terminal without UTF-8, and on the Linux text
-console.
+ASCII is automatic in a locale without UTF-8, such as `LANG=C`, and on the Linux text console.
+
+## Clipboard
+
+Copying uses `wl-copy`, `xclip`, `xsel`, `pbcopy` or PowerShell, and also tmux or the terminal.
+"Sent" means that only the terminal got the text, and may ignore it.
 
 ## Themes
 
-`--theme` accepts `dark`, `light`, `contrast` or `ansi`. The theme `ansi` uses the terminal's own
-colours, and `NO_COLOR` selects it too. If you pick a theme in the palette, the console remembers
-it in `~/.config/preflight-tui/theme`.
+`--theme` accepts `dark`, `light`, `contrast` or `ansi`. `NO_COLOR` selects `ansi`, the terminal's
+own colours. The others adapt to 256 or 16 colours, by `TERM` and `COLORTERM`. A theme picked in
+the palette is saved in `~/.config/preflight-tui/theme`.
 
 ## Change a key
 

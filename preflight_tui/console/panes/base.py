@@ -79,10 +79,11 @@ class Pane(Widget):
 
     def panel_style(self) -> Style:
         """Return the overlay style of the selected line."""
-        value = console(self).theme_variables["panel"]
+        variables = console(self).theme_variables
+        value = variables.get("selection", variables["panel"])
         if not value.startswith("#"):  # an ANSI theme
             return Style(bold=True)
-        return Style(bgcolor=value)
+        return Style(color=variables.get("selection-text"), bgcolor=value)
 
     def key(self, name: str) -> str:
         """Return the display name of the key bound to an action ID."""
@@ -122,8 +123,7 @@ class Pane(Widget):
             start, end = span
             end = strip.cell_length if end == -1 else min(end, strip.cell_length)
             if start < end:  # the pane may have shrunk since the drag
-                style = self.screen.get_component_rich_style("screen--selection")
-                selected = strip.crop(start, end).apply_style(style)
+                selected = strip.crop(start, end).apply_style(Style(reverse=True))
                 strip = Strip.join([strip.crop(0, start), selected, strip.crop(end)])
         return strip.apply_offsets(0, y)
 
