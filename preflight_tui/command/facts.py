@@ -27,6 +27,7 @@ from preflight.interfaces.target import Target
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight.records.apps import App
+from preflight_tui.command.shared.console_child import end_with_console
 from preflight_tui.command.shared.credentials.host_keys import announce_new_keys
 from preflight_tui.command.shared.credentials.prompts import make_prompter, notify_launcher
 from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
@@ -70,6 +71,7 @@ def add_arguments(parser: ArgumentParser) -> None:
 
 def run(args: Namespace) -> int:
     """Print the facts. Return 1 if a target is unreachable."""
+    end_with_console(args.engine_ready_fd)
     project = find_project(Path.cwd())
     selectors, ask = [*args.targets, *args.target], make_prompter(args)
     if args.for_menu:

@@ -36,7 +36,9 @@ def run(args: Namespace) -> int:
     if not args.for_home:
         return run_request(request, args)
     from preflight.watch.refresh import Refresh
+    from preflight_tui.command.shared.console_child import end_with_console
 
+    end_with_console(args.engine_ready_fd)
     refresh = Refresh(request)
     try:
         code = run_request(refresh.request, args, observer=refresh.follow)

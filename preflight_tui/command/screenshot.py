@@ -13,6 +13,7 @@ from preflight.engine.queries import resolve_hosts_for_sudo
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project
 from preflight.records.gallery import Gallery
+from preflight_tui.command.shared.console_child import end_with_console
 from preflight_tui.command.shared.credentials.host_keys import announce_new_keys
 from preflight_tui.command.shared.credentials.prompts import make_prompter
 from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
@@ -51,6 +52,7 @@ def run(args: Namespace) -> int:
         raise ConfigError("screenshots need Pillow, which a bundle lacks: install preflight-tui")
     from preflight.screenshots.collect import take_screenshots
 
+    end_with_console(args.engine_ready_fd)
     project = find_project(Path.cwd())
     selectors = [*args.targets, *args.target]
     warn = partial(print_warning, project.warning_policy)

@@ -4,11 +4,14 @@ The project's records are copies of one real check, multiplied to all targets. F
 from the start of ``preflight-tui`` until the status is on the terminal, in turns with an empty
 project. CPU time covers all threads of the launcher and the console. Opening a run is timed
 from Enter until its result is on the terminal, for a run on ``_RUN_TARGETS`` targets.
+
+``python -m tests.bench.home wall`` measures an idle wall of four SSH machines, beside 0.9.0.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import re
 import statistics
 import subprocess
@@ -19,13 +22,19 @@ from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
 
+from PIL import Image
+
 from preflight.history.target_history import summary_path
 from preflight.records.last_seen import last_seen_path
 from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
+from tests.support.releases import Release
+from tests.support.sshd import sshd
 from tests.tui.terminal import PYTHON, Pty
 
 _STARTS, _KEYS, _IDLE_S = 7, 40, 10.0
 _RUN_TARGETS = 200
+_WALL_TARGETS, _WALL_MINUTES = 4, 1.5
+_LOGIN = "Accepted publickey"
 
 
 def _command(folder: Path, *args: str) -> None:
@@ -71,8 +80,8 @@ def _drain(terminal: Pty, seconds: float) -> None:
 
 
 @contextmanager
-def _home(folder: Path) -> Generator[Pty]:
-    terminal = Pty(PYTHON, folder, (120, 36))
+def _home(folder: Path, **env: str) -> Generator[Pty]:
+    terminal = Pty(PYTHON, folder, (120, 36), env)
     try:
         yield terminal
     finally:
@@ -104,6 +113,54 @@ def _cpu_s(launcher: int) -> float:
     children = subprocess.check_output(["pgrep", "-P", str(launcher)], text=True).split()
     tasks = [task for pid in (launcher, *children) for task in Path(f"/proc/{pid}/task").iterdir()]
     return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
+
+
+def _tree_cpu_s(pid: int) -> float:
+    """Return the CPU time of a process and its descendants, living or not."""
+    try:
+        ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]
+        children = " ".join(
+            file.read_text() for file in Path(f"/proc/{pid}").glob("task/*/children")
+        )
+    except OSError:
+        return 0
+    own = sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
+    return own + sum(_tree_cpu_s(int(child)) for child in children.split())
+
+
+def _idle_wall(version: str, **env: str) -> float:
+    with tempfile.TemporaryDirectory() as name, sshd(isolated=False) as server:
+        folder, log = Path(name), server.folder / "sshd.log"
+        Image.linear_gradient("L").resize((1280, 720)).convert("RGB").save(folder / "screen.png")
+        host = {
+            "address": server.address,
+            "port": server.port,
+            "username": server.me,
+            "private_key": str(server.key_file),
+            "known_hosts_file": str(server.known_hosts()),
+            "vars": {"screenshot_display": str(folder / "screen.png")},
+        }
+        hosts = [{"name": f"kiosk-{number}", **host} for number in range(_WALL_TARGETS)]
+        (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+        step = "[{shell: {cmd: 'true'}}]"
+        (folder / "site.yml").write_text(f"targets: all\ntasks: {step}\nhealth: {step}")
+        with _home(folder, **env) as terminal:
+            _time_until(terminal, "", "kiosk-0")
+            _time_until(terminal, "v", "4 healthy")
+            _drain(terminal, 5)
+            cpu_s, logins = _tree_cpu_s(terminal.process.pid), log.read_text().count(_LOGIN)
+            _drain(terminal, _WALL_MINUTES * 60)
+            share = (_tree_cpu_s(terminal.process.pid) - cpu_s) / (_WALL_MINUTES * 60)
+            rate = (log.read_text().count(_LOGIN) - logins) / _WALL_TARGETS / _WALL_MINUTES
+    print(f"{version}: {share:.1%} of a core, {rate:.1f} logins for each machine and minute")
+    return share
+
+
+def wall() -> int:
+    """Return 1 if an idle wall takes half as much CPU time again as in 0.9.0."""
+    with tempfile.TemporaryDirectory() as root:
+        before = _idle_wall("0.9.0", PYTHONPATH=Release("0.9.0", Path(root)).path)
+    return int(_idle_wall("now") > 1.5 * before)
 
 
 def main(targets: int = 1000, runs: int = 100) -> int:
@@ -156,4 +213,4 @@ def main(targets: int = 1000, runs: int = 100) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(*map(int, sys.argv[1:])))
+    sys.exit(wall() if sys.argv[1:] == ["wall"] else main(*map(int, sys.argv[1:])))

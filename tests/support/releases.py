@@ -29,7 +29,7 @@ class Release:
                 pytest.fail(reason, pytrace=False)
             pytest.skip(reason)
         subprocess.run(["tar", "-x"], cwd=root, input=archive.stdout, check=True)
-        self._path = os.pathsep.join(map(str, (root, root / "core", root / "plugins")))
+        self.path = os.pathsep.join(map(str, (root, root / "core", root / "plugins")))
         assert self.preflight(root, "--version").out.strip() == version
 
     def preflight(self, folder: Path, *args: str) -> Outcome:
@@ -37,7 +37,7 @@ class Release:
         done = subprocess.run(
             [sys.executable, "-c", _MAIN, *args],
             cwd=folder,
-            env=environment(folder, PYTHONPATH=self._path, PYTHONWARNINGS="ignore"),
+            env=environment(folder, PYTHONPATH=self.path, PYTHONWARNINGS="ignore"),
             input="",
             capture_output=True,
             text=True,

@@ -2,6 +2,8 @@
 
 import asyncio
 import subprocess
+import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -19,9 +21,11 @@ from preflight_tui.demo.launcher import Player
 from screenshots.fleet_scenes import ago
 from screenshots.home_scenes import FixedHome
 from tests.support.command import preflight
+from tests.support.processes import alive
 from tests.support.waiting import eventually, wait_until
 from tests.tui.harness import open_app
 from tests.tui.terminal import PYTHON
+from tests.tui.test_wall import add_screenshot
 
 PLAYBOOK = """\
 targets: [alpha]
@@ -39,8 +43,8 @@ def _project(tmp_path, monkeypatch):
 
 
 def an_hour_later(live):
-    later = live.clock() + 3600
-    live.clock = lambda: later
+    later = live.refresher.clock() + 3600
+    live.refresher.clock = lambda: later
     live.tick()
 
 
@@ -73,6 +77,41 @@ async def test_live_follows_the_chosen_targets_while_visible_and_leaves_no_run(t
         an_hour_later(live)
         assert not live.is_busy
     assert Path("checks").read_text() == "\n" * 3
+
+
+async def test_after_a_sleep_home_says_its_age_and_refreshes_at_once(tmp_path):
+    Path("player").touch()
+    add_screenshot(tmp_path, "alpha")
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        home, live = ui.app.home, ui.app.home.live
+        live.refresher.clock = live.refresher.time_of_day = lambda: 0
+        await ui.press("r")
+        await ui.sees("LIVE", "1 healthy", "old · ")
+        asked_at = home.apps["alpha"].asked_at
+        Path("player").unlink()
+        home.now = live.refresher.time_of_day = lambda: time.time() + 3600
+        live.tick()
+        await ui.sees("1h old: refreshing")
+        assert "LIVE" not in ui.text
+        home.now = time.time
+        await ui.sees("LIVE", "1 unhealthy")
+        await ui.until(lambda: home.apps["alpha"].asked_at > asked_at)
+
+
+def test_a_refresh_ends_when_its_console_is_killed():
+    hangs = "health: [{shell: {script: 'echo $$ $PPID > new; mv new pids; exec sleep 300'}}]"
+    Path("site.yml").write_text(f"{hangs}\ntasks: [{{directory: {{path: films}}}}]")
+    script = (
+        "from preflight_tui.console.engine_process import Child\n"
+        "child = Child('health site.yml -t alpha --for-home'.split(), '.')\n"
+        "child.next_question(print); child.wait()"
+    )
+    with subprocess.Popen([sys.executable, "-c", script]) as console:
+        try:
+            wait_until(Path("pids").exists)
+        finally:
+            console.kill()
+    wait_until(lambda: not any(alive(int(pid)) for pid in Path("pids").read_text().split()))
 
 
 async def test_a_round_never_prompts():
@@ -178,7 +217,7 @@ async def test_a_round_logs_in_once_to_each_machine(monkeypatch):
         live.start({"lobby-1", "lobby-3"})
         for number in range(3):
             rounds.append([])
-            live.clock = lambda number=number: 10_000.0 * number
+            live.refresher.clock = lambda number=number: 10_000.0 * number
             live.tick()
             await ui.until(lambda: not live.is_busy)
     assert [sorted(logins) for logins in rounds] == [

@@ -11,8 +11,8 @@ from preflight.errors import Reason
 from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import LastSeenRecorder
 from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.wall import WallScreen
-from preflight_tui.console.home.wall_schedule import Rounds
 from tests.tui.harness import open_app
 
 MORNING = datetime(2026, 3, 2, 8, 15).astimezone().isoformat()
@@ -40,7 +40,7 @@ def project(tmp_path, monkeypatch):
 
 
 @asynccontextmanager
-async def wall(capture=None):
+async def wall(capture=None, *, is_real=False):
     """Open the wall. ``ui.after`` moves its clock, and returns what was captured meanwhile."""
     requests, now = [], 0
 
@@ -58,9 +58,12 @@ async def wall(capture=None):
 
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         home = ui.app.home
-        home.capture, ui.after = capture or record, after
+        ui.after = after
+        if not is_real:
+            home.capture = capture or record
         screen = WallScreen(home, home.chosen_names())
-        screen.clock = lambda: now
+        home.live.refresher.clock = lambda: now
+        home.live.refresher.time_of_day = lambda: 0
         await ui.app.push_screen(screen)
         await ui.sees("Screens")
         yield ui
@@ -117,12 +120,13 @@ async def test_survives_extreme_images_and_terminal_sizes(project):
 
 
 def test_a_slow_line_rests_and_hidden_screens_take_turns():
-    rounds, names = Rounds(10, {}), list(map(str, range(1000)))
-    assert rounds.begin(names, names[:6], 0) == names[:30]
-    assert rounds.begin(names, names[:6], 50) == []
-    rounds.end(60)
-    assert rounds.begin(names, names[:6], 299) == []
-    assert rounds.begin(names, names[:6], 300) == names[:6] + names[30:54]
+    schedule, names = Schedule(10), list(map(str, range(1000)))
+    first = schedule.begin("working", names, names[:6], 0)
+    assert first.names == names[:30]
+    assert not schedule.begin("working", names, names[:6], 50)
+    schedule.end(first, 60)
+    assert not schedule.begin("working", names, names[:6], 299)
+    assert schedule.begin("working", names, names[:6], 300).names == names[:6] + names[30:54]
 
 
 async def test_a_command_and_the_shell_have_the_keys_of_the_list(project):
@@ -134,9 +138,53 @@ async def test_a_command_and_the_shell_have_the_keys_of_the_list(project):
 
 
 def test_a_target_that_becomes_due_during_its_round_does_not_wait_for_the_rest():
-    tried_at, names = {}, ["changed", "other"]
-    rounds = Rounds(10, tried_at)
-    assert rounds.begin(names, names, 0) == names
-    tried_at.pop("changed", None)  # as after a run that has changed it
-    rounds.end(20)
-    assert rounds.begin(names, names, 21) == ["changed"]
+    schedule, names = Schedule(10), ["changed", "other"]
+    first = schedule.begin("working", names, names, 0)
+    assert first.names == names
+    schedule.hurry(["changed"])  # as after a run that has changed it
+    schedule.end(first, 20)
+    assert schedule.begin("working", names, names, 21).names == ["changed"]
+
+
+async def test_a_sleep_is_followed_by_a_capture_but_repeats_no_refused_password(project):
+    add_screenshot(project, "lobby")
+    add_screenshot(project, "shop", error="wrong password", reason=Reason.SUDO_AUTH_FAILED)
+    async with wall() as ui:
+        await ui.after(0)
+        ui.app.home.now = lambda: datetime.fromisoformat(MORNING).timestamp() + 120
+        ui.app.home.live.refresher.time_of_day = lambda: 120
+        assert await ui.after(0) == ["cinema", "lobby", "tower"]
+        await ui.sees("2m old")
+        assert "live" not in ui.text
+
+
+async def test_an_absence_during_a_capture_is_not_taken_for_a_slow_line(project):
+    rounds, back = [], asyncio.Event()
+
+    async def capture(names):
+        rounds.append(names)
+        return await back.wait()
+
+    async with wall(capture) as ui:
+        await ui.until(lambda: rounds)
+        refresher = ui.app.home.live.refresher
+        refresher.clock = refresher.time_of_day = lambda: 70
+        back.set()
+        await ui.until(lambda: len(rounds) == 2)
+
+
+async def test_a_capture_that_hangs_delays_no_other(project):
+    rounds = []
+
+    async def capture(names):
+        rounds.append(names)
+        await asyncio.Event().wait()
+
+    async with wall(capture) as ui:
+        await ui.until(lambda: rounds)
+        add_screenshot(project, "lobby")
+        add_screenshot(project, "shop", error="wrong password")  # not yet known as a refusal
+        await ui.app.screen.tick()
+        ui.app.home.live.refresher.clock = lambda: 10
+        await ui.app.screen.tick()
+        await ui.until(lambda: rounds[1:] == [["lobby"]])

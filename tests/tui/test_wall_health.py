@@ -24,6 +24,7 @@ from screenshots.home_scenes import FixedHome
 from tests.e2e.rollouts import test_browser_health as browser
 from tests.support.command import preflight
 from tests.support.sshd import sshd, sshd_skip_reason
+from tests.support.tcp_proxy import proxy
 from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
 from tests.tui.harness import open_app
@@ -118,7 +119,8 @@ async def test_only_the_visible_machines_are_checked_and_at_the_pace_of_home(mon
         await ui.press("v", "enter")
         await settle(ui)
         now = round(time.monotonic())
-        ui.app.screen.clock = lambda: now
+        home.live.refresher.clock = lambda: now
+        home.live.refresher.time_of_day = lambda: 0
         assert await after(900) == ["lobby-1"]
         assert await after(29) == []
         assert await after(1) == ["lobby-1"]
@@ -162,6 +164,33 @@ def server():
         pytest.skip(reason)
     with sshd(isolated=False) as running:
         yield running
+
+
+async def test_a_machine_that_reboots_comes_back_without_a_key(project, server):
+    add_screenshot(project, "source")
+    async with proxy(server.port) as line:
+        known = server.known_hosts()
+        known.write_text(known.read_text().replace(f":{server.port}", f":{line.port}"))
+        host = {
+            "name": "lobby",
+            "address": server.address,
+            "port": line.port,
+            "username": server.me,
+            "private_key": str(server.key_file),
+            "known_hosts_file": str(known),
+            "vars": {"screenshot_display": str(project / ".preflight/screenshots/source.png")},
+        }
+        Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
+        async with wall(is_real=True) as ui:
+            await ui.after(0)
+            await ui.sees("1 online")
+            line.shut_down()
+            await ui.after(10)
+            await ui.sees("1 offline")
+            async with await asyncio.start_server(line.serve, "127.0.0.1", line.port):
+                await ui.after(30)
+                await ui.sees("1 online")
+            assert not ui.app.home.shots["lobby"].error
 
 
 @pytest.mark.xdist_group("screenshot")

@@ -1,22 +1,20 @@
 """Keep reachability, apps and health fresh while home is visible, once the operator has asked.
 
 The first refresh is a job like any other: it is announced, and may ask for passwords. The later
-ones are rounds, as on the wall (:mod:`.wall_schedule`). They never prompt, and leave alone a target
+ones are rounds (:mod:`.refresher`). They never prompt, and leave alone a target
 that is in a run or has refused its login. A round logs in to a target once. It asks for the
 apps, or runs the health checks of one playbook, in turn; these leave no record
 (:mod:`preflight.watch.refresh`). Where sudo has refused the stored password, a round only tests the
 connection.
 
-While the wall covers home, :class:`WallHealth` runs such rounds for the machines on its page.
+While the wall covers home, the same rounds serve the machines on its page.
 """
 
 from __future__ import annotations
 
 import asyncio
-import time
 from collections import Counter
-from collections.abc import Callable, Collection, Mapping, Sequence
-from functools import partial
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 
 from textual.dom import DOMNode
 
@@ -26,15 +24,16 @@ from preflight.status.targets import TargetStatus
 from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home.health import due_checks, health_command
+from preflight_tui.console.home.refresher import GROUP, Refresher
 from preflight_tui.console.home.session import Session
-from preflight_tui.console.home.wall_schedule import Rounds
 from preflight_tui.console.keys.table import key_name
+from preflight_tui.views.status.fleet import format_age
+from preflight_tui.views.status.verdict import overdue_since
 from preflight_tui.views.text.parts import Item
 from preflight_tui.views.text.wording import pluralize
 
-_JOB, _ROUNDS = "contact", "live"
+_JOB = "contact"
 _TICK_S = 2.5
-_REST_S = 30.0
 
 
 class _Commands(Jobs):
@@ -79,7 +78,7 @@ class Live:
 
     def __init__(self, home: Session) -> None:
         self.names: set[str] = set()
-        self.clock = time.monotonic
+        self.refresher = Refresher()
         self.visible: Callable[[], Collection[str]] = tuple
         """Returns the targets whose rows are on the screen. They are refreshed more often."""
         self.passwords: dict[str, str] = {}
@@ -87,25 +86,23 @@ class Live:
         self._home = home
         self._commands = _Commands(home)
         self._has_failed = False
-        self._tried_at: dict[str, float] = {}
         self._turns: Counter[str] = Counter()  # each target's rounds so far
-        self._make_rounds()
-
-    def _make_rounds(self) -> None:
-        # Machines that fail have their own rounds, so that their timeouts delay no other.
-        self._working = Rounds(_REST_S, self._tried_at)
-        self._failing = Rounds(_REST_S, self._tried_at)
 
     @property
     def is_busy(self) -> bool:
         """Whether a round is in progress."""
-        return bool(self._working.running or self._failing.running)
+        return bool(self.refresher.health.running)
 
     def note(self) -> Item:
-        """Say in the header whether the list is live."""
+        """Say in the header whether the list is live, or how old its visible rows are."""
         total = len(self._home.overview.targets)
         key = key_name("home.refresh", self._home.app.key_overrides)
         if self.names:
+            now, shown = self._home.now(), self.names.intersection(self.visible())
+            times = [overdue_since(status, now) for status in self._refreshable(shown)]
+            if oldest := min(filter(None, times), default=""):
+                remedy = "refreshing…" if self.is_busy else f"{key} refreshes"
+                return Item([(f"{format_age(oldest, now)} old: {remedy}", "warning")], 1)
             part = f" on {len(self.names)} of {total}" if len(self.names) < total else ""
             return Item([(f" LIVE{part} ", "hit-now")], 1)
         if self._has_failed:
@@ -137,7 +134,9 @@ class Live:
                 return
             commands.may_prompt, self._commands = False, commands
             self._turns.clear()
-            self._tried_at.update(dict.fromkeys(names, self.clock()))
+            self.refresher.notice_absence()  # there were no ticks while home was not live
+            self.refresher.health.end_rests()
+            self.refresher.health.tried_at.update(dict.fromkeys(names, self.refresher.clock()))
             self.start(names)
 
         home.jobs.start(_JOB, f"contacting {pluralize(len(names), 'machine')}", contact)
@@ -146,20 +145,19 @@ class Live:
         """Include targets in the rounds."""
         self._commands.may_prompt = self._has_failed = False
         if names and not self.names:
-            self._home.app.run_worker(self._keep_ticking, group=_ROUNDS)
+            self._home.app.run_worker(self._keep_ticking, group=GROUP)
         self.names.update(names)
 
     def stop(self) -> None:
         """End the rounds, and forget the passwords."""
         self.names, self.passwords = set(), {}
         self._commands = _Commands(self._home)
-        self._home.jobs.stop(_ROUNDS)
-        self._make_rounds()
+        self._home.jobs.stop(GROUP)
 
     def hurry(self, names: Collection[str]) -> None:
         """Refresh targets without waiting, because a run has just worked on them."""
+        self.refresher.health.hurry(names)
         for name in names:
-            self._tried_at.pop(name, None)
             self._turns[name] = -1  # the run has renewed its health, but not its apps
 
     async def _keep_ticking(self) -> None:
@@ -170,21 +168,45 @@ class Live:
     def tick(self) -> None:
         """Advance the ages, and start the rounds that are due."""
         home = self._home
+        self.refresher.notice_absence()
         if not self.names or not home.is_visible or _JOB in home.jobs.activities:
             return
-        candidates: dict[Rounds, list[str]] = {self._working: [], self._failing: []}
-        busy = {*self._working.running, *self._failing.running}
-        for status in home.statuses([*self.names - busy]):
-            if not status.active_run and status.contact != "no_login":
-                is_failing = status.reachable is False or status.verdict == "unhealthy"
-                candidates[self._failing if is_failing else self._working].append(status.host.name)
-        for rounds, names in candidates.items():
-            if rounds.begin(names, self.visible(), self.clock()):
-                home.app.run_worker(self._round(rounds), group=_ROUNDS)
+        self._start_due(home.app, self.names, self.visible(), self._round)
         home.redraw()
 
-    async def _round(self, rounds: Rounds) -> None:
-        home, names = self._home, rounds.running
+    def check_for_wall(self, wall: DOMNode, names: Sequence[str]) -> None:
+        """Start the wall's rounds, unless a job may be working on the same machines."""
+        if not self._home.jobs.activities:
+            self._start_due(wall, names, names, self._wall_round)
+
+    def _start_due(
+        self,
+        owner: DOMNode,
+        among: Collection[str],
+        visible: Collection[str],
+        work: Callable[[list[str]], Awaitable[None]],
+    ) -> None:
+        names = [status.host.name for status in self._refreshable(among)]
+        self.refresher.start_due(
+            self.refresher.health, work, owner, names=names, visible=visible, failing=self._failing
+        )
+
+    def _refreshable(self, names: Collection[str]) -> list[TargetStatus]:
+        statuses = self._home.statuses([*names])
+        return [each for each in statuses if not each.active_run and each.contact != "no_login"]
+
+    def _failing(self) -> set[str]:
+        """Return the machines whose refreshes spend their time in timeouts and retries."""
+        return {
+            each.host.name
+            for each in self._home.overview.targets
+            if each.reachable is False
+            or each.verdict == "unhealthy"
+            or (each.apps and each.apps.error.startswith("no answer"))
+        }
+
+    async def _round(self, names: list[str]) -> None:
+        home, was_failing = self._home, self._failing()
         without_root = [name for name in names if name in home.jobs.sudo.outdated]
         if without_root:  # they can still show that they answer
             await self._commands.run_command(["facts", *home.target_args(without_root)])
@@ -194,11 +216,27 @@ class Live:
         result = await self._read_apps(self._commands, [n for n in others if n not in checked])
         if not result.code:
             result = await self._check(self._commands, checks)
-        rounds.end(self.clock())
+        self.hurry(checked & (was_failing ^ self._failing()))  # or "up 20m" stays beside a crash
         if result.code and not home.overview.problems:  # a broken inventory has its own screen
             self.stop()
             self._has_failed = True
             home.redraw()
+
+    async def _wall_round(self, names: list[str]) -> None:
+        """The wall shows no apps, so a machine is asked for them only while one is marked as down.
+
+        A command that fails is not reported: its verdicts grow old, and the wall shows their age.
+        """
+        home, before = self._home, self._home.statuses(names)
+        with_apps = [each.host.name for each in before if condition_of(each) is Condition.APP_DOWN]
+        checks = _whose_turn(await due_checks(home, names, or_first=True), self._turns, with_apps)
+        commands = _Commands(home, self.passwords | home.jobs.answers)
+        commands.may_prompt = False
+        for path, among in checks.items():
+            await commands.run_command([*health_command(home, path, among), "--for-home"])
+        if unchecked := sorted(set(with_apps).difference(*checks.values())):
+            await home.read_apps(unchecked, commands, asks_for_sudo=False)
+        await asyncio.shield(home.reload(force=False))  # the wall may close meanwhile
 
     async def _checks_for(self, commands: _Commands, names: Sequence[str]) -> dict[str, list[str]]:
         """Return the targets of each playbook with health checks."""
@@ -224,54 +262,3 @@ class Live:
             if result.code == EXIT_CANCELLED or (result.code and _JOB in home.jobs.activities):
                 return result
         return ChildExit(0, "")
-
-
-class WallHealth:
-    """The rounds of health checks behind a wall. Closing the wall cancels them.
-
-    The wall shows no apps, so a machine is asked for them only while one is marked as down.
-    A command that fails is not reported: its verdicts grow old, and the wall shows their age.
-    """
-
-    def __init__(self, home: Session, wall: DOMNode, clock: Callable[[], float]) -> None:
-        self._home = home
-        self._wall = wall
-        self._clock = clock
-        self._tried_at: dict[str, float] = {}
-        self._turns: Counter[str] = Counter()
-        self._working = Rounds(_REST_S, self._tried_at)
-        self._failing = Rounds(_REST_S, self._tried_at)
-
-    def hurry(self) -> None:
-        """Make every machine due."""
-        self._tried_at.clear()
-
-    def tick(self, visible: Sequence[TargetStatus]) -> None:
-        """Start the rounds that are due, unless a job may be working on the same machines."""
-        if self._home.jobs.activities:
-            return
-        candidates: dict[Rounds, list[str]] = {self._working: [], self._failing: []}
-        busy = {*self._working.running, *self._failing.running}
-        for status in visible:
-            if status.reachable and not status.active_run and status.host.name not in busy:
-                is_failing = status.verdict == "unhealthy"
-                candidates[self._failing if is_failing else self._working].append(status.host.name)
-        for rounds, names in candidates.items():
-            if rounds.begin(names, names, self._clock()):
-                self._wall.run_worker(partial(self._round, rounds))
-
-    async def _round(self, rounds: Rounds) -> None:
-        home, names = self._home, rounds.running
-        before = home.statuses(names)
-        with_apps = [each.host.name for each in before if condition_of(each) is Condition.APP_DOWN]
-        checks = _whose_turn(await due_checks(home, names, or_first=True), self._turns, with_apps)
-        commands = _Commands(home, home.live.passwords | home.jobs.answers)
-        commands.may_prompt = False
-        for path, among in checks.items():
-            await commands.run_command([*health_command(home, path, among), "--for-home"])
-        if unchecked := sorted(set(with_apps).difference(*checks.values())):
-            await home.read_apps(unchecked, commands, asks_for_sudo=False)
-        await asyncio.shield(home.reload(force=False))  # the wall may close meanwhile
-        # A check that fails spends its time between retries, which says nothing about the line.
-        has_failure = any(status.verdict == "unhealthy" for status in before + home.statuses(names))
-        rounds.end(self._clock(), self._working.rest_s if has_failure else None)

@@ -22,6 +22,7 @@ from preflight_tui.views.changes.own_scripts import describe_file
 from preflight_tui.views.status import fleet
 from preflight_tui.views.status.recent_runs import RecentRun, recent_runs
 from preflight_tui.views.status.target_facts import cause_lines, fact_lines
+from preflight_tui.views.status.verdict import is_picture_old
 from preflight_tui.views.text.parts import Parts, label
 from preflight_tui.views.text.sanitize import plain, plain_output
 
@@ -177,6 +178,8 @@ class Preview(Horizontal):
         self._history.show([run.line for run in self._runs])
         if shot:
             age = fleet.format_age(shot.taken_at, now)
+            if is_picture_old(status, shot):
+                age = f"old · {fleet.picture_age(shot.taken_at, now)}"
             self._picture.frame("Screen", f"blank · {age}" if shot.flat_colour else age)
         self._picture.display = has_picture
         self._picture.set_class(not (is_stacked and self._runs), "-tall")

@@ -26,6 +26,7 @@ from pathlib import Path
 from typing import Protocol
 
 from msgspec.structs import replace
+from textual.dom import DOMNode
 from textual.worker import Worker
 
 from preflight.events import TaskSource
@@ -42,6 +43,7 @@ from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.actions.task_source import open_editor
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home.model import Choices, Overview, load_overview
+from preflight_tui.console.home.refresher import Refresher
 from preflight_tui.console.home.row_order import RowOrder
 from preflight_tui.console.home.validation import Report, validate
 from preflight_tui.console.interface import Console
@@ -55,17 +57,18 @@ _AGE_REFRESH_S = 30.0
 _MAX_SELECTOR_CHARS = 30_000  # a command line on Windows holds 32,767
 
 
-class Refresher(Protocol):
+class LiveStatus(Protocol):
     """What keeps the targets fresh: :class:`.live.Live`, which itself builds on the session."""
 
     names: set[str]
-    passwords: dict[str, str]
+    refresher: Refresher
     visible: Callable[[], Collection[str]]
 
     def note(self) -> Item: ...
     def refresh(self, names: Sequence[str]) -> None: ...
     def start(self, names: Collection[str]) -> None: ...
     def stop(self) -> None: ...
+    def check_for_wall(self, wall: DOMNode, names: Sequence[str]) -> None: ...
     def hurry(self, names: Collection[str]) -> None: ...
 
 
@@ -99,7 +102,7 @@ class Session:
         jobs: Jobs,
         overview: Overview,
         screens: Mapping[str, Callable[[], BaseScreen]],
-        make_live: Callable[[Session], Refresher],
+        make_live: Callable[[Session], LiveStatus],
         now: Callable[[], float] = time.time,
     ) -> None:
         self.app = app

@@ -1,7 +1,7 @@
 """The wall of thumbnails that shows what the targets display.
 
 The wall draws the project's gallery, whoever fills it. While it is the top screen, it also runs
-``preflight screenshot`` for the targets that :mod:`.wall_schedule` finds due, and keeps the
+``preflight screenshot`` for the targets that :mod:`.schedule` finds due, and keeps the
 health of the visible ones fresh.
 """
 
@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-import time
 from collections import Counter
 from collections.abc import Sequence
 from typing import ClassVar
@@ -24,10 +23,8 @@ from preflight.status.targets import TargetStatus
 from preflight_tui.console.external import open_on_desktop
 from preflight_tui.console.home import target_tools
 from preflight_tui.console.home.health import doubt_health
-from preflight_tui.console.home.live import WallHealth
 from preflight_tui.console.home.menu import open_menu
 from preflight_tui.console.home.session import Session
-from preflight_tui.console.home.wall_schedule import Rounds
 from preflight_tui.console.home.wall_tile import Tile, fits_separator
 from preflight_tui.console.keys.table import Key, bindings, by_id, hints
 from preflight_tui.console.panes.bars import Bar, KeyBar
@@ -40,6 +37,7 @@ from preflight_tui.views.status import fleet
 from preflight_tui.views.status.verdict import (
     PICTURE_WORDS,
     Verdict,
+    is_old,
     stale_since,
     verdict_of,
     with_age,
@@ -51,7 +49,6 @@ _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
 _BAR_LINES = 3
 _TICK_S = 1.0
-_REST_S, _FAILING_REST_S = 10.0, 30.0
 
 
 class WallScreen(Dialog[None]):
@@ -67,7 +64,6 @@ class WallScreen(Dialog[None]):
 
     def __init__(self, home: Session, targets: Sequence[str], chosen: str = "") -> None:
         super().__init__()
-        self.clock = time.monotonic
         self._home = home
         self._wanted = targets
         self._targets: dict[str, TargetStatus] = {}
@@ -77,12 +73,12 @@ class WallScreen(Dialog[None]):
         self._enlarged = False
         self._centre: Offset | None = None  # the pixel to look at, at full size
         self._blank: set[str] = set()
-        self._tried_at: dict[str, float] = {}
-        # Machines that fail have their own rounds, so that their timeouts delay no other.
-        self._working = Rounds(_REST_S, self._tried_at)
-        self._failing = Rounds(_FAILING_REST_S, self._tried_at)
+        self._refresher = home.live.refresher
+        self._schedule = self._refresher.pictures
+        self._schedule.hurry(targets)
+        self._schedule.end_rests()
+        self._shots = home.shots  # as of the last tick
         self._captured: set[str] = set()
-        self._health = WallHealth(home, self, lambda: self.clock())  # it is replaced
         self._toggled_at = -math.inf
         self._is_paused = False
         self._laid_out: object = None
@@ -122,6 +118,7 @@ class WallScreen(Dialog[None]):
 
     async def tick(self) -> None:
         """Draw what is known, and start the captures and health checks that are due."""
+        self._refresher.notice_absence()
         if not self.is_active:
             return
         home = self._home
@@ -136,27 +133,34 @@ class WallScreen(Dialog[None]):
         self._order = sorted(self._targets, key=lambda name: self._verdicts[name].rank)
         if not self._is_paused:
             self._start_captures()
-            self._health.tick([self._targets[n] for n in self._page() if self._may_check(n)])
+            home.live.check_for_wall(self, [name for name in self._page() if self._may_check(name)])
         await self._show()
 
     def _start_captures(self) -> None:
-        candidates: dict[Rounds, list[str]] = {self._working: [], self._failing: []}
-        busy = self._busy
-        for name, status in self._targets.items():
-            shot = self._home.shots.get(name)
-            if name in busy or (shot and shot.is_blocked):
-                continue
-            if name in self._tried_at and self._was_refused(status):
-                continue  # more attempts could lock the account
-            is_failing = status.reachable is False or (shot and shot.error)
-            candidates[self._failing if is_failing else self._working].append(name)
-        for rounds, names in candidates.items():
-            if rounds.begin(names, self._page(), self.clock()):
-                self.run_worker(self._capture(rounds))
+        before, self._shots = self._shots, self._home.shots
+        arrived = {name for name, shot in self._shots.items() if shot != before.get(name)}
+        # A failure may be a refused login, which is only recorded when its command ends.
+        answered = (arrived & self._schedule.busy) - self._failing()
+        self._schedule.note_answers(answered, self._refresher.clock())
+        names = [name for name in self._targets if self._may_capture(name)]
+        self._refresher.start_due(
+            self._schedule,
+            self._capture,
+            self,
+            names=names,
+            visible=self._page(),
+            failing=self._failing,
+        )
 
-    @property
-    def _busy(self) -> set[str]:
-        return {*self._working.running, *self._failing.running}
+    def _may_capture(self, name: str) -> bool:
+        """A refused password is tried once, since more attempts could lock the account."""
+        shot = self._home.shots.get(name)
+        is_refused = name in self._schedule.tried_at and self._was_refused(self._targets[name])
+        return not (is_refused or (shot and shot.is_blocked))
+
+    def _failing(self) -> set[str]:
+        offline = {name for name, status in self._targets.items() if status.reachable is False}
+        return offline | {name for name, shot in self._home.shots.items() if shot.error}
 
     def _was_refused(self, status: TargetStatus) -> bool:
         if status.host.name in self._home.jobs.sudo.outdated:
@@ -168,17 +172,17 @@ class WallScreen(Dialog[None]):
         """Whether a capture has got past the passwords and the antivirus, as the checks must."""
         shot = self._home.shots.get(name)
         is_refused = self._was_refused(self._targets[name]) or (shot and shot.is_blocked)
-        return name in self._captured and not is_refused
+        return name in self._captured and bool(self._targets[name].reachable) and not is_refused
 
-    async def _capture(self, rounds: Rounds) -> None:
+    async def _capture(self, names: list[str]) -> None:
         home = self._home
-        home.jobs.sudo.outdated.difference_update(rounds.running)
-        self._is_paused |= not await home.capture(rounds.running)
-        if any(map(self._was_refused, home.statuses(rounds.running))):
+        home.jobs.sudo.outdated.difference_update(names)
+        self._is_paused |= not await home.capture(names)
+        if any(map(self._was_refused, home.statuses(names))):
             home.jobs.answers.clear()  # one of them may have been mistyped
-        self._captured.update(rounds.running)
-        self._doubt_blank_screens(rounds.running)
-        rounds.end(self.clock())
+        self._refresher.health.hurry(set(names).intersection(self._page()) - self._captured)
+        self._captured.update(names)
+        self._doubt_blank_screens(names)
         self.call_later(self.tick)
 
     def _doubt_blank_screens(self, captured: Sequence[str]) -> None:
@@ -275,10 +279,9 @@ class WallScreen(Dialog[None]):
     async def action_capture(self) -> None:
         """Capture without waiting: the enlarged screen, or else all, the visible ones first."""
         self._is_paused = False
-        for name in self._page() if self._enlarged else self._order:
-            self._tried_at.pop(name, None)
-            self._captured.discard(name)
-        self._health.hurry()
+        names = self._page() if self._enlarged else self._order
+        self._schedule.hurry(names)
+        self._captured.difference_update(names)  # their health is checked after the capture
         await self.tick()
 
     async def _move(self, across: int, down: int) -> None:
@@ -332,7 +335,7 @@ class WallScreen(Dialog[None]):
     async def _show_tile(self, tile: Tile, name: str, width: int) -> None:
         shot, age = self._home.shots.get(name), ""
         if shot is None:
-            tile.show_message("capturing..." if name in self._busy else "not captured")
+            tile.show_message("capturing..." if name in self._schedule.busy else "not captured")
         elif shot.error:
             tile.show_message(one_line(shot.error))
         else:
@@ -353,9 +356,7 @@ class WallScreen(Dialog[None]):
             title.append(Item([("playbooks ", "muted"), *failed[0].parts], 1))
         words = Counter(verdict.word for verdict in self._verdicts.values())
         title += [Item([(f"{words[w]} {w}", "warning")], 2) for w in PICTURE_WORDS if words[w]]
-        is_stale = any(stale_since(self._targets[name], self._home.now()) for name in self._page())
-        live = "pictures live" if is_stale else "live"
-        notes = [Item([("capturing…", "checking") if self._busy else (live, "muted")])]
+        notes = self._freshness()
         if jobs := self._home.jobs.activities.values():
             notes = [Item([(f"◔ {text}…", "checking")]) for text in jobs]
         elif self._is_paused:
@@ -367,6 +368,17 @@ class WallScreen(Dialog[None]):
         if (tip := self._home.app.tip) is not None:
             self.query_one("#tip", Bar).show(0, tip())
         self.query_one(KeyBar).show_keys(self.hints())
+
+    def _freshness(self) -> list[Item]:
+        """Say whether the page is live, or how old its oldest picture is."""
+        now, page = self._home.now(), self._page()
+        shots = filter(None, map(self._home.shots.get, page))
+        oldest = min((shot.taken_at for shot in shots if not shot.error), default="")
+        notes = [Item([("capturing…", "checking")])] if self._schedule.running else []
+        if is_old(oldest, now):
+            return [Item([(f"{fleet.format_age(oldest, now)} old", "warning")]), *notes]
+        is_stale = any(stale_since(self._targets[name], now) for name in page)
+        return notes or [Item([("pictures live" if is_stale else "live", "muted")])]
 
     def _summary(self) -> Parts:
         home, name = self._home, self.selected

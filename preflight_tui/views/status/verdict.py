@@ -53,7 +53,27 @@ def stale_since(status: TargetStatus, now: float) -> str:
         times = [status.apps.asked_at]
     # One playbook can prove a machine unhealthy, but it takes all to prove it healthy.
     at = max(times, default="") if condition.is_down else min(times, default="")
-    return at if at and now - parse_timestamp(at) >= _FRESH_S else ""
+    return at if is_old(at, now) else ""
+
+
+def is_old(at: str, now: float, refreshes: int = 1) -> bool:
+    """Whether a finding is older than that many refreshes should take."""
+    return bool(at) and now - parse_timestamp(at) >= _FRESH_S * refreshes
+
+
+def overdue_since(status: TargetStatus, now: float) -> str:
+    """Return the time of a row's oldest finding that is too old to be called live, if any."""
+    patience = 3 if condition_of(status).is_down else 1  # for timeouts and retries
+    turns = len(status.verdicts) + 1  # the playbooks and the apps take turns
+    findings = (stale_since(status, now), turns), (status.sighting.checked_at, 1)
+    return min((at for at, count in findings if is_old(at, now, count * patience)), default="")
+
+
+def is_picture_old(status: TargetStatus, shot: Screenshot) -> bool:
+    """Whether a picture may contradict the verdict beside it, which was found later."""
+    found_at = status.sighting.checked_at
+    slack_s = 0 if condition_of(status).is_down else _FRESH_S
+    return bool(found_at) and parse_timestamp(found_at) - parse_timestamp(shot.taken_at) > slack_s
 
 
 def with_age(verdict: Verdict, status: TargetStatus, now: float) -> Verdict:
