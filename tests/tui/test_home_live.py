@@ -87,6 +87,7 @@ async def test_after_a_sleep_home_says_its_age_and_refreshes_at_once(tmp_path):
         live.refresher.clock = live.refresher.time_of_day = lambda: 0
         await ui.press("r")
         await ui.sees("LIVE", "1 healthy", "old · ")
+        live.hurry(["alpha"])  # its apps would be next
         asked_at = home.apps["alpha"].asked_at
         Path("player").unlink()
         home.now = live.refresher.time_of_day = lambda: time.time() + 3600

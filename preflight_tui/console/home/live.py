@@ -78,7 +78,6 @@ class Live:
 
     def __init__(self, home: Session) -> None:
         self.names: set[str] = set()
-        self.refresher = Refresher()
         self.visible: Callable[[], Collection[str]] = tuple
         """Returns the targets whose rows are on the screen. They are refreshed more often."""
         self.passwords: dict[str, str] = {}
@@ -87,11 +86,12 @@ class Live:
         self._commands = _Commands(home)
         self._has_failed = False
         self._turns: Counter[str] = Counter()  # each target's rounds so far
+        self.refresher = Refresher(on_absence=self._turns.clear)  # health has the first turn
 
     @property
     def is_busy(self) -> bool:
         """Whether a round is in progress."""
-        return bool(self.refresher.health.running)
+        return bool(self.names and self.refresher.health.running)
 
     def note(self) -> Item:
         """Say in the header whether the list is live, or how old its visible rows are."""

@@ -22,7 +22,8 @@ _ABSENCE_S = 6.0  # over two of home's ticks
 class Refresher:
     """Home and the wall share the schedule of ``health``, so no machine is checked by both."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_absence: Callable[[], None]) -> None:
+        self._on_absence = on_absence
         self.clock = time.monotonic
         self.time_of_day = time.time  # unlike ``clock``, it goes on while a laptop sleeps
         self.pictures, self.health = Schedule(10), Schedule(30)
@@ -32,15 +33,16 @@ class Refresher:
     def notice_absence(self) -> None:
         """Call this at every tick. A shell, an editor, Ctrl-Z and sleep all stop the ticks."""
         before, self._awake_at = self._awake_at, self.time_of_day()
-        for schedule in (self.pictures, self.health):
-            if self._awake_at - before > _ABSENCE_S:
-                schedule.resume(self._awake_at - before)
-            # A worker that is cancelled before its start cannot clean up after itself.
-            for cancelled in [
-                each for each in schedule.running if self._workers[each].is_cancelled
-            ]:
-                schedule.running.remove(cancelled)
-                del self._workers[cancelled]
+        if (absence_s := self._awake_at - before) > _ABSENCE_S:
+            self.pictures.resume(absence_s)
+            self.health.resume(absence_s)
+            self._on_absence()
+
+    def _drop_cancelled(self, schedule: Schedule) -> None:
+        """A worker that is cancelled before its start cannot clean up after itself."""
+        for cancelled in [each for each in schedule.running if self._workers[each].is_cancelled]:
+            schedule.running.remove(cancelled)
+            del self._workers[cancelled]
 
     def start_due(
         self,
@@ -61,6 +63,7 @@ class Refresher:
                 has_failure = not (failed | failing()).isdisjoint(begun.names)
                 schedule.end(begun, self.clock(), has_failure=has_failure)
 
+        self._drop_cancelled(schedule)
         failed = failing()
         lanes: dict[Lane, list[str]] = {"working": [], "failing": []}
         for name in names:
