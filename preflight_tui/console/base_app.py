@@ -15,12 +15,13 @@ from textual.notifications import SeverityLevel
 
 from preflight.system.terminal import suspend_job
 from preflight_tui.console import gc_scheduler, terminal
-from preflight_tui.console.interface import Options
+from preflight_tui.console.interface import Options, console
 from preflight_tui.console.key_queue import KeyQueue
 from preflight_tui.console.keys.table import keymap
 from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.panes.base import wrap
+from preflight_tui.console.panes.hints import press_clicked
 from preflight_tui.console.textual_adapter import AppAdapter
 from preflight_tui.console.theme import THEMES, adapted, save_theme, start_theme
 from preflight_tui.views.tasks.states import ascii_symbols, in_ascii
@@ -167,6 +168,9 @@ class BaseApp(AppAdapter):
             if isinstance(event, events.Key):
                 self._dismiss_toasts()
             await super().on_event(event)
+
+    def on_click(self, event: events.Click) -> None:
+        press_clicked(console(self.screen), event)
 
     def _is_on_removed(self, event: events.MouseEvent) -> bool:
         """Whether the pointer is on a widget that is gone, but stays in the layout for a frame.

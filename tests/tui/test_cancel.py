@@ -54,7 +54,7 @@ async def test_a_confirmed_cancel_reaches_the_engine(
 async def test_dialog_lists_requests_in_flight(console: Opener) -> None:
     async with console(scene_lines("wire"), keys=("c",)) as ui:
         await ui.sees(
-            "request check (id 18) awaiting a response", "target  run_command (id 13) awaiting"
+            "request check (id 18) awaiting a response", "machine run_command (id 13) awaiting"
         )
 
 
@@ -270,7 +270,7 @@ async def test_dialog_ignores_idle_plugins(console: Opener) -> None:
     scene.begin("web-002", 6)
     async with console(scene.lines) as ui:
         await ui.press("C")
-        await ui.sees("1 task is running.", "Processes on the target are stopped at once.")
+        await ui.sees("1 task is running.", "Processes on the machine are stopped at once.")
 
 
 async def test_unconfirmed_kill_is_not_shown_as_stopped(

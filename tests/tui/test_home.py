@@ -271,3 +271,19 @@ async def test_a_playbook_with_targets_runs_only_on_those():
         await ui.press("y", "t", *"far", "enter", "c")
         await ui.sees("None of the selected machines")
     assert started == [["apply", "site.yml", "-t", "here"]]
+
+
+async def test_a_playbook_lists_its_own_tasks_and_their_steps_on_request():
+    Path("actions/greet").mkdir(parents=True)
+    Path("actions/greet/action.yml").write_text(
+        "tasks: [{name: Wave, shell: {cmd: echo}}, {name: Bow, shell: {cmd: echo}}]"
+    )
+    Path("site.yml").write_text(PLAYBOOK + "  - {name: Greet, uses: greet}\n" * 2)
+    async with open_app(ConsoleApp(), (100, 50)) as ui:
+        await ui.press("2")
+        await ui.sees("1  one", "2  Greet", "3  Greet")
+        assert "Bow" not in ui.text
+        await ui.click("shows its steps")
+        assert ui.text.count("Bow") == 2
+        await ui.press("-")
+        assert "Bow" not in ui.text

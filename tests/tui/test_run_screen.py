@@ -91,7 +91,11 @@ async def test_check_shows_pending_changes_and_the_review_key(console: Opener) -
         scene.end(target, 1, "changed" if target == "pc-1" else "ok")
         scene.close(target)
     async with console(scene.lines, size=(80, 24)) as ui:
-        await ui.sees("✓  ∆   1 would change", "✓  ✓   up to date")
+        await ui.sees(
+            "name         hours         status",
+            "✓            ∆             1 would change",
+            "✓            ✓             up to date",
+        )
         assert "V review" not in ui.text
         before = len(scene.lines)
         scene.finish(ok=2)

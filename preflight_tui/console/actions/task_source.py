@@ -11,7 +11,7 @@ from textual.app import App
 from preflight.events import TaskSource
 from preflight_tui.console.external import run_program, split_command
 from preflight_tui.console.interface import Console
-from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import ParamsDialog
 from preflight_tui.views.run_screens.detail import cell_title
 from preflight_tui.views.run_screens.task_params import format_location, param_lines, source_of
@@ -35,8 +35,8 @@ def show(app: Console) -> None:
     started = app.bridge.reader((grid.rows[row].target, grid.columns[column].key)).started()
     warning = source_warning(app, source) if source is not None else ""
     lines = param_lines(app.store, column, started, warning)
-    hint = f"{key_name('task.edit_here', app.key_overrides)} edit" if source is not None else ""
-    app.push_screen(ParamsDialog(cell_title(app.store, row, column), lines, indent=11, hint=hint))
+    hints = [key_hint(app, "task.edit_here", "edit")] if source is not None else []
+    app.push_screen(ParamsDialog(cell_title(app.store, row, column), lines, indent=11, hints=hints))
 
 
 def open_editor(app: App[int], source: TaskSource) -> bool:

@@ -20,7 +20,7 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views.status import fleet
 from preflight_tui.views.store import Changes
-from preflight_tui.views.text.parts import Item, Parts
+from preflight_tui.views.text.parts import Item, Parts, clickable
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import pluralize
 
@@ -120,7 +120,7 @@ class HomeScreen(BaseScreen):
         if waiting := next(iter(home.overview.waiting.values()), None):
             key = self.key("home.last_run")
             text = f" A rollout {fleet.describe_wait(waiting)}: {key} opens it "
-            notes.append(Item([(text, "hit-now")]))
+            notes.append(Item([clickable(text, "hit-now", "home.last_run")]))
         elif live := sum(not (each and each.health_only) for each in started):  # often home's own
             notes.append(Item([(f"◕ {pluralize(live, 'live run')}", "applying")], 1))
         if home.overview.targets and home.overview.exists and not home.jobs.activities:

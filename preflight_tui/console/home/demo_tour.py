@@ -16,7 +16,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Literal, TypeAlias
+from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from preflight.errors import ConfigError
 from preflight.history.past_runs import demo_fleet_folder
@@ -28,7 +28,10 @@ from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.demo import fleet
 from preflight_tui.demo.launcher import Player
-from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.parts import Parts, clickable
+
+if TYPE_CHECKING:
+    from preflight_tui.console.home.wall import WallScreen
 
 _Step: TypeAlias = Literal["download", "restart", "health", "rollout", "done"]
 
@@ -42,6 +45,7 @@ _SLOW_KIOSK, _BLACK_KIOSK = "lobby-1", _EXHIBIT_KIOSKS[0]
 _GO_HOME = "{screen.home} leads home."
 _TARGETS = "{home.targets} opens the machines."
 _PLAYBOOKS = "{home.playbooks} opens the playbooks."
+_CLEAR = "{nav.back} clears a filter or the marks."
 _END = "The exhibit is open. For your own kiosks, quit and run preflight init"
 _PANES = {
     "run": "Each row is a kiosk that gets the film. {screen.output} shows the output.",
@@ -52,8 +56,8 @@ _PANES = {
 }
 _ON_WALL: dict[_Step, str] = {
     "download": "One screen went black, so the rollout stopped. {wall.back} shows why.",
-    "restart": f"{_BLACK_KIOSK} is still black. {{wall.menu}} on it, then {{home.restart_app}}, "
-    "restarts its player.",
+    "restart": f"{_BLACK_KIOSK} is still black. {{wall.menu}} on it, then "
+    "{wall.menu home.restart_app}, restarts its player.",
     "health": "The player runs again. Its health checks come next.",
     "rollout": f"The picture is back on {_BLACK_KIOSK}. {{wall.back}} leads on to the others.",
     "done": "The rollout has reached the last screens.",
@@ -73,14 +77,18 @@ class Tour:
         part, text = self._tip()
         line: Parts = [(f" Tour {part}/3 ", "hit-now"), (" ", "")]
         for index, piece in enumerate(re.split(r"\{(.+?)\}", text)):
-            is_key = index % 2 == 1
-            line.append(
-                (key_name(piece, self._app.key_overrides), "key") if is_key else (piece, "")
-            )
+            if index % 2:
+                keys = piece.split()
+                line.append(clickable(key_name(keys[-1], self._app.key_overrides), "key", *keys))
+            else:
+                line.append((piece, ""))
         return line
 
     def _tip(self) -> tuple[int, str]:
-        """Return the part of the tour, and a text in which ``{ID}`` stands for a key."""
+        """Return the part of the tour, and a text in which ``{ID}`` stands for a key.
+
+        ``{MENU ID}`` is a key in a menu, which a click has to open first.
+        """
         app, run = self._app, self._app.store.grid.run
         screens = [screen for screen in app.screen_stack if isinstance(screen, BaseScreen)]
         if not self.has_rolled_out:
@@ -93,17 +101,31 @@ class Tour:
         part = 1 if step == "download" else 3
         if step == "done" and not app.active:
             return part, _END
-        if _is_on_wall(self._home):
-            return part, _ON_WALL[step]
+        if (wall := _open_wall(self._home)) is not None:
+            return part, self._on_wall(wall, step)
         if screens and isinstance(screens[-1], HomeScreen):
             if app.active:
                 return 2 if playbook == _FILMS else part, "{home.last_run} returns to the run."
+            if self._is_narrowed:
+                way = _CLEAR if tab == "targets" else _TARGETS
+                return part, f"The tour needs all kiosks. {way}"
             return _at_home(screens[-1], step)
         if playbook == _EXHIBIT and not app.store.is_check:
             return part, self._rolling_out(tab)
         if playbook == _EXHIBIT and step == "rollout":
             return part, self._reviewing(tab)
         return part, f"The tour goes on at home. {_GO_HOME}"
+
+    @property
+    def _is_narrowed(self) -> bool:
+        """Whether home's keys act on only some of the kiosks."""
+        return len(self._home.chosen_names()) < len(self._home.overview.targets)
+
+    def _on_wall(self, wall: WallScreen, step: _Step) -> str:
+        if step == "restart" and wall.selected != _BLACK_KIOSK:
+            way = "{wall.back} leaves the wall." if self._is_narrowed else "Select it."
+            return f"{_BLACK_KIOSK} is still black. {way}"
+        return _ON_WALL[step]
 
     def _downloading(self, tab: str) -> str:
         app, grid = self._app, self._app.store.grid
@@ -113,6 +135,8 @@ class Tour:
         slow = grid.locate(_SLOW_KIOSK)[0]
         if slow >= 0 and grid.running(slow):
             action = "{run.cancel} cancels its download." if app.cursor[0] == slow else "Select it."
+            if app.marked and app.marked != {_SLOW_KIOSK}:  # a cancel acts on the marks
+                action = _CLEAR
             return f"{_SLOW_KIOSK} is on a slow line. {action}"
         if not app.over:
             return "The other kiosks go on."
@@ -127,7 +151,7 @@ class Tour:
             return f"Nothing differs here. {_GO_HOME}"
         if tab != "review":
             return "A check changes nothing. {screen.review} shows what an apply would do."
-        return "Nothing has changed yet. {review.all} selects all, then {review.apply} applies."
+        return "Nothing has changed yet. {review.all} selects all or none, {review.apply} applies."
 
     def _rolling_out(self, tab: str) -> str:
         if not self._app.over:
@@ -136,7 +160,7 @@ class Tour:
             return f"No wave has failed. {_GO_HOME}"
         if tab != "waves":
             return "The rollout stopped by itself. {screen.waves} shows where and why."
-        return "Its screen check failed, so no other kiosk changed. {screen.home} shows its log."
+        return f"A screen check failed, so no other kiosk changed. {_GO_HOME}"
 
     def _next_step(self) -> _Step:
         """Return what the exhibit needs next."""
@@ -159,6 +183,10 @@ class Tour:
 
 def _at_home(screen: HomeScreen, step: _Step) -> tuple[int, str]:
     if step == "download" and screen.TAB == "targets":
+        if (screen.home.folder / "kiosks" / _BLACK_KIOSK / fleet.NEW_FILM).exists():
+            return 2, f"Some kiosks still lack the film. {_PLAYBOOKS}"
+        if screen.selected != _BLACK_KIOSK:
+            return 1, f"Select {_BLACK_KIOSK}: its log says why it went black."
         return 1, f"The log says that the film is missing. {_PLAYBOOKS}"
     if step == "download":
         way = _way_to(screen, _FILMS) or "{home.apply} applies it."
@@ -173,10 +201,10 @@ def _at_home(screen: HomeScreen, step: _Step) -> tuple[int, str]:
     return 3, f"Now the rollout can go on. {way}"
 
 
-def _is_on_wall(home: Session) -> bool:
+def _open_wall(home: Session) -> WallScreen | None:
     from preflight_tui.console.home.wall import WallScreen  # slow import
 
-    return any(isinstance(screen, WallScreen) for screen in home.app.screen_stack)
+    return next((each for each in home.app.screen_stack if isinstance(each, WallScreen)), None)
 
 
 async def _until(condition: Callable[[], bool], limit_s: float | None) -> None:
@@ -215,7 +243,7 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
             home.app.show_run(run)
             return
         home.app.push_screen(WallScreen(home, names))
-        await _until(lambda: bool(home.shots) or not _is_on_wall(home), _CAPTURE_S)
+        await _until(lambda: bool(home.shots) or _open_wall(home) is None, _CAPTURE_S)
         listing = home.jobs.run_command(["plugin", "list"])  # so that validation knows their params
         await asyncio.gather(listing, asyncio.sleep(_FIRST_LOOK_S))
         home.jobs.describe("demo", "rolling out a new exhibit")
@@ -227,7 +255,7 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
 
     async def go_on(folder: Path, names: list[str]) -> None:
         """Explain the halt once the wall is closed, and set the scene for the other parts."""
-        await _until(lambda: not _is_on_wall(home), None)
+        await _until(lambda: _open_wall(home) is None, None)
         with suppress(OSError):  # the next run reports a disk that is full
             fleet.unplug_projectors(folder)
         if home.is_visible:

@@ -13,7 +13,7 @@ from preflight_tui.console.home.target_tools import TOOLS
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.views.status.recent_runs import recent_commands
 from preflight_tui.views.status.target_facts import cause_lines, detail_lines
-from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.parts import Parts, clickable, label
 
 _LABELS = {
     "home.log": "log",
@@ -26,9 +26,9 @@ _STOPPED = "'preflight-app start "  # the launcher's advice for a stopped app
 
 
 def with_remedies(
-    lines: list[Parts], home: Session, status: TargetStatus, prefix: str = ""
+    lines: list[Parts], home: Session, status: TargetStatus, opener: str = ""
 ) -> list[Parts]:
-    """Name the keys to try below an unhealthy target's errors, each after ``prefix``."""
+    """Name the keys to try below an unhealthy target's errors, each after the key ``opener``."""
     has_no_app = status.has_current_apps and status.apps is not None and not status.apps.apps
     if has_no_app or condition_of(status) not in (Condition.UNHEALTHY, Condition.APP_DOWN):
         return lines
@@ -37,8 +37,10 @@ def with_remedies(
     keys: Parts = []
     for name in ("home.log", "home.start_app" if is_stopped else "home.restart_app"):
         is_in_list = name == "home.log" and not home.choices.marked
-        key = ("" if is_in_list else prefix) + key_name(name, home.app.key_overrides)
-        keys += [("  " if keys else "", ""), (key, "key"), (f" {_LABELS[name]}", "")]
+        ids = [opener, name] if opener and not is_in_list else [name]
+        key = " ".join(key_name(each, home.app.key_overrides) for each in ids)
+        keys += [("  " if keys else "", "")]
+        keys += [clickable(key, "key", *ids), clickable(f" {_LABELS[name]}", "", *ids)]
     end = len(cause_lines(status, home.now()))
     return [*lines[:end], label("try", keys), *lines[end:]]
 

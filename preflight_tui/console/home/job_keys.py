@@ -7,7 +7,8 @@ from collections.abc import Callable, Mapping, Sequence
 from textual import events
 
 from preflight_tui.console.home.session import Session
-from preflight_tui.console.keys.table import Key, by_id, key_name, keys_of
+from preflight_tui.console.keys.table import Key, by_id, keys_of
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import TextDialog
 from preflight_tui.views.text.parts import Parts
 
@@ -31,9 +32,8 @@ class JobsDialog(TextDialog):
         indent: int = 0,
     ) -> None:
         self._home, self._names, self._jobs = home, names, jobs
-        overrides = home.app.key_overrides
-        keys = (f"{key_name(name, overrides)} {text}" for name, (text, _) in jobs.items() if text)
-        super().__init__(title, lines, indent=indent, hint=" · ".join(keys))
+        hints = [key_hint(home.app, name, text) for name, (text, _) in jobs.items() if text]
+        super().__init__(title, lines, indent=indent, hints=hints)
 
     def hints(self) -> list[Key]:
         return [*map(by_id, self._jobs), *super().hints()]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import ClassVar
 
 from preflight.errors import ConfigError
@@ -42,6 +42,7 @@ class PlaybooksScreen(HomeScreen):
     }
 
     _is_asking_for_variables = False
+    _shows_steps = False
 
     @property
     def _report(self) -> Report:
@@ -73,8 +74,8 @@ class PlaybooksScreen(HomeScreen):
         """Show the choices for the selected playbook, its problems and its tasks."""
         self.detail.frame(self.home.playbook_label(self.selected) if self.selected else "")
         if not self.selected:
-            new = f"{self.key('home.new_playbook')} creates a playbook."
-            self.detail.show([[(f"No YAML file in this project has a tasks list. {new}", "muted")]])
+            new = self.detail.hint("home.new_playbook", "creates a playbook.", "muted")
+            self.detail.show([[("No YAML file in this project has a tasks list. ", "muted"), new]])
             return
         report, choices = self._report, self.home.choices
         if self._is_asking_for_variables and report.variables:
@@ -94,9 +95,21 @@ class PlaybooksScreen(HomeScreen):
             *finding_lines(report.errors, "error"),
             *finding_lines(report.warnings, "warning"),
         ]
-        for number, task in enumerate(report.tasks, 1):
-            lines.append([(f"{number:>3}  ", "muted"), (plain(task), "")])
-        self.detail.show(lines)
+        self.detail.show([*lines, *self._task_lines(report)])
+
+    def _task_lines(self, report: Report) -> Iterator[Parts]:
+        key, verb = ("home.fold", "hides") if self._shows_steps else ("home.unfold", "shows")
+        hint = [("  ", ""), self.detail.hint(key, f"{verb} its steps", "muted")]
+        for index, task in enumerate(report.tasks):
+            steps = report.steps.get(index, [])
+            yield [(f"{index + 1:>3}  ", "muted"), (plain(task), ""), *(hint if steps else [])]
+            if self._shows_steps:
+                yield from ([(f"       {plain(step)}", "muted")] for step in steps)
+
+    def action_steps(self, shown: bool) -> None:
+        """Show or hide the steps of all actions."""
+        self._shows_steps = shown
+        self.show_detail()
 
     def on_list_pane_opened(self) -> None:
         """Offer the three ways to run the selected playbook."""

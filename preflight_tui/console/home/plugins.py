@@ -19,7 +19,7 @@ from preflight_tui.views.plugins.processes import STATE_LABELS, SYMBOLS, PluginS
 from preflight_tui.views.plugins.schema_fields import fields_of
 from preflight_tui.views.status.fleet import format_age
 from preflight_tui.views.text.cells import aligned, fit_width
-from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.parts import Parts, clickable, label
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
 if TYPE_CHECKING:
@@ -142,7 +142,7 @@ class ProjectPluginsScreen(HomeScreen):
             lines += [[], [(one_line(plugin.problem), "")]]
         elif state == "discovered":
             hint = f"Press {self.key('plugin.inspect')} to start it and read its handshake."
-            lines += [[], [(hint, "muted")]]
+            lines += [[], [clickable(hint, "muted", "plugin.inspect")]]
         self.detail.show(lines)
 
     def _handshake_lines(self, plugin: DiscoveredPlugin, known: Descriptor) -> list[Parts]:

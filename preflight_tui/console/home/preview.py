@@ -113,13 +113,13 @@ class Preview(Horizontal):
         """Return the ID of the run on a line of the history."""
         return self._runs[line].run_id if line < len(self._runs) else ""
 
-    def show_message(self, message: str, height: int) -> None:
+    def show_message(self, message: Parts, height: int) -> None:
         """Show a message in place of a target."""
         self._status = self._read_for = None
         self._history.display = self._picture.display = False
         self._set_height(max(height, _BORDERS + 1))
         self._detail.frame("")
-        self._detail.show([[(message, "muted")]])
+        self._detail.show([message])
 
     def _set_height(self, height: int) -> None:
         if self.styles.height is None or self.styles.height.value != height:
@@ -152,7 +152,7 @@ class Preview(Horizontal):
         causes = cause_lines(status, now)
         needed = _height(causes, width) + _BORDERS
         height = min(max(room.preview_height, needed), room.max_height)
-        causes = with_remedies(causes, home, status, f"{self._detail.key(opener)} ")
+        causes = with_remedies(causes, home, status, opener)
         facts, diffs = fact_lines(status, now), _diffs(status, self._extras)
         free = height - _BORDERS - _height([*causes, *facts, *diffs], width)
         log = home.logs.get(status.host.name, []) if status.has_current_apps else []

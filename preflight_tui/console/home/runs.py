@@ -44,10 +44,8 @@ class ProjectRunsScreen(HomeScreen):
     def show_list(self) -> None:
         home, query = self.home, self.home.choices.runs_query
         runs = sorted(without_follow_ups(home.overview.runs), key=lambda known: not known.is_live)
-        count, empty = (
-            str(len(runs)),
-            f"No runs yet. Press {self.key('home.playbooks')} to start one.",
-        )
+        count, hint = str(len(runs)), self.list_pane.hint
+        empty = [("No runs yet. Press ", "muted"), hint("home.playbooks", "to start one.", "muted")]
         names = self._matching_names(query) if query else set[str]()
         if query:
             is_machine = any(status.host.name == query for status in home.overview.targets)
@@ -57,12 +55,12 @@ class ProjectRunsScreen(HomeScreen):
                 if _ran_on(known, names) or (not is_machine and _ran_playbook(known, query))
             ]
             count = f"{len(runs)} of {count}: {plain(query)}"
-            empty = f"No run matches. {self.key('nav.back')} clears the filter."
+            empty = [("No run matches. ", "muted"), hint("nav.back", "clears the filter.", "muted")]
         zone, width = home.app.options.zone, home.app.size.width
         self.list_pane.frame(f"Runs ({count})")
         self.set_rows(
             [str(known.run.folder) for known in runs],
-            run_table(runs, width, zone, first=names) if runs else [[(empty, "muted")]],
+            run_table(runs, width, zone, first=names) if runs else [empty],
         )
 
     def _matching_names(self, query: str) -> set[str]:

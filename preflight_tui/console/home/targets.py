@@ -131,10 +131,10 @@ class TargetsScreen(HomeScreen):
             room = Room(home.app.size.width, height, spare)
             self.preview.show(home, self.as_shown(status), room)
             return
-        message = f"The inventory has no hosts. {self.key('home.add')} adds a machine."
+        reason, key, text = "The inventory has no hosts. ", "home.add", "adds a machine."
         if self.home.overview.targets:
-            message = f"No machine matches. {self.key('nav.back')} clears the filter."
-        self.preview.show_message(message, spare)
+            reason, key, text = "No machine matches. ", "nav.back", "clears the filter."
+        self.preview.show_message([(reason, "muted"), self.detail.hint(key, text, "muted")], spare)
 
     def on_list_pane_opened(self, message: ListPane.Opened) -> None:
         """Show the selected target's variables, facts and history, or one of its runs."""

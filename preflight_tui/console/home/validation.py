@@ -11,6 +11,7 @@ import os
 import sys
 from collections.abc import Iterable
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -21,6 +22,9 @@ from preflight.warnings import NamedWarning
 from preflight.warnings.names import with_name
 from preflight_tui.views.status.fleet import masked_leaves
 from preflight_tui.views.text.console_advice import for_console
+
+if TYPE_CHECKING:
+    from preflight.project.playbook.model import TaskSpec
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -39,6 +43,8 @@ class Report(msgspec.Struct, kw_only=True):
     rollout: RolloutOptions = RolloutOptions()
     has_health: bool = False
     tasks: list[str] = []
+    steps: dict[int, list[str]] = {}
+    """The steps of the tasks that use an action, by index in ``tasks``."""
     tags: list[str] = []
     variables: dict[str, str] = {}
     """The values as they are displayed, by dotted name."""
@@ -60,7 +66,7 @@ async def validate(variables: dict[str, list[str]], executable_folder: Path) -> 
     if code:
         failure = Finding("validation stopped unexpectedly: run preflight validate to see why")
         return {path: Report(errors=[failure]) for path in variables}
-    return msgspec.convert(json.loads(output), dict[str, Report])
+    return msgspec.convert(json.loads(output), dict[str, Report], str_keys=True)
 
 
 def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Report:
@@ -86,13 +92,15 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
             warnings = [] if errors else prepared.warning_policy.sift(all_warnings(prepared))
         except ConfigError as exc:
             errors = exc.problems
+        tasks, steps = _own_tasks(prepared.playbook.main_tasks)
         has_targets = prepared.plans and any(file.targets for file in prepared.playbook.files)
         return Report(
             name=prepared.playbook.name,
             targets=[plan.host.name for plan in prepared.plans] if has_targets else None,
             rollout=prepared.playbook.rollout,
             has_health=prepared.playbook.has_health,
-            tasks=[task.name for task in prepared.playbook.main_tasks],
+            tasks=tasks,
+            steps=steps,
             tags=sorted({tag for task in prepared.playbook.tasks for tag in task.tags}),
             variables=_variables([plan.vars for plan in prepared.plans], prepared.playbook.vars),
             errors=findings(errors),
@@ -100,6 +108,18 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
         )
     except (ConfigError, PreflightError, OSError) as exc:
         return Report(errors=[Finding(str(exc))])
+
+
+def _own_tasks(expanded: list[TaskSpec]) -> tuple[list[str], dict[int, list[str]]]:
+    """Return the names of the tasks as the playbook lists them, and the steps of its actions."""
+    names: dict[str, str] = {}
+    steps: dict[int, list[str]] = {}
+    for task in expanded:
+        own, *inner = reversed([task, *task.actions])
+        names[own.key] = own.name
+        if inner:
+            steps.setdefault(len(names) - 1, []).append(": ".join(each.name for each in inner))
+    return list(names.values()), steps
 
 
 def _variables(scopes: list[dict[str, object]], own: dict[str, object]) -> dict[str, str]:

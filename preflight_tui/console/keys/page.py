@@ -25,7 +25,7 @@ A job on a machine has the same key wherever it is offered: `l` reads a log, `!`
 `S` opens a shell, and `E` edits. On the wall, where `l` moves right, the log is in the menu.
 
 A key that changes a machine or stops a run asks you to confirm, which `y` does. You can
-also click the tabs and the keys in the footer. In the tables, a place in brackets, such as
+also click the tabs and the hints of keys. In the tables, a place in brackets, such as
 (review), says where a key works. The id lets you [change the key](#change-a-key).
 """
 

@@ -291,6 +291,8 @@ TABLE: tuple[Key, ...] = (
     Key("home.shell", "S", "shell", "open an SSH shell", "targets wall"),
     Key("home.actions", "m", "actions", "list what can be done with the selection", "targets"),
     Key("home.new_playbook", "N", "new_playbook", "create a playbook", "playbooks"),
+    Key("home.unfold", "plus,equals_sign", "steps(True)", "show the steps of actions", "playbooks"),
+    Key("home.fold", "minus", "steps(False)", "hide the steps of actions", "playbooks"),
     Key("home.choose_targets", "t", "choose_targets", "choose machines and groups", "playbooks"),
     Key("home.choose_tags", "T", "choose_tags", "choose tags", "playbooks"),
     Key(
@@ -531,9 +533,16 @@ def keys_of(name: str, overrides: Mapping[str, str]) -> list[str]:
     return [key for key in overrides.get(name, _BY_ID[name].keys).split(",") if key]
 
 
+def first_key(name: str, overrides: Mapping[str, str]) -> str:
+    """Return the key that hints name for an action ID. A text field's enter and tab are fixed."""
+    if name in ("enter", "tab"):
+        return name
+    return (keys_of(name, overrides) or keys_of("palette", overrides) or ["colon"])[0]
+
+
 def key_name(name: str, overrides: Mapping[str, str]) -> str:
     """Return the display name of an action's first key, or of the palette key if it is unbound."""
-    return names(overrides.get(name, _BY_ID[name].keys) or overrides.get("palette") or "colon")[0]
+    return names(first_key(name, overrides))[0]
 
 
 def bar_name(key: Key, overrides: Mapping[str, str]) -> str:

@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Self
 
 from rich.cells import cell_len, set_cell_size
 from rich.segment import Segment
 from rich.style import Style
-from textual.content import Content
 from textual.geometry import Region
 from textual.strip import Strip
 from textual.widget import Widget
 
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.panes.hints import border_label, key_hint, split_style
 from preflight_tui.console.theme import paint_style
 from preflight_tui.views.tasks.states import ascii_symbols
 from preflight_tui.views.text.cells import fit_width
@@ -41,7 +41,7 @@ class Pane(Widget):
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self._border_labels: dict[str, str] = {}
+        self._border_labels: dict[str, Parts] = {}
         self._label_region: Region | None = None
         self._named_styles: dict[str, Style] = {}
         self._ascii: bool | None = None
@@ -60,9 +60,12 @@ class Pane(Widget):
         """Return a named style on this widget's background."""
         style = self._named_styles.get(name)
         if style is None:
+            plain_name, meta = split_style(name)
             base = self.visual_style.rich_style
             variables = console(self).theme_variables
-            style = Style(bgcolor=base.bgcolor) + paint_style(name, variables)
+            style = Style(bgcolor=base.bgcolor) + paint_style(plain_name, variables)
+            if meta:
+                style += Style.from_meta(meta)
             self._named_styles[name] = style
         return style
 
@@ -88,6 +91,10 @@ class Pane(Widget):
     def key(self, name: str) -> str:
         """Return the display name of the key bound to an action ID."""
         return key_name(name, console(self).key_overrides)
+
+    def hint(self, key: str, text: str, style: str = "") -> Part:
+        """Return a key's name and ``text``, on which a click presses the key."""
+        return key_hint(console(self), key, text, style)
 
     def displayable(self, text: str) -> str:
         """Return ``text`` with its symbols replaced if in ASCII mode."""
@@ -136,15 +143,17 @@ class Pane(Widget):
         """The width available for the border title."""
         return self.outer_size.width - 6
 
-    def frame(self, title: str, subtitle: str = "") -> None:
+    def frame(self, title: str, subtitle: str = "", hints: Sequence[Part] = ()) -> None:
         """Set the border title and subtitle, repainting only the border line that changed."""
-        labels = (("border_title", title, -1), ("border_subtitle", subtitle, self.size.height))
-        for name, text, row in labels:
-            if self._border_labels.get(name, "") != text:
-                self._border_labels[name] = text
+        top, bottom = [(title, "")], [(subtitle, ""), *hints]
+        labels = (("border_title", top, -1), ("border_subtitle", bottom, self.size.height))
+        for name, parts, row in labels:
+            if self._border_labels.get(name, [("", "")]) != parts:
+                self._border_labels[name] = parts
                 # The border and padding begin two cells to the left of the content.
                 self._label_region = Region(-2, row, self.size.width + 3, 1)
-                setattr(self, name, Content(self.displayable(text)))
+                shown = [(self.displayable(text), style) for text, style in parts]
+                setattr(self, name, border_label(shown, self.displayable(" · ")))
                 self._label_region = None
 
     def refresh(

@@ -12,7 +12,7 @@ from textual.strip import Strip
 
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.base import Pane, wrap
-from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.parts import Part, Parts
 
 _CHECKBOX_COLUMNS = range(2, 5)  # after the selection marker
 _LABEL_MARGIN = 6  # the cells of a border that its label cannot use
@@ -75,7 +75,7 @@ class ListPane(Pane, can_focus=True):
         self._painted: list[tuple[int, Parts]] = []
         self._painted_size = Size(0, 0)
         self._top = 0
-        self._labels = ("", "")
+        self._labels: tuple[str, str, Sequence[Part]] = ("", "", ())
 
     @property
     def lines(self) -> Sequence[Parts]:
@@ -106,21 +106,22 @@ class ListPane(Pane, can_focus=True):
         if grows:
             self.refresh(layout=True)
 
-    def frame(self, title: str, subtitle: str = "") -> None:
+    def frame(self, title: str, subtitle: str = "", hints: Sequence[Part] = ()) -> None:
         """Set the border labels. The subtitle also counts the lines above and below the view."""
-        self._labels = (title, subtitle)
+        self._labels = (title, subtitle, hints)
         self._update_border()
 
     def _update_border(self) -> None:
-        title, subtitle = self._labels
+        title, subtitle, hints = self._labels
         available = max(0, self.size.height - self._header_rows)
         below = self.content_height - self._header_rows - self._top - available
         up = f"↑ {self._top} more" if self._top > 0 and self.size.height else ""
         down = f"↓ {below} more" if below > 0 and self.size.height else ""
-        if len(_joined(up, down, subtitle)) <= self.outer_size.width - _LABEL_MARGIN:
-            super().frame(title, _joined(up, down, subtitle))
-        else:  # the end of a subtitle often names a key
-            super().frame(_joined(title, up), _joined(down, subtitle))
+        whole = _joined(up, down, subtitle, *(text for text, _ in hints))
+        if len(whole) <= self.outer_size.width - _LABEL_MARGIN:
+            super().frame(title, _joined(up, down, subtitle), hints)
+        else:  # keep room for the hints
+            super().frame(_joined(title, up), _joined(down, subtitle), hints)
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         """Return the height at ``width``, for ``height: auto``."""

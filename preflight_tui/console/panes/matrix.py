@@ -62,6 +62,7 @@ _STATUS_CELLS = 52  # kept for the status text, or half of a narrow pane
 _MIN_SYMBOL_CELLS = 10
 _MAX_PADDED_CELLS = 72  # padding beyond this would push the status too far from the name
 _NAMED_STEPS = range(16, 7, -1)  # the widths of cells under their task's name
+_MIN_NAMED_WIDTH = 78  # in a narrower pane, names would cut off the cause of a failure
 _RULER_STEP = 5  # narrow cells have a number above every fifth
 _NAMED_PROBLEMS = 3  # of those above the visible rows, and of those below
 _MIN_NAME_CELLS = len("machine")  # the heading
@@ -88,7 +89,9 @@ def allocate_widths(
     """
     name = max(_MIN_NAME_CELLS, min(longest, _NAME_CELLS))
     available = max(_MIN_SYMBOL_CELLS, width - name - _GAP_CELLS - min(_STATUS_CELLS, width // 2))
-    named = _NAMED_STEPS if has_names and width >= 2 * _STATUS_CELLS else ()
+    # A lone task, such as a script, needs the room for its output more than for a heading.
+    least_width = _MIN_NAMED_WIDTH if columns > 1 else 2 * _STATUS_CELLS
+    named = _NAMED_STEPS if has_names and width >= least_width else ()
     step = _widest_step((*named, 3, 2), columns, min(available, _MAX_PADDED_CELLS))
     shown = max(0, min(columns, available // step))
     first = max(0, min(left, columns - shown))
@@ -444,10 +447,11 @@ class Matrix(Pane, can_focus=True):
         count = len(self.order)
         lines = range(self._top, min(count, self._top + self._rows))
         title = _title(self.store, count, self.filter_text)
-        self.frame(title, self._subtitle(lines))
+        hints = [self.hint("run.next_failure", "next")] if self._problems else []
+        self.frame(title, self._subtitle(lines), hints)
 
     def _subtitle(self, lines: range) -> str:
-        """Return the visible range, the number of problems and their key."""
+        """Return the visible range and the number of problems."""
         layout, cells, count = self._widths, len(self.store.outline.cells), len(self.order)
         labels = [f"{len(self.marked)} marked"] if self.marked else []
         if 0 < len(lines) < count:  # empty before the first paint
@@ -455,7 +459,7 @@ class Matrix(Pane, can_focus=True):
         if layout.columns < cells:
             labels.append(f"tasks {layout.first + 1}-{layout.first + layout.columns} of {cells}")
         if problems := len(self._problems):
-            labels += [pluralize(problems, "problem"), f"{self.key('run.next_failure')} next"]
+            labels.append(pluralize(problems, "problem"))
         running = _count(self.store, self.order, RUNNING)
         return " · ".join(labels) or (f"{running} running" if running else "")
 

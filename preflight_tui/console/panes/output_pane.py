@@ -27,6 +27,7 @@ from preflight_tui.console.panes.output_line import (
 from preflight_tui.console.panes.viewport import Viewport
 from preflight_tui.views.logs.log import Lines, LogReader
 from preflight_tui.views.logs.search import Filter, Search
+from preflight_tui.views.text.parts import clickable
 from preflight_tui.views.text.sanitize import plain, plain_output
 
 _MAX_CACHED_LINES = 512
@@ -153,8 +154,8 @@ class OutputPane(Pane, can_focus=True):
         follow = self.viewport.follow
         if (below := self._length - self.viewport.last - 1) > 0 and not follow:
             parts.append(f"{below} below")
-        parts.append("FOLLOW" if follow else f"paused, {self.key('log.follow')} follows")
-        self.frame(self.subject, " · ".join(parts))
+        paused = clickable(f"paused, {self.key('log.follow')} follows", "", "log.follow")
+        self.frame(self.subject, " · ".join(parts), [("FOLLOW", "") if follow else paused])
 
     def action_vertical(self, direction: int) -> None:
         """Go a line up or down."""

@@ -62,6 +62,6 @@ class CapabilitiesScreen(ConsoleScreen):
         details = self.query_one("#details", ListPane)
         if name := self.query_one("#table", PluginList).plugin:
             is_cut = self.has_class("-short") and len(self.store.plugins.names) > 1
-            hint = f"{self.key('nav.next')} switches panes" if is_cut else ""
-            details.frame(capabilities.title(self.store.plugins, name), hint)
+            hints = [details.hint("nav.next", "switches panes")] if is_cut else []
+            details.frame(capabilities.title(self.store.plugins, name), hints=hints)
             details.show(capabilities.explain(self.store.plugins, name, self.size.width - _MARGINS))

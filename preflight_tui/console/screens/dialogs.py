@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import ClassVar, NamedTuple, TypeVar
 
@@ -17,12 +17,12 @@ from textual.widgets import Input, Label
 
 from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import Key, bindings, by_id, keys_of, names
+from preflight_tui.console.panes.hints import border_label
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.textual_adapter import ScreenAdapter
 from preflight_tui.views.run_screens import cancel_text
 from preflight_tui.views.store import Changes
-from preflight_tui.views.tasks.states import ascii_symbols
-from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.parts import Part, Parts
 
 _Result = TypeVar("_Result")
 _KEY_WIDTH = 3  # the least width of the column that names the keys of the answers
@@ -276,9 +276,9 @@ class CancelProgress(Dialog[None]):
         in_progress = self._is_in_progress
         box, rows = self.query_one("#box"), self.query_one("#rows", ListPane)
         box.border_title = "Cancelling" if in_progress else "Cancelled"
-        kill, close = rows.key("run.kill"), rows.key("dialog.close")
-        hint = f"{kill} kill now · {close} hide" if in_progress else f"{close} close"
-        box.border_subtitle = ascii_symbols(hint) if app.options.ascii else hint
+        kill = [rows.hint("run.kill", "kill now")] if in_progress else []
+        close = rows.hint("dialog.close", "hide" if in_progress else "close")
+        box.border_subtitle = border_label([*kill, close], rows.displayable(" · "))
         notice: Parts = [("  ", ""), *app.notice] if app.notice else []
         self.query_one("#head", ListPane).show([[*cancel_text.heading(store), *notice]])
         notes = cancel_text.notes(store)
@@ -360,15 +360,17 @@ class TextDialog(Dialog[None]):
 
     DEFAULT_CSS = """
     TextDialog { align: center middle; background: $background 50%; }
-    TextDialog ListPane { width: 90; max-width: 96%; height: 90%; border: heavy $primary;
-        padding: 0 1; }
+    TextDialog ListPane { width: 90; max-width: 96%; height: auto; max-height: 90%;
+        border: heavy $primary; padding: 0 1; }
     TextDialog ListPane:focus { border: heavy $primary; }
     """
 
-    def __init__(self, title: str, lines: list[Parts], *, indent: int = 0, hint: str = "") -> None:
+    def __init__(
+        self, title: str, lines: list[Parts], *, indent: int = 0, hints: Sequence[Part] = ()
+    ) -> None:
         super().__init__()
         self._heading = title
-        self._hint = f"{hint} · " if hint else ""
+        self._hints = hints
         self._lines = lines
         self._indent = indent
 
@@ -379,9 +381,9 @@ class TextDialog(Dialog[None]):
     def on_mount(self) -> None:
         """Show the lines."""
         pane = self.query_one(ListPane)
-        pane.frame(self._heading, f"{self._hint}{pane.key('dialog.close')} close")
+        pane.frame(self._heading, hints=[*self._hints, pane.hint("dialog.close", "close")])
         pane.focus()
-        self.call_after_refresh(pane.show, self._lines)
+        pane.show(list(self._lines))
 
 
 class ParamsDialog(TextDialog):

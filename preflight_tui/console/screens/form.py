@@ -11,7 +11,8 @@ from textual.containers import Horizontal, VerticalScroll
 from textual.widgets import Button, Input, Label
 
 from preflight_tui.console.interface import console
-from preflight_tui.console.keys.table import Key, bindings, by_id, key_name
+from preflight_tui.console.keys.table import Key, bindings, by_id
+from preflight_tui.console.panes.hints import border_label, key_hint
 from preflight_tui.console.screens.dialogs import Dialog, dialog_key
 from preflight_tui.views.text.sanitize import one_line
 
@@ -63,9 +64,9 @@ class Form(Dialog["dict[str, str]"]):
         """Create the fields and the button."""
         with VerticalScroll(id="box", can_focus=False) as box:
             box.border_title = self._heading
-            overrides = console(self).key_overrides
-            submit, close = key_name("form.submit", overrides), key_name("dialog.close", overrides)
-            box.border_subtitle = f"enter next, {submit} {self._submit.lower()}, {close} cancel"
+            keys = {"enter": "next", "form.submit": self._submit.lower(), "dialog.close": "cancel"}
+            hints = [key_hint(console(self), key, text) for key, text in keys.items()]
+            box.border_subtitle = border_label(hints, ", ")
             for name, label, hint, is_secret in self._fields:
                 value = self._values.get(name, "")
                 field = Input(value, hint, password=is_secret, id=name, compact=True)

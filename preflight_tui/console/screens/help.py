@@ -58,7 +58,7 @@ class HelpDialog(TextDialog):
     """Lists the keys of the focused pane of ``screen``, or those of all its tabs."""
 
     BINDINGS: ClassVar[list[BindingType]] = bindings("help")
-    DEFAULT_CSS = "HelpDialog #lines { max-width: 100%; height: auto; max-height: 100%; }"
+    DEFAULT_CSS = "HelpDialog #lines { max-width: 100%; max-height: 100%; }"
 
     def __init__(self, screen: object, overrides: Mapping[str, str], *, at_home: bool) -> None:
         super().__init__("Keys", [])
@@ -95,8 +95,8 @@ class HelpDialog(TextDialog):
         pane.styles.width = columns * (width + _GAP) - _GAP + _FRAME_WIDTH
         pane.show(list(self._lines))
         if self._other_sections:
-            switch = f"{pane.key('dialog.all_keys')} {'fewer' if self._shows_all else 'all'} keys"
-            pane.frame("Keys", f"{switch} · {pane.key('dialog.close')} close")
+            switch = pane.hint("dialog.all_keys", "fewer keys" if self._shows_all else "all keys")
+            pane.frame("Keys", hints=[switch, pane.hint("dialog.close", "close")])
 
     def _section(self, title: str, keys: Iterable[Key]) -> Section:
         listed = (key for key in keys if key.id not in _SYNONYMS or key.id in self._overrides)

@@ -24,7 +24,6 @@ from preflight_tui.views.store import Changes
 from preflight_tui.views.text.cells import cell_width, fit_width
 from preflight_tui.views.text.parts import Parts, text_of
 
-_NOT_STARTED_HINT = "Plugins start on first use. {} starts it now."
 _MAX_GROUPS = 8  # per plugin, worst state first
 _MAX_PATH_HEIGHT = 8  # including the border
 
@@ -100,7 +99,8 @@ class PluginsScreen(ConsoleScreen):
                 lines.append([])
             lines += group_lines(group, zone=self.console_app.options.zone)
             if group[0].state == "discovered" and self.console_app.active:
-                lines.append([(_NOT_STARTED_HINT.format(details.key("plugin.inspect")), "muted")])
+                start = details.hint("plugin.inspect", "starts it now.", "muted")
+                lines.append([("Plugins start on first use. ", "muted"), start])
         if others := sum(map(len, groups[_MAX_GROUPS:])):
             lines += [[], [(f"and on {others} more machines", "muted")]]
         details.frame(name)

@@ -107,8 +107,8 @@ class ReviewScreen(ConsoleScreen):
         )
         only = names[target_list.selected] if names and target_list.has_focus else ""
         has_no_diff = entry is not None and entry.groups[0].has_no_diff
-        more = f"{diff_pane.key('task.given')} params" if has_no_diff else ""
-        diff_pane.frame(f"Diff on {plain(only)}" if only else "Diff", more)
+        more = [diff_pane.hint("task.given", "params")] if has_no_diff else []
+        diff_pane.frame(f"Diff on {plain(only)}" if only else "Diff", hints=more)
         if (entry, only) != self._diff_cache[:2]:  # the diff does not depend on the checkboxes
             lines = reviewing.detail(entry, self.store.comparer, only) if entry else []
             self._diff_cache = entry, only, lines

@@ -72,7 +72,10 @@ class RunsScreen(ConsoleScreen):
 
     def show_body(self, changes: Changes | None) -> None:
         pane = self.query_one("#runs", ListPane)
-        pane.frame(f"Runs ({len(self._runs)})", "enter opens" if self._runs else "")
+        pane.frame(
+            f"Runs ({len(self._runs)})",
+            hints=[pane.hint("nav.open", "opens")] if self._runs else [],
+        )
         pane.show(self._lines or [[("No recorded runs.", "muted")]])
 
     async def action_for_run(self, action: str) -> None:

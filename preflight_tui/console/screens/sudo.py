@@ -20,7 +20,8 @@ from textual.content import Content
 from textual.widgets import Button, Input, Label
 
 from preflight_tui.console.interface import console
-from preflight_tui.console.keys.table import Key, bindings, by_id, key_name
+from preflight_tui.console.keys.table import Key, bindings, by_id
+from preflight_tui.console.panes.hints import border_label, key_hint, press_clicked
 from preflight_tui.console.screens.dialogs import Dialog, dialog_key
 from preflight_tui.views.run_screens.sudo_question import STORE_LOGIN, QuestionText
 
@@ -109,8 +110,9 @@ class SudoDialog(Dialog[None]):
         """Create the field and the offers."""
         with VerticalScroll(id="box", can_focus=False) as box:
             box.border_title = "Login" if self._is_login else "Root rights"
-            close = key_name("dialog.close", console(self).key_overrides)
-            box.border_subtitle = f"enter confirm, tab next, {close} go on without"
+            keys = {"enter": "confirm", "tab": "next", "dialog.close": "go on without"}
+            hints = [key_hint(console(self), key, text) for key, text in keys.items()]
+            box.border_subtitle = border_label(hints, ", ")
             yield Label(id="need", markup=False)
             yield Label(id="refusal", markup=False)
             yield Horizontal(Label("Password"), self._field)
@@ -146,7 +148,8 @@ class SudoDialog(Dialog[None]):
 
     def on_click(self, event: events.Click) -> None:
         """Stay open: a click beside the dialog may only give the terminal the focus."""
-        event.prevent_default()
+        event.prevent_default().stop()
+        press_clicked(console(self), event)
 
     def on_input_submitted(self) -> None:
         self.action_submit()

@@ -14,7 +14,7 @@ from preflight_tui.views.run_screens.cancel_text import notes
 from preflight_tui.views.run_screens.target_filter import query_for
 from preflight_tui.views.store import Changes
 from preflight_tui.views.text.cells import cell_width
-from preflight_tui.views.text.parts import Parts, text_of
+from preflight_tui.views.text.parts import Parts, clickable, text_of
 from preflight_tui.views.text.sanitize import plain
 
 _MIN_PROBLEMS_HEIGHT = 8  # including the border
@@ -59,7 +59,7 @@ class SummaryScreen(ConsoleScreen):
         count = sum(len(problem.rows) for problem in problems)
         has_count = problems or not diagnostics.fails_on_warning(self.store)
         title = f"Problems ({count})" if has_count else "Problems"
-        pane.frame(title, "enter opens" if problems else "")
+        pane.frame(title, hints=[pane.hint("nav.open", "opens")] if problems else [])
         pane.show([problem.parts for problem in problems] or [self._no_problems_line()])
         notes_pane = self.query_one("#notes", ListPane)
         notes_pane.show([*self._full_reason(problems), *self._notes()])
@@ -114,8 +114,10 @@ class SummaryScreen(ConsoleScreen):
             text = unfinished.remaining_hint(rest, self.key("screen.runs"))
             return [(f"No problems here; {text}.", "warning")]
         text = unfinished.format_count(sum(map(len, remaining.values())), len(remaining))
-        key = self.key("run.retry_all")
-        return [(f"No failures. Unfinished: {text}; press {key} to retry.", "warning")]
+        retry = clickable(
+            f"press {self.key('run.retry_all')} to retry.", "warning", "run.retry_all"
+        )
+        return [(f"No failures. Unfinished: {text}; ", "warning"), retry]
 
     @property
     def subject(self) -> tuple[int, int]:

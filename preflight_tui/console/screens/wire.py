@@ -17,7 +17,7 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.dialogs import Prompt
 from preflight_tui.views.store import Changes
-from preflight_tui.views.text.parts import LazyLines, Parts, text_of
+from preflight_tui.views.text.parts import LazyLines, Parts, clickable, text_of
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import format_bytes
 from preflight_tui.views.wire import wire_text
@@ -209,14 +209,15 @@ class WireScreen(ConsoleScreen):
             if wire.fault_count:
                 parts.append(f"{wire.fault_count} violations")
         frames = self.query_one(Frames)
-        paused = f"paused, {frames.key('log.follow')} follows"
-        parts.append("FOLLOW" if self.following else paused)
+        paused = clickable(f"paused, {frames.key('log.follow')} follows", "", "log.follow")
+        state = ("FOLLOW", "") if self.following else paused
         text = " · ".join(parts) if wire.count else ""
-        frames.frame("⇢ to the plugin   ⇠ from the plugin", text)
+        frames.frame("⇢ to the plugin   ⇠ from the plugin", text, [state] if wire.count else [])
 
     def _show_faults(self) -> None:
         wire, pane = self.store.wire, self.query_one("#faults", ListPane)
-        pane.frame("Protocol violations", f"{wire.fault_count} · ⏎ to the frame")
+        hint = clickable("⏎ to the frame", "", "nav.open")
+        pane.frame("Protocol violations", str(wire.fault_count), [hint])
         pane.show(wire_text.fault_lines(wire, zone=self.console_app.options.zone))
 
     def _show_flight(self) -> None:

@@ -6,7 +6,7 @@ from preflight_tui.views.run_screens.detail import glyph, state_reason
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.outline import Branch
 from preflight_tui.views.tasks.states import APPEARANCES, State
-from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.parts import Parts, clickable, label
 from preflight_tui.views.text.sanitize import plain
 
 _MAX_STEPS = 6
@@ -23,7 +23,10 @@ def action_lines(store: Store, row: int, action: Branch, unfold_key: str) -> lis
     hint = f"  {unfold_key} shows its steps"
     lines = [
         label("state", [(f"{symbol} {APPEARANCES[state].label}", style)]),
-        label("action", [(plain(grid.actions[action.action].uses), ""), (hint, "muted")]),
+        label(
+            "action",
+            [(plain(grid.actions[action.action].uses), ""), clickable(hint, "muted", "run.unfold")],
+        ),
     ]
     if problem := grid.rows[row].health_problem:
         lines.append(label("health", [(problem, "error")]))

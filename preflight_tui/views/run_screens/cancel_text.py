@@ -104,7 +104,7 @@ def _in_flight_lines(store: Store, target: str, task: str) -> list[Parts]:
     frames = [frame.event for frame in store.wire.in_flight]
     return [
         label(
-            "request" if frame.dir == "out" else "target",
+            "request" if frame.dir == "out" else "machine",
             [(plain(f"{frame.kind} (id {frame.id})"), ""), (" awaiting a response", "muted")],
             7,
         )
@@ -226,7 +226,7 @@ def _step_line(row: CancelRow, at: float, text: str) -> Parts:
 
 def _cancel_effect(store: Store, *, plugin: bool) -> str:
     if not plugin:
-        return "Processes on the target are stopped at once."
+        return "Processes on the machine are stopped at once."
     run = store.grid.run
     grace = format_duration(run.cancel_grace_ms / 1000 if run and run.cancel_grace_ms else 2)
     return (

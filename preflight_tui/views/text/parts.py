@@ -47,6 +47,11 @@ def text_of(parts: Parts) -> str:
     return "".join(text for text, _ in parts)
 
 
+def clickable(text: str, style: str, *keys: str) -> Part:
+    """Return a part on which a click presses ``keys``: action IDs, or fixed keys such as enter."""
+    return text, f"{style}@{' '.join(keys)}"
+
+
 def label(name: str, parts: Parts, width: int = 10) -> Parts:
     """Prefix a line with a muted label."""
     return [(name.ljust(width) + " ", "muted"), *parts]

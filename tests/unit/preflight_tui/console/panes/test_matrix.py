@@ -22,3 +22,8 @@ def test_the_numbers_of_more_than_a_hundred_tasks_can_be_read(width: int, left: 
 
 def test_numbers_over_cells_that_are_two_wide_do_not_run_together() -> None:
     assert column_numbers(range(8, 13), 2) == " 8   10   "
+
+
+@pytest.mark.parametrize(("tasks", "step"), [(1, 3), (2, 13), (3, 9), (4, 3)])
+def test_a_few_tasks_have_room_for_names_at_80_columns(tasks: int, step: int) -> None:
+    assert allocate_widths(78, 7, tasks, 0, has_names=True).step == step
