@@ -38,7 +38,7 @@ from preflight.records.run_folders import list_runs
 from preflight.run.context import RunContext
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.rollout.halt_rules import entries_about, open_entries
+from preflight.run.rollout.halt_rules import entries_about, goes_first, open_entries
 from preflight.run.rollout.outcome import RolloutOutcome, follow_rollout
 from preflight.run.rollout.planning import halt_not_noted
 from preflight.run.state.digests import Digests
@@ -87,7 +87,18 @@ class HaltedChanges:
             recorded = await self._of_record(run, outcome)
             halts += [halt for halt in recorded if halt.target == name and halt.digest]
         awaited = [halt for halt in open_entries(notes) if halt.target in absent]
-        return Blame(unedited=_suspects_by_target(halts), awaited=_suspects_by_target(awaited))
+        return Blame(
+            unedited=_suspects_by_target(halts),
+            awaited=_suspects_by_target(awaited),
+            stopped=self._still_stopped({*silent, *prepared.broken_but_left_out()}),
+        )
+
+    def _still_stopped(self, names: set[str]) -> set[str]:
+        """Leave out the machines whose recorded halt has ended, as the others' notes show."""
+        entries = (halt for note in self._notes.values() for halt in note.halts)
+        ended = {(h.target, h.run.id) for h in entries if h.has_gone_on or h.is_repaired}
+        recorded = last_changes(self._prepared.project.folder, self._prepared.playbook, names)
+        return names - {name for name, run, _ in recorded if (name, run.run_id) in ended}
 
     async def recorded(self) -> dict[str, tuple[Halt, ...]]:
         """Return the entries that the record has for each target, in case it has no note.
@@ -142,10 +153,30 @@ class HaltedChanges:
                     return
                 new = await self._halts(run, context.notes.origin, outcome)
                 new = [halt for halt in new if self._has_known_sources(halt.target, outcome)]
-                halts = [*{halt.key: halt for halt in self._held}.values(), *new]
+                late = await self._of_interrupted_soaks(context.notes.origin, outcome)
+                waiting -= {halt.target for halt in late}
+                halts = [*{halt.key: halt for halt in (*late, *self._held)}.values(), *new]
                 await asyncio.gather(*(visit(p, halts) for p in plans if p.host.name in waiting))
         if untold:
             context.emit(warning_event(halt_not_noted(untold)))
+
+    async def _of_interrupted_soaks(self, origin: Origin, outcome: RolloutOutcome) -> list[Halt]:
+        """Return a halt for each machine that went first to finish a soak, and failed.
+
+        The interrupted run made that change, so only the machine's note has its tasks.
+        """
+        handlers = {task.key for task in self._prepared.playbook.tasks if task.on_change}
+        halts: list[Halt] = []
+        for name, note in self._notes.items():
+            run, tasks = note.unproven_run, note.unproven_tasks
+            if not (run and outcome.has_left_failing(name) and goes_first(name, self._notes)):
+                continue
+            # The tasks that have changed it again are in this run's own entry.
+            if suspects := tasks.difference(handlers, outcome.applied.get(name, ())):
+                digest = await self._digest(name, tasks)
+                halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
+                halts.append(replace(halt, origin=origin))
+        return halts
 
     def _repaired(self, name: str, outcome: RolloutOutcome) -> list[Halt]:
         """Return the entries by which ``name`` still waits for a machine that is healthy again.

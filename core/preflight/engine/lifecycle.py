@@ -65,7 +65,6 @@ from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
 from preflight.run.rollout.outcome import RolloutOutcome
 from preflight.run.rollout.planning import (
-    going_on_without,
     left_behind,
     rollout_warnings,
     untested_handlers,
@@ -187,8 +186,6 @@ class Engine:
         if self._rollout is not None:
             self._warnings += rollout_warnings(self._rollout)
             self._warnings += untested_handlers(self._plans)
-            if left_out := prepared.broken_but_left_out():
-                self._warnings.append(going_on_without(left_out))
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
         if earlier := self._earlier_apply_of_review():

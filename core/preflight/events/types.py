@@ -700,6 +700,7 @@ class RolloutChanged(Event, frozen=True, kw_only=True, tag="rollout_changed"):
     """The rollout has paused, asks about unknown verdicts, runs again, or has halted for good.
 
     ``needs_apply`` means that a retry would leave finished targets with outdated content.
+    ``waits_for`` names the absent machines that should have gone first.
     """
 
     state: RolloutState
@@ -707,6 +708,7 @@ class RolloutChanged(Event, frozen=True, kw_only=True, tag="rollout_changed"):
     reason: str = ""
     by_operator: bool = False
     needs_apply: bool = False
+    waits_for: list[str] = []
 
 
 class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):

@@ -34,6 +34,8 @@ class EarlierRollouts(msgspec.Struct, frozen=True):
     breaking_tasks: frozenset[str] = frozenset()  # they broke it, or have changed it since
     breaking_handlers: tuple[str, ...] = ()  # they broke it, though their causes ran earlier
     unproven_at: str = ""  # when a rollout changed the target, without ending its soak
+    unproven_run: Run | None = None  # that rollout
+    unproven_tasks: frozenset[str] = frozenset()  # and its changes
 
 
 class Stop(msgspec.Struct, frozen=True, kw_only=True):
@@ -50,6 +52,7 @@ class Blame(msgspec.Struct, frozen=True):
 
     unedited: dict[str, set[str]]
     awaited: dict[str, set[str]]  # edited or not, while that machine must go first
+    stopped: set[str]  # the absent machines at which a recorded rollout stopped, until that ends
 
 
 BlameAbsent: TypeAlias = Callable[

@@ -31,7 +31,11 @@ def earlier_rollouts(note: Note, handlers: Mapping[str, list[str]]) -> EarlierRo
     last_pass = starts.index(note.passed_at) if note.passed_at in starts else 0
     ran = {task for task, run in note.changed_by.items() if run == note.broken_by}
     restarts = tuple(key for key in handlers if key in ran and ran.isdisjoint(handlers[key]))
+    unproven = next((run for run in note.runs if run.started_at == note.unproven_at), None)
+    unproven_tasks = (t for t, by in note.changed_by.items() if unproven and by == unproven.id)
     return EarlierRollouts(
+        unproven_run=unproven,
+        unproven_tasks=frozenset(unproven_tasks),
         unproven_at=note.unproven_at,
         broken_at=note.broken_at,
         passed_at=note.passed_at,

@@ -458,3 +458,45 @@ def test_a_halt_in_the_last_wave_is_open_until_the_others_pass_again(new_team):
     team.edit()
     apply_with(team, "-t", "!c")
     assert "A halt is open" not in team.command("ci", "check", "site.yml")[1]
+
+
+@pytest.mark.parametrize(("halted_by", "page"), [("laptop", ""), ("ci", ""), ("ci", "new")])
+def test_a_halt_after_an_interrupted_soak_makes_the_others_wait(new_team, halted_by, page):
+    team = new_team()
+    team.levels = STRICT
+    team.edit("darkens a")
+    cancel_in_soak(team, "laptop")
+    team.page = page
+    assert "halted in wave 1" in apply_with(team, by=halted_by)[1]
+    team.switched_off, team.page = {"a"}, ""
+    for checkout in ("laptop", "ci"):
+        assert "-t '!a'" in apply_with(team, by=checkout)[1]
+        assert team.having(team.wanted) == ["a"]
+    assert apply_with(team, "-t", "!a")[0] == 0
+    team.switched_off = set()
+    team.edit("darkens a")
+    apply_with(team)
+    assert team.having(team.wanted) == [*NAMES]
+
+
+@pytest.mark.parametrize("is_edited", [True, False])
+def test_a_refusal_for_an_unselected_machine_offers_a_command_that_goes_on(waiting, is_edited):
+    if not is_edited:
+        waiting.wanted = waiting.content("a")
+    _, output = apply_with(waiting, "-t", "b,c", by="laptop")
+    assert "going on without" not in output
+    report = output[output.index("\n! ") :]
+    assert report.count("broke ") + report.count("wait for") == 1
+    (offer,) = re.findall("To go on without a: preflight (.*)", report)
+    waiting.command("laptop", *shlex.split(offer))
+    assert "b" in waiting.having(waiting.wanted)
+
+
+@pytest.mark.parametrize("is_revert", [True, False])
+def test_no_warning_of_a_halt_that_another_checkout_has_ended(waiting, is_revert):
+    waiting.wanted, waiting.switched_off = waiting.last_good if is_revert else "mended", set()
+    assert waiting.apply("ci")[0] == 0
+    waiting.edit()
+    code, output = apply_with(waiting, "-t", "b,c", by="laptop")
+    assert code == 0
+    assert "going on without" not in output

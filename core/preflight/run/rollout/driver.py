@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from itertools import chain
 
@@ -92,6 +92,7 @@ class Rollout:
         self._sources: Sources = {}  # as each was first used
         self._unselected_halts: list[str] = []  # broken by a change that this rollout has too
         self._awaited: dict[str, set[str]] = {}  # the tasks of halted changes, by absent machine
+        self._stopped: set[str] = set()  # absent, and a recorded rollout has stopped there
         has_fleet = context.notes is not None and context.notes.has_fleet
         # The record may add a wave for the broken machine, even to `--waves rest --soak 0`.
         as_asked = replace(plan, waves=[wave for wave in plan.waves if wave.kind != "resumed"])
@@ -136,7 +137,8 @@ class Rollout:
         if self._is_strict and self._unselected_halts:
             names = first_few(self._unselected_halts, _MAX_NAMES)
             advice = self._judge.ways_on_without(self._unselected_halts)
-            self._halt(f"this change broke {names}, which is not selected: {advice}")
+            reason = f"this change broke {names}, which is not selected: {advice}"
+            self._halt(reason, waits_for=self._unselected_halts)
             return
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
@@ -163,10 +165,11 @@ class Rollout:
                 members[name].is_resumed = True
             elif notes[name].broken_at and entries_about(name, notes) and not self._is_retry:
                 members[name].is_resumed = False  # the others went on, unknown to this checkout
+        self._stopped = {member.name for member in self._absent()}
         if self._halted_changes:
-            absent = [member.name for member in self._absent()]
             needs = {name: {c.task for c in members[name].first_check.needs} for name in notes}
-            blame = await self._halted_changes(absent, notes, needs)
+            blame = await self._halted_changes(sorted(self._stopped), notes, needs)
+            self._stopped = blame.stopped
             blamed, self._awaited = blame.unedited, blame.awaited if self._may_wait else {}
             self._held.absent = {each: blamed[each.name] for each in members if each.name in blamed}
             self._unselected_halts = sorted(blamed.keys() - {each.name for each in members})
@@ -179,9 +182,11 @@ class Rollout:
         return {name for name, suspects in self._awaited.items() if suspects & tasks}
 
     def _halt_for(self, absent: set[str]) -> None:
-        self._emit(warning_event(broken_target_absent(absent)))
         names = first_few(sorted(absent), _MAX_NAMES)
-        self._halt(f"the others wait for {names}: {self._judge.ways_on_without(absent)}")
+        advice = self._judge.ways_on_without(absent)
+        reason = f"the others wait for {names}, where a rollout halted: {advice}"
+        self._emit(warning_event(Warn.BROKEN_TARGET_ABSENT.saying(reason)))
+        self._halt(reason, waits_for=absent)
 
     async def _run_wave(self, wave: PlannedWave) -> None:
         self._wave += 1
@@ -391,7 +396,14 @@ class Rollout:
         else:
             self._emit_state()
 
-    def _halt(self, reason: str, *, by_operator: bool = False, needs_apply: bool = False) -> None:
+    def _halt(
+        self,
+        reason: str,
+        *,
+        by_operator: bool = False,
+        needs_apply: bool = False,
+        waits_for: Collection[str] = (),
+    ) -> None:
         if self._is_over:
             return
         self._watcher.is_stopped = True
@@ -401,6 +413,7 @@ class Rollout:
             reason=reason,
             by_operator=by_operator,
             needs_apply=needs_apply,
+            waits_for=sorted(waits_for),
         )
         self._emit(self.halt)
         for member in self._members.having(State.OFFLINE):
@@ -419,15 +432,14 @@ class Rollout:
             names = first_few(waves[0].targets, _MAX_NAMES)
             summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
             self._emit(Diagnostic(level="info", summary=summary))
-        if waves:
+        if waves and not (self._is_strict and self._unselected_halts):
             self._warn_of_absent()
 
     def _warn_of_absent(self) -> None:
         """Warn once of each machine that should go first, unless the rollout will halt for it."""
         held = {member.name for member in self._held.absent}
         awaited = {name for m in self._queue() for name in self._awaited_by(m, m.first_check.needs)}
-        stopped = {member.name for member in self._absent()} - held
-        stopped.update([] if self._is_strict else self._unselected_halts)
+        stopped = self._stopped.union(self._unselected_halts) - held
         if self._must_wait:
             stopped -= awaited
         elif edited := awaited.difference(held, self._unselected_halts):

@@ -73,6 +73,10 @@ class RolloutOutcome(msgspec.Struct):
     def has_broken(self, target: str) -> bool:
         return target in self.unhealthy or self._went_silent(target)
 
+    def has_left_failing(self, target: str) -> bool:
+        """Return whether a target had its turn, even without a change, and failed a check."""
+        return target in self.called and bool(failed_checks(self._latest.get(target)))
+
     def has_left_healthy(self, target: str) -> bool:
         if (health := self._latest.get(target)) is None:  # it may have no health checks
             return target in self.changed - self.unproven

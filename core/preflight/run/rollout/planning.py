@@ -127,12 +127,12 @@ def going_on_without(resumed: Collection[str]) -> NamedWarning:
     return NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True)
 
 
-def broken_target_absent(names: Collection[str], advice: str = "") -> NamedWarning:
+def broken_target_absent(names: Collection[str], advice: str) -> NamedWarning:
     text = (
         f"a rollout broke {first_few(sorted(names), _MAX_NAMES)}, which cannot go first now, "
         "so this change may break another machine"
     )
-    return Warn.BROKEN_TARGET_ABSENT.saying(f"{text}: {advice}" if advice else text)
+    return Warn.BROKEN_TARGET_ABSENT.saying(f"{text}: {advice}")
 
 
 def halt_not_noted(waiting: Collection[str]) -> NamedWarning:

@@ -29,6 +29,7 @@ from preflight_tui.views.text.command_line import (
 
 _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instead of retry."
 _HELD = "Fix or revert the held change first, unless the halt had another cause."
+_UNTRIED = "If the change is still bad, that breaks another machine."
 _UNKNOWN_SOAK = "If the halted rollout had a soak, add --soak: its flags are not known here."
 _MIN_NEXT_TIMEOUT_S = 60
 
@@ -99,6 +100,11 @@ class _Run:
         terms = {term.strip() for selector in selectors for term in selector.split(",")}
         missing = self.halts.broken_by_held_change.difference(self.results.run.targets)
         return any(f"!{name}" not in terms for name in missing)
+
+    @property
+    def awaited_but_unselected(self) -> list[str]:
+        halt, selected = self.results.waves.outcome.halt, self.results.run.targets
+        return [name for name in halt.waits_for if name not in selected] if halt else []
 
     @property
     def halt_caveat(self) -> str:
@@ -213,6 +219,17 @@ def _same_apply(run: _Run, label: str = "") -> Step | None:
     return run.again("apply", label=label)
 
 
+def _go_on_without(run: _Run) -> Step | None:
+    """The same selection would be refused again, whatever is fixed."""
+    if run.invocation is None:
+        return None
+    names, request = run.awaited_but_unselected, run.invocation.request
+    targets = [*request.targets, *(f"!{name}" for name in names)]
+    narrowed = run.invocation._replace(request=replace(request, targets=targets))
+    step = _same_apply(_Run(run.results, run.end, narrowed), f"To go on without {', '.join(names)}")
+    return step and step._replace(caveat=_UNTRIED)
+
+
 def _retry(run: _Run) -> Step:
     label = run.label
     flags = kept_variables(run.invocation) if run.invocation and run.needs_fix else []
@@ -243,6 +260,7 @@ _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
     (lambda run: run.overlooks_broken_machine, _check_all),
+    (lambda run: bool(run.awaited_but_unselected), _go_on_without),
     (lambda run: run.halts.has_refused, lambda run: _same_apply(run, "Next")),
     (lambda run: run.has_no_unfinished_task, _nothing),
     (lambda run: run.results.problems.needs_apply, lambda run: _same_apply(run, "Next")),

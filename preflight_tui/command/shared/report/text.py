@@ -163,7 +163,9 @@ def _halt(results: Results, layout: Layout) -> list[Parts]:
     if not _was_cut_short(results):
         return []
     reason = without_causes(one_line(waves.status.reason), results)
-    details = [line for text in (reason, *waves.left_lines()) for line in layout.wrap(text)]
+    is_told = any(error.startswith(reason) for error in results.loose_errors.lines())
+    texts = waves.left_lines() if is_told else [reason, *waves.left_lines()]
+    details = [line for text in texts for line in layout.wrap(text)]
     return [[(f"! The rollout halted {waves.halt_place}", "failed")], *details]
 
 
