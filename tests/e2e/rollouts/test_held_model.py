@@ -214,7 +214,11 @@ class Team:
             tasks = changed[name]
             self.rule.after_halt(checkout, playbook, name, tasks, tasks - proven, waiting)
         if not (tag or is_bad(playbook) or any(h.is_in(playbook) for h in self.rule.halts)):
-            self.expect(not waiting, "a fix or a revert reaches every machine that answers")
+            silent = [h for h in self.rule.halts if not self.answers(h.broken)]
+            awaited = [h for h in silent if h.broken in self.rule.broken_by]
+            for name in waiting:
+                must_wait = any(h.suspects.get(name, set()) & needs[name] for h in awaited)
+                self.expect(must_wait, "a fix or a revert waits only for a silent broken machine")
 
 
 @pytest.fixture(scope="module")
