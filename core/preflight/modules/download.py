@@ -40,8 +40,8 @@ the filters `urlencode | replace('/', '%2F')`.
 ## Redirects and compression
 
 Redirects are followed [much as by
-`curl -L`](../../internals/mechanics.md#the-requests-of-download). If a redirect leads to another
-host, port or scheme, your headers and credentials are never sent there.
+`curl -L`](../../internals/inside-transfers.md#the-requests-of-download). If a redirect leads to
+another host, port or scheme, your headers and credentials are never sent there.
 
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 

@@ -30,8 +30,8 @@ task then replaces all `port=` lines at once, and leaves comments alone. Otherwi
 find one more line to replace.
 
 If you set `after` or `before`, the task first looks for the old line
-[near the place that you named](../../internals/mechanics.md#where-file_line-looks). If the only
-match is elsewhere in the file, the task changes that line and warns you.
+[near the place that you named](../../internals/inside-modules.md#where-file_line-looks). If the
+only match is elsewhere in the file, the task changes that line and warns you.
 
 ## Sections
 

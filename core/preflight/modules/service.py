@@ -46,8 +46,8 @@ service that the unit starts.
 - A timer uses its new schedule and command. If the new time has already passed today, the job waits
   for its next turn. Do not run `systemctl daemon-reload` yourself before the task, because a job
   whose new time has passed may then start at once.
-- A socket unit is [restarted](../../internals/mechanics.md#special-systemd-units), along with its
-  running service.
+- A socket unit is [restarted](../../internals/inside-modules.md#special-systemd-units), along with
+  its running service.
 
 ## On Windows
 

@@ -46,7 +46,7 @@ again once the command has succeeded.
 A command that restarts the machine can look interrupted, and would then run again. Use the
 param `unless` for such a command, instead of `creates`.
 
-In [a few cases](../../internals/mechanics.md#creates-after-a-failure), such as a failure with
+In [a few cases](../../internals/inside-state.md#creates-after-a-failure), such as a failure with
 `ignore_errors`, the next run does not repeat a failed command if its `creates` path exists. So it
 is safest if your command writes to a temporary name, and renames the file on success.
 
