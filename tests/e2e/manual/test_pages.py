@@ -86,6 +86,7 @@ INTERACTIVE = {
     "preflight secret encrypt kiosk": (*(0, ": ", "rosebud\r", "again: ", "rosebud\r"),),
     "preflight secret encrypt windows-login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt login": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
+    "preflight secret encrypt chat-hook": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
     "preflight secret encrypt kiosk-password": (0, ": ", "rosebud\r", "again: ", "rosebud\r"),
 }
 """Interactive commands: the exit code, then alternating expected text and keys to press."""
