@@ -119,6 +119,18 @@ def test_unknown_word_exits_1(tmp_path: Path) -> None:
     assert output.err.startswith(r"the manual has no entry for '\x1b[31mnothing'")
 
 
+@pytest.mark.parametrize("query", ["full disk", "junit failure"])
+def test_upgrade_steps_come_after_todays_pages(query: str) -> None:
+    headings = [line for line in look_up(query).splitlines() if line.startswith("## ")]
+    is_old = [line.startswith(("## Upgrading", "## Older upgrades")) for line in headings]
+    assert set(is_old) == {False, True}
+    assert is_old == sorted(is_old)
+
+
+def test_number_of_a_release_opens_its_upgrade_steps() -> None:
+    assert look_up("0.7.0").partition("\n")[0].endswith("To 0.7.0")
+
+
 def test_covers_every_module_and_error_code() -> None:
     about = partial(map, look_up)
     assert all(text.startswith("## ") for text in about(BUILTINS))

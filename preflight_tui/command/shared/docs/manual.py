@@ -10,6 +10,8 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 from typing import NamedTuple
 
+_UPGRADES = {"upgrading", "older-upgrades"}
+_RELEASE = re.compile(r"\d+\.\d+(\.\d+)?")
 _KEYWORDS = re.compile(r"<!-- help: (.+) -->")
 """Matches the comment that gives a section further names, such as "rollback"."""
 _HIDDEN = re.compile(r"^!\[.*\]\(.*\)\n\n|^<!--(?! help:).*-->\n\n?", re.MULTILINE)
@@ -105,16 +107,21 @@ def look_up(terms: str) -> str:
     """Search the manual and return the result as Markdown.
 
     A page or section of that name is the whole answer. Otherwise the matches in the pages for users
-    come before those in the pages for maintainers.
+    come before those in the pages for maintainers. Upgrade steps come last, unless the query is
+    the number of a release.
     """
     query = terms.strip("` ").lower()
     named = sorted(_sections_named(query), key=lambda section: section.page != query)
     if named:
         return _format_sections((section, section.text) for section in named)
     internal = {_name(path) for path, _ in _contents() if path.startswith("internals/")}
-    for_users = [section for section in _sections() if section.page not in internal]
+    for_users = [section for section in _sections() if section.page not in internal | _UPGRADES]
     for_maintainers = [section for section in _sections() if section.page in internal]
-    return _format_sections(_search(for_users, query) + _search(for_maintainers, query))
+    upgrades = [section for section in _sections() if section.page in _UPGRADES]
+    groups = (for_users, for_maintainers, upgrades)
+    if _RELEASE.fullmatch(query):
+        groups = (upgrades, for_users, for_maintainers)
+    return _format_sections(match for group in groups for match in _search(group, query))
 
 
 def _search(sections: list[Section], query: str) -> list[tuple[Section, str]]:
