@@ -1,13 +1,14 @@
 """Record the demo's tour and the screenshots. Run as ``python -m screenshots.recording``.
 
 This drives the real console and real runs, in a temporary folder. It needs the font DejaVu Sans
-Mono. A test takes the same steps in tmux.
+Mono, and for the wall kitty, Xvfb and xdotool. A test takes the same steps in tmux.
 """
 
 from __future__ import annotations
 
 import asyncio
 import os
+import re
 import sys
 import tempfile
 from collections.abc import Sequence
@@ -22,6 +23,7 @@ from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.interface import Options
 from screenshots.home_scenes import FixedHome
 from screenshots.raster import draw_screen
+from screenshots.wall import capture_wall
 from tests.tui.harness import open_app
 
 SIZE = (132, 37)
@@ -47,7 +49,7 @@ class Stop(NamedTuple):
 
 STOPS = (
     Stop("", ("A new exhibit is rolling out", "24 online"), 1.5),
-    Stop("", ("so the rollout stopped", "unhealthy"), 2.5, "wall.png"),
+    Stop("", ("so the rollout stopped", "unhealthy"), 2.5),
     Stop("escape", ("screen check failed", "was blank", "7 not started"), 2, "waves.svg"),
     Stop("H", ("the film is missing", "dinosaurs.png is missing", "1 unhealthy"), 2.2),
     Stop("2 G", ("A applies it",)),
@@ -96,9 +98,7 @@ async def record() -> list[tuple[Image.Image, float]]:
             for _ in range(stop.frames if seconds else 0):
                 await asyncio.sleep(seconds if stop.frames > 1 else 0)
                 frames.append((ui.pilot.strips(), seconds))
-            if stop.picture.endswith(".png"):
-                draw_screen(ui.pilot.strips(), SIZE).save(FOLDER / stop.picture, optimize=True)
-            elif stop.picture:
+            if stop.picture:
                 _save_svg(ui.app, stop.picture)
     async with open_app(FixedHome("fleet-24", Options(theme="preflight-dark")), SIZE) as ui:
         await ui.press(*HOME_KEYS.split())
@@ -110,6 +110,7 @@ async def record() -> list[tuple[Image.Image, float]]:
 
 def _save_svg(app: ConsoleApp, name: str) -> None:
     svg = app.export_screenshot(title="preflight-tui", simplify=True)
+    svg = re.sub(r"@font-face \{[^}]*\}\s*", "", svg)  # it would load a font from another host
     (FOLDER / name).write_text(svg, encoding="utf-8")
 
 
@@ -135,11 +136,13 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as folder:
         for name in ("XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"):
             os.environ[name] = folder
+        os.environ["LOGNAME"] = "admin"  # the home screen shows who applied
         os.chdir(folder)
         images, seconds = zip(*asyncio.run(record()), strict=True)
         os.chdir(path.parent)
     durations_ms = [round(each * 1000) for each in seconds]
     images[0].save(path, save_all=True, append_images=images[1:], duration=durations_ms, loop=0)
+    capture_wall()
     size = path.stat().st_size
     sys.stdout.write(f"{path.name}: {sum(seconds):.1f} s, {size} bytes\n")
     return int(sum(seconds) >= MAX_SECONDS or size >= MAX_BYTES)

@@ -21,7 +21,7 @@ def assert_shows_grid(image):
 
 
 @contextmanager
-def x_server(display, size="322x200"):
+def x_server(display: str, size: str = "322x200"):
     """Run a virtual screen that shows the grid, and yield the environment of its clients."""
     command = ["Xvfb", display, "-screen", "0", f"{size}x24", "-noreset", "-nolisten", "unix"]
     with subprocess.Popen([*command, "-displayfd", "1"], stdout=subprocess.PIPE) as server:
