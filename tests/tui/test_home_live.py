@@ -99,6 +99,24 @@ async def test_after_a_sleep_home_says_its_age_and_refreshes_at_once(tmp_path):
         await ui.until(lambda: home.apps["alpha"].asked_at > asked_at)
 
 
+async def test_a_hanging_health_check_holds_back_no_other_machine():
+    check = "while [ -e hang-{{ target.name }} ]; do sleep 0.1; done; test -e player"
+    playbook = PLAYBOOK.replace("echo >> checks; test -e player", check)
+    Path("site.yml").write_text(playbook.replace("[alpha]", "[alpha, beta]"))
+    Path("player").touch()
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        live = ui.app.home.live
+        await ui.sees("r refreshes")
+        await ui.click("r refreshes")
+        await ui.sees("LIVE", "2 healthy")
+        Path("hang-beta").touch()
+        an_hour_later(live)
+        await ui.until(lambda: live.refresher.health.busy == {"beta"})
+        Path("player").unlink()
+        await ui.until(lambda: an_hour_later(live) or "1 unhealthy" in ui.text)
+        assert "beta" in live.refresher.health.busy
+
+
 def test_a_refresh_ends_when_its_console_is_killed():
     hangs = "health: [{shell: {script: 'echo $$ $PPID > new; mv new pids; exec sleep 300'}}]"
     Path("site.yml").write_text(f"{hangs}\ntasks: [{{directory: {{path: films}}}}]")

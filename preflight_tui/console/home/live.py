@@ -29,7 +29,7 @@ from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.views.status.fleet import format_age
 from preflight_tui.views.status.verdict import overdue_since
-from preflight_tui.views.text.parts import Item
+from preflight_tui.views.text.parts import Item, clickable
 from preflight_tui.views.text.wording import pluralize
 
 _JOB = "contact"
@@ -86,6 +86,7 @@ class Live:
         self._commands = _Commands(home)
         self._has_failed = False
         self._turns: Counter[str] = Counter()  # each target's rounds so far
+        self._judged_at: dict[str, str] = {}
         self.refresher = Refresher(on_absence=self._turns.clear)  # health has the first turn
 
     @property
@@ -97,17 +98,21 @@ class Live:
         """Say in the header whether the list is live, or how old its visible rows are."""
         total = len(self._home.overview.targets)
         key = key_name("home.refresh", self._home.app.key_overrides)
+
+        def hint(text: str, style: str) -> tuple[str, str]:
+            return clickable(text, style, "home.refresh")
+
         if self.names:
             now, shown = self._home.now(), self.names.intersection(self.visible())
             times = [overdue_since(status, now) for status in self._refreshable(shown)]
             if oldest := min(filter(None, times), default=""):
                 remedy = "refreshing…" if self.is_busy else f"{key} refreshes"
-                return Item([(f"{format_age(oldest, now)} old: {remedy}", "warning")], 1)
+                return Item([hint(f"{format_age(oldest, now)} old: {remedy}", "warning")], 1)
             part = f" on {len(self.names)} of {total}" if len(self.names) < total else ""
             return Item([(f" LIVE{part} ", "hit-now")], 1)
         if self._has_failed:
-            return Item([(f"no longer live: {key} tries again", "warning")], 1)
-        return Item([("not live: ", "warning"), (key, "key"), (" refreshes", "muted")], 1)
+            return Item([hint(f"no longer live: {key} tries again", "warning")], 1)
+        return Item([("not live: ", "warning"), hint(key, "key"), hint(" refreshes", "muted")], 1)
 
     def refresh(self, names: Sequence[str]) -> None:
         """Contact the targets now, and keep them fresh from then on."""
@@ -186,10 +191,25 @@ class Live:
         visible: Collection[str],
         work: Callable[[list[str]], Awaitable[None]],
     ) -> None:
-        names = [status.host.name for status in self._refreshable(among)]
+        statuses = self._refreshable(among)
+        self._note_verdicts(statuses)
+        names = [status.host.name for status in statuses]
         self.refresher.start_due(
             self.refresher.health, work, owner, names=names, visible=visible, failing=self._failing
         )
+
+    def _note_verdicts(self, statuses: Sequence[TargetStatus]) -> None:
+        """Free the machines that were found healthy, even if another one of their round hangs.
+
+        A failure may be a refused password, of which we learn only when its command ends.
+        """
+        answered: set[str] = set()
+        for status in statuses:
+            name, at = status.host.name, max((each.at for each in status.verdicts), default="")
+            if at != self._judged_at.get(name, at) and status.verdict == "healthy":
+                answered.add(name)
+            self._judged_at[name] = at
+        self.refresher.health.note_answers(answered, self.refresher.clock())
 
     def _refreshable(self, names: Collection[str]) -> list[TargetStatus]:
         statuses = self._home.statuses([*names])

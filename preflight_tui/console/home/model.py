@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -65,9 +66,12 @@ class Overview(msgspec.Struct, kw_only=True):
         """Return a value that changes when a run starts, advances or ends, or after a contact."""
         folder = self.project.folder
         live = [known.run for known in self.runs if known.is_live]
+        written = _modification_times([run.record for run in live])
         return [
             *_modification_times([runs_folder(folder), last_seen_path(folder)]),
-            *(at // _LIVE_STEP_NS for at in _modification_times([run.record for run in live])),
+            *(at // _LIVE_STEP_NS for at in written),
+            # Without this, the last events before a hang would wait for the next one.
+            *(time.time_ns() - at > _LIVE_STEP_NS for at in written),
             *(is_listening(run.folder) for run in live),
             *(event.seq if (event := waiting_rollout(run)) else 0 for run in live),
         ]
