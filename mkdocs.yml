@@ -1,9 +1,10 @@
-# The manual as a site: `uv run mkdocs build`. website/hooks.py adds the navigation.
+# The manual as a site: `uv run mkdocs build`. docs/website/hooks.py adds the navigation.
 site_name: preflight
 site_dir: build/site
 strict: true
 use_directory_urls: false
-hooks: [website/hooks.py]
+hooks: [docs/website/hooks.py]
+exclude_docs: /website/
 
 validation:
   omitted_files: warn

@@ -122,7 +122,7 @@ def failed(method: str, error: str) -> dict[str, object]:
 def describe(exc: BaseException) -> str:
     """Format an exception for the operator."""
     if message := vars(exc).get("_preflight_message"):  # from the process that did the shared work
-        return message
+        return str(message)
     if isinstance(exc, HandleError | InvalidParams):
         return str(exc)
     if isinstance(exc, SystemExit):

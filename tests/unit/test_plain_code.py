@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[2]
-ROOTS = ("core", "plugins", "preflight_tui", "screenshots", "website")
+ROOTS = ("core", "plugins", "preflight_tui", "screenshots", "docs/website")
 RECORD_BASES = ("NamedTuple", "Struct", "msgspec.Struct")
 
 

@@ -61,8 +61,7 @@ def website(tmp_path_factory):
 @pytest.mark.parametrize("link", ["../absent.py", "README.md#absent"])
 def test_broken_link_fails_the_build(tmp_path, link):
     shutil.copy(ROOT / "mkdocs.yml", tmp_path)
-    shutil.copytree(ROOT / "website", tmp_path / "website")
-    (tmp_path / "docs").mkdir()
+    shutil.copytree(ROOT / "docs/website", tmp_path / "docs/website")
     (tmp_path / "docs/README.md").write_text(f"# Manual\n\n[broken]({link})\n")
     result = build(tmp_path, tmp_path / "out")
     assert result.returncode == 1

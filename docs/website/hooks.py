@@ -15,7 +15,7 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files, InclusionLevel
 from mkdocs.structure.pages import Page
 
-from website.dialect import translate
+from docs.website.dialect import translate
 
 _PICTURES = (".svg", ".png", ".jpg", ".gif", ".webp")
 _WEB_FONT = re.compile(rb',\s*url\("https://[^"]+"\) format\("\w+"\)')
