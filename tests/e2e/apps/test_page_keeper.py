@@ -144,6 +144,14 @@ def test_hang_counts_unless_it_began_before_a_repair(kiosk, site):
     site.wait_for_page()
 
 
+def test_sluggish_page_does_not_hang(kiosk, site):
+    kiosk.show(site.url)
+    site.run_in_page(
+        "setInterval(() => { for (const end = Date.now() + 4e3; Date.now() < end;); })"
+    )
+    assert_no_load(site, 40)
+
+
 @pytest.mark.parametrize("error_page", ["Sorry", ""])
 def test_error_from_the_start_is_repaired_and_is_no_crash(kiosk, site, error_page):
     site.status, site.error_page = 500, error_page

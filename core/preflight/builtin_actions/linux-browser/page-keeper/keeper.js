@@ -94,6 +94,10 @@ async function inspect(tab) {
     // webNavigation's errorOccurred would also be true for a working page that began a download.
     (error) => ({ state: error.message.includes("showing error page") ? "error" : "unknown" }),
   );
+  const memory = memoryOf(tab.id);
+  answer.then(() => {
+    memory.busy = []; // a page that answers late is slow, but does not hang
+  });
   return Promise.race([answer, sleep(LOOK_S, { state: "silent" })]);
 }
 
@@ -161,7 +165,7 @@ async function keepPage(tab, page) {
     memory.wasKilled ||= Boolean(pid);
     return;
   }
-  Object.assign(memory, { aliveAt: clock(), busy: [], wasKilled: false });
+  Object.assign(memory, { aliveAt: clock(), wasKilled: false });
   if (hasFailed(page)) await repairError(tab, page, memory);
   else if (page.state === "shown") memory.loggedCause = null;
 }
