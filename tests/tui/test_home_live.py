@@ -18,6 +18,7 @@ from preflight_tui.console.home.live import Live
 from preflight_tui.console.interface import Options
 from preflight_tui.demo import fleet
 from preflight_tui.demo.launcher import Player
+from preflight_tui.views.status.verdict import is_picture_old
 from screenshots.fleet_scenes import ago
 from screenshots.home_scenes import FixedHome
 from tests.support.command import preflight
@@ -255,6 +256,17 @@ def break_down(home, name, reason, verdict="unhealthy"):
         for each in home.overview.targets
     ]
     home.redraw()
+
+
+async def test_a_blank_picture_from_before_a_repair_is_old(tmp_path):
+    add_screenshot(tmp_path, "alpha", flat_colour="#000000")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.until(lambda: "alpha" in ui.app.home.shots)
+        (status,), shot = ui.app.home.statuses(["alpha"]), ui.app.home.shots["alpha"]
+    seen = Sighting(reachable=True, checked_at="2027-01-01T10:00:20Z")
+    status, shot = replace(status, sighting=seen), replace(shot, taken_at="2027-01-01T10:00:00Z")
+    assert is_picture_old(status, shot)
+    assert not is_picture_old(status, replace(shot, flat_colour=""))
 
 
 async def test_a_new_problem_rises_and_the_cursor_stays_with_its_machine():
