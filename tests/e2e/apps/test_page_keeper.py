@@ -255,6 +255,7 @@ def test_other_extensions_still_load(kiosk, site, folder):
         {f"{folder}/manifest.json": json.dumps(manifest), f"{folder}/mine.js": "fetch('/count')"}
     )
     kiosk.show(site.url, *(["--load-extension=/srv/mine"] if "srv" in folder else []))
+    site.run_in_page("location.reload()")  # the first load may come before any extension
     wait_until(lambda: "/count" in site.loads)
 
 
