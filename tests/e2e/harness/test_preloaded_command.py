@@ -15,7 +15,8 @@ PLAYBOOK = "tasks: [{name: Hello, shell: {cmd: echo}}]"
 
 
 @pytest.mark.parametrize(
-    ("argv", "code"), [("plan site.yml", 0), ("secret encrypt new --from-stdin", 2), ("--help", 0)]
+    ("argv", "code"),
+    [("plan site.yml", 0), ("secret encrypt new --from-stdin --recipient wrong", 2), ("--help", 0)],
 )
 def test_output_and_exit_code_match(tmp_path: Path, argv: str, code: int) -> None:
     (tmp_path / "site.yml").write_text(PLAYBOOK)
