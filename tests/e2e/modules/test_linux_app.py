@@ -393,6 +393,9 @@ def test_app_joins_a_desktop_whose_only_program_was_another_app(exhibit):
 
     leave("new", state="absent")
     exhibit.sign_out()
+    # The launcher's terminal outlives it by up to a second, with the display's variables.
+    find_process = f"for p in $(pgrep -u {UID}); do [ /proc/$p/root/srv -ef /srv ] && echo $p; done"
+    wait_until(lambda: not exhibit.run("sh", "-c", find_process).stdout)
     exhibit.sign_in(bare=True)  # the same display, but the variables of the last session are void
     assert "show starts when kiosk next signs in" in exhibit.deploy("-v")
 
