@@ -264,7 +264,9 @@ def _is_dataclass(hint: object) -> typing.TypeGuard[type]:
 
 
 def _short(value: object) -> str:
-    return repr(value)[:80]
+    """Only the host knows the secrets. It masks one that was cut if the cut is marked."""
+    text = repr(value)
+    return text if len(text) <= 80 else text[:80] + "…"
 
 
 def _has_min_length(value: str, bound: int) -> bool:
@@ -300,5 +302,5 @@ def rule_violations(path: str, value: object, metadata: Mapping[str, object]) ->
     for name, bound in metadata.items():
         rule = _RULES.get(name)
         if rule is not None and isinstance(value, rule[0]) and not rule[1](value, bound):
-            broken.append(f"{path} {rule[2].format(bound)}, not {repr(value)[:80]}")
+            broken.append(f"{path} {rule[2].format(bound)}, not {_short(value)}")
     return broken

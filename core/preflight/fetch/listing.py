@@ -16,6 +16,7 @@ from typing import NamedTuple, cast
 import msgspec
 
 from preflight.errors import TargetError
+from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.target import Become, Script, ScriptTarget, Target
 
 MAX_FILES = 100_000
@@ -104,7 +105,7 @@ async def list_files(target: Target, path: str, become: Become | None) -> Listin
     if len(records) > MAX_FILES:
         raise _too_many()
     if unread := _RECORD.sub("", reply.records).strip():
-        reply.errors.append(f"files may be missing, as the list has {unread[:80]!r} in it")
+        reply.errors.append(f"files may be missing, as the list has {excerpt(unread)!r} in it")
 
     flags = re.DOTALL | (re.IGNORECASE if is_windows else re.NOFLAG)
     patterns = [re.compile(_regex(part), flags) for part in parts]

@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Sequence
 
 from preflight.errors import ModuleError, Reason
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.target import ExecResult
 from preflight.scripting.posix import without_errno
 
@@ -115,4 +115,4 @@ def error_summary(result: ExecResult, *, prefer: Sequence[str] = ()) -> str:
     lines = error_lines(result)
     preferred = [line for line in lines if line.startswith(tuple(prefer))]
     chosen = (preferred or lines[-1:] or [f"exit code {result.exit_code}"])[0]
-    return truncate(chosen, MAX_MESSAGE_CHARS)
+    return excerpt(chosen, MAX_MESSAGE_CHARS)

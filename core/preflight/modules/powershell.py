@@ -39,7 +39,7 @@ from msgspec.structs import replace
 
 from preflight.errors import ModuleError, NotStartedError, Reason
 from preflight.events import MessageFacts
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.target import ExecResult
@@ -209,7 +209,7 @@ class PowershellModule(CommandModule):
         applied = result_of_run(result, _quoted(params))
         if not params.stop_on_error and any(map(_ERROR_RECORD.search, error_lines(result))):
             cause, line = last_error(with_record, ctx.mask)
-            error = f" in line {line} ({truncate(cause, MAX_MESSAGE_CHARS)})" if line else ""
+            error = f" in line {line} ({excerpt(cause, MAX_MESSAGE_CHARS)})" if line else ""
             ctx.warn(
                 Warn.SCRIPT_ERROR_IGNORED.saying(
                     f"the script continued after an error{error}: "
@@ -310,7 +310,7 @@ def _parse_check_result(text: str) -> tuple[bool, str]:
         if isinstance(needs_change, bool):
             return needs_change, str(fields.get("message") or "")
     message = "check_script must end with $true, $false or a map with needs_change"
-    raise ModuleError(f"{message}, got {truncate(text, MAX_MESSAGE_CHARS)}")
+    raise ModuleError(f"{message}, got {excerpt(text, MAX_MESSAGE_CHARS)}")
 
 
 def _expect_success(
@@ -325,7 +325,7 @@ def _expect_success(
         cause, line = last_error(result, ctx.mask)
         ended = f"{name} ended with exit code {result.exit_code}"
         hint = f"see line {line}" if line and not is_builtin_action(ctx.folder) else ""
-        raise command_error(ended, result, truncate(cause, MAX_MESSAGE_CHARS), hint)
+        raise command_error(ended, result, excerpt(cause, MAX_MESSAGE_CHARS), hint)
 
 
 def env_of(params: PowershellParams) -> dict[str, str]:

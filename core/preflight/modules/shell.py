@@ -86,6 +86,7 @@ from msgspec.structs import replace
 from preflight.errors import ErrorParts, ModuleError, NotStartedError
 from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
@@ -381,19 +382,17 @@ def _cmd_hint(cmd: str) -> str:
 def _refusal_line(result: ExecResult) -> str:
     """Find a command that could not start: the rest of its pipeline complains afterwards."""
     lines = [line for line in error_lines(result) if line.endswith(_SHELL_REFUSALS)]
-    return (
-        truncate(lines[-1], MAX_MESSAGE_CHARS) if lines and result.exit_code in (126, 127) else ""
-    )
+    return excerpt(lines[-1], MAX_MESSAGE_CHARS) if lines and result.exit_code in (126, 127) else ""
 
 
 def _last_line(result: ExecResult) -> str:
     lines = error_lines(result)
-    return truncate(lines[-1], MAX_MESSAGE_CHARS) if lines else ""
+    return excerpt(lines[-1], MAX_MESSAGE_CHARS) if lines else ""
 
 
 def _quoted(params: ShellParams) -> MessageFacts:
     line = " ".join(" ".join(_words(params)).split())
-    command = truncate(line, _MAX_DISPLAY_CHARS)
+    command = truncate(line, _MAX_DISPLAY_CHARS)  # not masked first: stored reviews have its hash
     return MessageFacts(command=command, is_cut=command != line)
 
 

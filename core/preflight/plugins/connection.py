@@ -207,7 +207,7 @@ class PluginConnection:
             elif notification.method == "cancel":
                 self._on_cancel(notification)
         except ValueError as exc:
-            raw = bytes(notification.params)[:200]
+            raw = bytes(notification.params)
             self.on_violation(
                 Violation(f"invalid {notification.method} params", raw, detail=str(exc))
             )

@@ -11,7 +11,7 @@ import msgspec
 from preflight.errors import ModuleError, PluginError, PreflightError, Reason
 from preflight.events import Phase
 from preflight.events.from_text.changes import read_change
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.module import (
     ApplyResult,
     Args,
@@ -221,8 +221,8 @@ class PluginModule:
             raise self._protocol_error(raw, method, str(exc)) from exc
 
     def _protocol_error(self, raw: msgspec.Raw, method: str, detail: str) -> PluginError:
-        excerpt = truncate(bytes(raw).decode("utf-8", "replace"), 100)
-        message = f"plugin {self._plugin.name}: invalid {method} result {excerpt}: {detail}"
+        quoted = excerpt(bytes(raw), 100)
+        message = f"plugin {self._plugin.name}: invalid {method} result {quoted}: {detail}"
         return PluginError(Reason.PLUGIN_PROTOCOL, message)
 
 

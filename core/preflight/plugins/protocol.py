@@ -13,7 +13,7 @@ from msgspec import Meta
 
 from preflight.errors import PluginError, Reason
 from preflight.events import Capabilities, TargetInfo
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.events.plain_change import PlainChange
 from preflight.parsing.nested import as_list
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
@@ -264,10 +264,8 @@ def read_handshake(
     try:
         response = decode(raw, dict[str, object])
     except ValueError as exc:
-        excerpt = truncate(bytes(raw).decode("utf-8", "replace"), 100)
-        raise _protocol_error(
-            f"{path} sent the invalid initialize result {excerpt}: {exc}"
-        ) from exc
+        quoted = excerpt(bytes(raw), 100)
+        raise _protocol_error(f"{path} sent the invalid initialize result {quoted}: {exc}") from exc
     version = _negotiate_version(response, path, versions)
     listed = response.get("capabilities")
     names = (item for item in as_list(listed)[:_MAX_CAPABILITIES] if isinstance(item, str))

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Protocol, cast
 
 import msgspec
 
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.regexes import compile_regex
 from preflight.parsing.suggest import did_you_mean
 from preflight.project.schema import SAFEGUARDS, is_lone_template
@@ -180,7 +181,7 @@ def _pattern(
         return
     try:
         if compile_regex(pattern).search(instance, timeout=_PATTERN_S) is None:
-            yield ValidationError(f"{truncate(repr(instance))} does not match {pattern!r}")
+            yield ValidationError(f"{excerpt(repr(instance))} does not match {pattern!r}")
     except TimeoutError:
         yield ValidationError(f"the pattern {pattern!r} takes more than {_PATTERN_S} s to match")
     except ValueError as exc:
@@ -251,6 +252,7 @@ def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:
 
 def _shortened(message: str) -> str:
     """Elide the middle of a long message, keeping the rule at its end."""
+    message = PROCESS_SECRETS.mask(message)
     if len(message) <= _MAX_CHARS:
         return message
     return f"{message[: _MAX_CHARS // 2]} … {message[-_MAX_CHARS // 2 :]}"

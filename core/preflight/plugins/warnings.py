@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 
 from preflight.events import Event, PluginWarning
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.rpc.state import LargeMessage, Violation
 from preflight.system.listing import first_few
 from preflight.warnings import Warn
@@ -41,10 +41,10 @@ class Warnings:
         return f"{lines} of non-JSON text on stdout, starting with {self._noise!r}" if count else ""
 
     def violation(self, violation: Violation) -> None:
-        """Warn about a protocol violation, quoting its first 200 bytes."""
-        line = violation.line.decode("utf-8", "replace")
+        """Warn about a protocol violation, quoting the start of its line."""
+        line = excerpt(violation.line, 200)
         if violation.noise:
-            self._noise = self._noise or truncate(line.strip(), _QUOTED_CHARS)
+            self._noise = self._noise or excerpt(line.strip(), _QUOTED_CHARS)
             self._count("stdout_noise", "", f"printed on stdout, not stderr: {line}")
         else:
             detail = f" ({violation.detail})" if violation.detail else ""
@@ -54,7 +54,7 @@ class Warnings:
     def stray_output(self, line: str) -> None:
         """Warn about output sent outside a call."""
         self._count(
-            "protocol_violation", "output", f"received output outside a call: {truncate(line, 200)}"
+            "protocol_violation", "output", f"received output outside a call: {excerpt(line, 200)}"
         )
 
     def warn(self, message: str) -> None:

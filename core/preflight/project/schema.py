@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple, NoReturn, TypeVar, cast
 import msgspec
 from msgspec import inspect
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.modes import SYMBOLIC_MODE
 from preflight.parsing.nested import KeyPath, as_dict
 from preflight.parsing.suggest import did_you_mean, nearest
@@ -459,7 +460,7 @@ def _describe_value(value: object) -> str:
     if isinstance(value, bytes):
         return "a binary secret"
     if isinstance(value, str):
-        return repr(value if len(value) <= 60 else value[:57] + "…")
+        return repr(excerpt(value, 60))
     return str(value)
 
 

@@ -39,13 +39,8 @@ _Tail = tuple[str, str]  # the end of a stream so far: as it was, and unwrapped
 
 
 def truncate(text: str, limit: int = 80) -> str:
-    """Shorten a text with an ellipsis, which lets masking recognise a secret that was cut."""
+    """Shorten a text with an ellipsis. For one that is not masked yet, see :mod:`.excerpts`."""
     return text if len(text) <= limit else text[: limit - 1] + _ELLIPSIS
-
-
-def truncate_start(text: str, limit: int) -> str:
-    """Like :func:`truncate`, but keep the end."""
-    return text if len(text) <= limit else _ELLIPSIS + text[1 - limit :]
 
 
 class Secrets:

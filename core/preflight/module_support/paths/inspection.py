@@ -11,7 +11,7 @@ from stat import S_ISGID
 import msgspec
 
 from preflight.errors import ModuleError, TargetError
-from preflight.events.masking import truncate_start
+from preflight.events.masking.excerpts import excerpt_of_end
 from preflight.interfaces.effects import CHANGES_ANYTHING, ENVIRONMENT_FILE, Touch
 from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.resources import Resource, name_resource, path_resource
@@ -296,7 +296,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         raise ModuleError(f"{path}: {result.error_text}: create it first")
     if result.exit_code != 0:
         raise ModuleError(
-            f"cannot inspect {path}: {truncate_start(result.error_text.strip(), 200)}"
+            f"cannot inspect {path}: {excerpt_of_end(result.error_text.strip(), 200)}"
         )
     output, _, trailer = result.stdout.rpartition(b"\0")
     real_path = trailer.decode(errors="replace")

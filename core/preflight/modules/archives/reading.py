@@ -21,6 +21,7 @@ from typing import IO, NamedTuple, cast
 
 import msgspec
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.modules.archives.zip_streams import open_member
 from preflight.sources.digest_cache import load_digests, save_digests
 from preflight.sources.lfs import read_pointer
@@ -172,20 +173,24 @@ class _Limits:
 def _checked_name(name: str) -> str:
     """Return a name without doubled and final slashes. Raises ``ValueError``."""
     if len(name) > _MAX_PATH_CHARS:
-        raise ValueError(f"the name {name[:100]!r} has more than {_MAX_PATH_CHARS} characters")
+        raise ValueError(
+            f"the name {excerpt(name, 100)!r} has more than {_MAX_PATH_CHARS} characters"
+        )
     _expect_unicode(name)
     parts = [part for part in name.split("/") if part]
     # Dropbox writes an entry "/" for the folder itself. Windows also splits at a backslash.
     if ".." in re.split(r"[\\/]", name) or (parts and re.match(r"/|[A-Za-z]:[\\/]", name)):
         raise ValueError(f"the entry {name!r} points outside the folder")
     if len(parts) > MAX_DEPTH:
-        raise ValueError(f"the entry {name[:100]!r} is more than {MAX_DEPTH} folders deep")
+        raise ValueError(f"the entry {excerpt(name, 100)!r} is more than {MAX_DEPTH} folders deep")
     return "/".join(parts)
 
 
 def _expect_unicode(name: str) -> None:
     if re.search(r"[\ud800-\udfff]", name):
-        raise ValueError(f"the name {name[:100]!r} is not valid UTF-8: rename it and repack")
+        raise ValueError(
+            f"the name {excerpt(name, 100)!r} is not valid UTF-8: rename it and repack"
+        )
 
 
 def _read_file(member: Member, stream: IO[bytes], unpack: Unpack | None) -> Member:

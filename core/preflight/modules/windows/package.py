@@ -45,7 +45,7 @@ from msgspec import Meta
 
 from preflight.errors import ModuleError
 from preflight.events import Change
-from preflight.events.masking import truncate_start
+from preflight.events.masking.excerpts import excerpt_of_end
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import Args, TaskContext
 from preflight.module_support.base import changed
@@ -263,7 +263,7 @@ async def _run(package: Package, file: str, line: str, ctx: TaskContext) -> int:
     code = result.exit_code
     if code in (0, *_RESTART) or (code == _NOT_INSTALLED and package.ensure == "absent"):
         return code
-    reason = _EXIT_REASONS.get(code) or truncate_start(result.error_text.strip(), 200)
+    reason = _EXIT_REASONS.get(code) or excerpt_of_end(result.error_text.strip(), 200)
     raise ModuleError(
         f"{package.product_id}: {ntpath.basename(file)} ended with exit code {code}"
         + (f": {reason}" if reason else "")

@@ -14,6 +14,8 @@ from typing import TypeAlias, TypeVar, cast
 
 import msgspec
 
+from preflight.events.masking.excerpts import excerpt, excerpt_of_end
+
 PARSE_ERROR = -32700
 INVALID_REQUEST = -32600
 METHOD_NOT_FOUND = -32601
@@ -128,13 +130,14 @@ def parse(line: bytes) -> Message:
 
 
 def bad_utf8(line: bytes) -> bytes:
-    """Return the bytes around the first invalid UTF-8 byte, or empty bytes if there is none."""
+    """Return the text around the first invalid UTF-8 byte, or empty bytes if there is none."""
     if line.isascii():
         return b""
     try:
         line.decode()
     except UnicodeDecodeError as exc:
-        return line[max(0, exc.start - _QUOTED_BYTES // 2) : exc.start + _QUOTED_BYTES // 2]
+        before = excerpt_of_end(line[: exc.start].decode(), _QUOTED_BYTES // 2)
+        return (before + excerpt(line[exc.start :], _QUOTED_BYTES // 2)).encode()
     return b""
 
 
@@ -231,8 +234,7 @@ def _read_error(raw: bytes) -> tuple[int, str]:
     try:
         error = decode(raw, _Error)
     except ValueError:
-        quoted = raw[:_QUOTED_BYTES].decode("utf-8", "replace")
-        error = _Error(message=f"malformed error: {quoted}")
+        error = _Error(message=f"malformed error: {excerpt(raw, _QUOTED_BYTES)}")
     return error.code, error.message
 
 

@@ -12,6 +12,7 @@ from typing import NamedTuple, TypeAlias
 
 import msgspec
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.rpc.framing import Framer, Oversize
 from preflight.plugins.rpc.messages import (
     INVALID_REQUEST,
@@ -92,7 +93,7 @@ class SizeTracker:
 
 
 class Violation(msgspec.Struct, frozen=True):
-    """A non-fatal protocol violation. ``line`` holds the first 200 bytes.
+    """A non-fatal protocol violation.
 
     Violations are counted by ``reason``, so variable information belongs in ``detail``.
     """
@@ -226,7 +227,7 @@ class StateMachine:
         if not isinstance(message, Invalid) and (bad := bad_utf8(frame)):
             events.append(Violation("text that is not UTF-8", bad, detail="shown as \ufffd"))
         if isinstance(message, Invalid) and not message.json and (start := find_frame_start(frame)):
-            events.append(Violation(message.reason, frame[: min(start, 200)], noise=True))
+            events.append(Violation(message.reason, frame[:start], noise=True))
             frame = frame[start:]
             message = parse(frame)
         name = ""
@@ -240,7 +241,7 @@ class StateMachine:
             case Response():
                 name = self._read_response(message, frame, events)
             case _:
-                events.append(Violation(message.reason, frame[:200], noise=not message.json))
+                events.append(Violation(message.reason, frame, noise=not message.json))
                 if message.needs_response:
                     refusal = encode_error(None, INVALID_REQUEST, message.reason)
                     events.append(Reply(refusal + b"\n"))
@@ -251,7 +252,7 @@ class StateMachine:
 
     def _read_request(self, message: Request, frame: bytes, events: list[Incoming]) -> None:
         if message.id in self._serving:
-            events.append(Violation("a second request with an id in flight", frame[:200]))
+            events.append(Violation("a second request with an id in flight", frame))
             refusal = encode_error(message.id, INVALID_REQUEST, "this id is already in flight")
             events.append(Reply(refusal + b"\n"))
             return
@@ -269,7 +270,7 @@ class StateMachine:
             pending = ", ".join(
                 f"{name} has id {key}" for key, name in self._outgoing.pending.items()
             )
-            events.append(Violation(reason, frame[:200], detail=pending))
+            events.append(Violation(reason, frame, detail=pending))
             was_sent = isinstance(id, int) and 0 < id <= self._outgoing.last
             # A JSON log line may also have an id.
             if not was_sent and (b'"jsonrpc"' in frame or b'"result"' in frame):
@@ -281,7 +282,7 @@ class StateMachine:
         expected = self._outgoing.oldest()
         if expected is not None and expected != self._last_suspect_id:
             self._last_suspect_id = expected
-            text = f"its response has the unknown id {id!r:.80}; expected {expected}"
+            text = f"its response has the unknown id {excerpt(repr(id))}; expected {expected}"
             events.append(UnknownIdResponse(expected, text))
 
     def _fail_unreadable(self, message: Invalid, events: list[Incoming]) -> None:
@@ -297,7 +298,7 @@ class StateMachine:
     def _read_oversize(self, frame: Oversize, events: list[Incoming]) -> None:
         method, id = peek_method_and_id(frame.head)
         detail = f"{frame.size} bytes, limit {self.limit}"
-        events.append(Violation("a message over the limit", frame.head[:200], detail=detail))
+        events.append(Violation("a message over the limit", frame.head, detail=detail))
         if method:
             if id is not None:
                 text = describe_too_large(method, frame.size, self.limit)

@@ -14,6 +14,7 @@ from typing import cast
 
 import msgspec
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import COPY, DEVICE, FILE_ERRORS, FILES, RESULTS, DeviceInfo, is_int
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
@@ -68,8 +69,8 @@ class FrameLog:
 
     def add(self, arrow: str, data: bytes) -> None:
         """Record a sent or received frame."""
-        text = data[:_SHOWN_BYTES].rstrip(b"\n").decode("utf-8", "replace")
-        more = f"… {len(data)} bytes" if len(data) > _SHOWN_BYTES else ""
+        text = excerpt(data, _SHOWN_BYTES).rstrip("\n")
+        more = f" {len(data)} bytes" if len(data) > _SHOWN_BYTES else ""
         self._frames.append(f"{arrow} {text}{more}")
 
 
@@ -144,9 +145,9 @@ class CallOutcome(msgspec.Struct, kw_only=True):
             return str(error.get("message") or error)
         result = self.response.get("result")
         if result is not None and not isinstance(result, dict):
-            return f"its result is not an object: {json.dumps(result)[:200]}"
+            return f"its result is not an object: {excerpt(json.dumps(result), 200)}"
         if not isinstance(self.result.get("message") or "", str):
-            return f"its message is not a string: {json.dumps(self.result)[:200]}"
+            return f"its message is not a string: {excerpt(json.dumps(self.result), 200)}"
         return str(self.result.get("error") or "")
 
 
@@ -313,10 +314,10 @@ class Conversation:
         try:
             value: object = json.loads(raw)
         except (ValueError, RecursionError):
-            self._record_violation("V2-SO-01", f"not JSON: {raw[:200]!r}")
+            self._record_violation("V2-SO-01", f"not JSON: {excerpt(raw, 200)!r}")
             return None
         if not isinstance(value, dict):
-            self._record_violation("V2-SO-01", f"not a JSON object: {raw[:200]!r}")
+            self._record_violation("V2-SO-01", f"not a JSON object: {excerpt(raw, 200)!r}")
             return None
         pairs = cast("Frame", value).items()
         frame = {name: item for name, item in pairs if item is not None or name == "id"}

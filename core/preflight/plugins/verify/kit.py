@@ -15,6 +15,7 @@ from typing import Generic, TypeVar
 
 import msgspec
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.exec_errors import describe_start_error
 from preflight.plugins.launch import RunData
@@ -288,7 +289,7 @@ class Kit:
         if not script:
             return ""
         return (
-            f"; but the in-memory target can't run {script[:80]!r} and returned exit code 0: "
+            f"; but the in-memory target can't run {excerpt(script)!r} and returned exit code 0: "
             "define its result with --answers, or use --local"
         )
 

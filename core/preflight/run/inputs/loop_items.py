@@ -8,7 +8,7 @@ from typing import NoReturn, cast
 import msgspec
 
 from preflight.errors import PreflightError, Reason
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.project.playbook.model import TaskSpec
 from preflight.templating.scope import Scope
 from preflight.templating.template import evaluate_condition, loop, render
@@ -46,7 +46,7 @@ class LoopItems:
         if isinstance(value, dict):
             value = cast("dict[str, object]", value).get("name", "")
         text = str(value) if isinstance(value, str | int | float) else ""
-        return truncate(text)
+        return excerpt(text)
 
     def _item_variables(self, index: int) -> dict[str, object]:
         return {self._loop_var: self.values[index], "index": index}
@@ -83,7 +83,7 @@ def loop_values(spec: TaskSpec, scope: Scope) -> list[object]:
 def _render_list(spec: TaskSpec, scope: Scope) -> list[object]:
     items = render(spec.for_each, scope)
     if not isinstance(items, list):
-        actual = "null" if items is None else truncate(repr(items))
+        actual = "null" if items is None else excerpt(repr(items))
         if isinstance(items, dict):
             actual = "a map; write {{ … | items }} for its pairs"
         elif isinstance(items, str):

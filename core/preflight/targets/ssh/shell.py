@@ -12,7 +12,7 @@ import msgspec
 
 from preflight.control import current_kill_event
 from preflight.errors import CommandLostError, PreflightError, TargetError, TargetUnreachable
-from preflight.events.masking import truncate
+from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.target import (
     UNCONFIRMED,
     UNWANTED_S,
@@ -365,7 +365,7 @@ class RemoteShell:
             return text
         if not connection.is_open:
             raise connection.lost_error()
-        text = truncate(text, _QUOTED_OUTPUT_CHARS).strip()
+        text = excerpt(text, _QUOTED_OUTPUT_CHARS).strip()
         if "syntax error" in text.lower():  # the start of our script is missing
             text += "; does a login file such as ~/.bashrc read its input?"
         if boot.ended.is_set():

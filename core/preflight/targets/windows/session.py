@@ -22,7 +22,7 @@ from preflight.errors import (
     TargetOfflineError,
     TargetUnreachable,
 )
-from preflight.events.masking import truncate_start
+from preflight.events.masking.excerpts import excerpt_of_end
 from preflight.interfaces.target import (
     UNCONFIRMED,
     UNWANTED_S,
@@ -400,7 +400,7 @@ class Session:
 
     def _stderr_suffix(self) -> str:
         stderr = decode_stderr(self._stderr).strip()
-        return f" ({truncate_start(stderr, 500)})" if stderr else ""
+        return f" ({excerpt_of_end(stderr, 500)})" if stderr else ""
 
 
 def _starts_programs(script: Script) -> bool:

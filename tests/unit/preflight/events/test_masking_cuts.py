@@ -3,14 +3,19 @@
 import random
 import string
 import textwrap
+from dataclasses import dataclass
 
 import pytest
 
 from preflight.events import Change, Line, TaskFinished, TaskOutput
 from preflight.events.bus import Bus
-from preflight.events.masking import MASK, Secrets, truncate_start
+from preflight.events.masking import MASK, Secrets
+from preflight.events.masking.excerpts import excerpt, excerpt_of_end
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.script_output import error_summary
+from preflight_sdk.errors import InvalidParams
+from preflight_sdk.params import load
 
 SECRET = "Tq7vKx92mWz4Lp8Rb3Nc"
 
@@ -58,9 +63,23 @@ def test_a_wrapped_secret_is_masked_in_any_batches():
         assert set(bus.mask("\r\n".join(lines))) <= set("#*| \r\n"), seed
 
 
-def test_our_own_cuts_are_marked():
+def test_an_excerpt_has_no_character_of_a_secret(monkeypatch):
+    monkeypatch.setattr(PROCESS_SECRETS, "_secrets", Secrets([SECRET]))
+    text = f"#####{SECRET}#####"
+    for limit in range(2, len(text)):
+        for part in (
+            excerpt(text, limit),
+            excerpt(text.encode(), limit),
+            excerpt_of_end(text, limit),
+        ):
+            assert set(part) <= set("#*…")
+            assert len(part) == min(limit, 10 + len(MASK))
+
+
+def test_our_own_cuts_are_marked(monkeypatch):
+    monkeypatch.setattr(PROCESS_SECRETS, "_secrets", None)  # as in a program that embeds the engine
     summary = error_summary(ExecResult(stderr=("#" * 188 + SECRET).encode()))
-    text = f"({summary}) ({truncate_start(SECRET, 12)})"
+    text = f"({summary}) ({excerpt_of_end(SECRET, 12)})"
     assert Secrets([SECRET]).mask(text) == f"({'#' * 188}{MASK}…) (…{MASK})"
 
 
@@ -70,3 +89,13 @@ def test_an_attribute_shows_no_more_than_its_path():
     changes = [Change.of("Museum", "K7Q2"), Change.of("Museum (K7Q2)", "mode")]
     event = bus.masked(TaskFinished(target="a", task="t", status="changed", changes=changes))
     assert [change.attribute for change in event.changes] == [MASK, "mode"]
+
+
+def test_the_sdk_marks_its_cut_of_an_invalid_param():
+    @dataclass
+    class Params:
+        port: int
+
+    with pytest.raises(InvalidParams) as raised:
+        load(Params, {"port": "#" * 67 + SECRET})
+    assert Secrets([SECRET]).mask(str(raised.value)).endswith(f"#{MASK}…")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import BATCH, RECHECK
 from preflight.plugins.verify.conversation import ConformanceError, Frame, error_code, id_key
@@ -91,7 +92,7 @@ def _results(
     with kit.ready(capabilities=[BATCH, RECHECK] if recheck else [BATCH]) as conversation:
         call = conversation.call(f"{method}_batch", params)
     if error_code(call.response or {}) is not None or call.result.get("error"):
-        raise ConformanceError(f"the whole batch failed: {json.dumps(call.response)[:300]}")
+        raise ConformanceError(f"the whole batch failed: {excerpt(json.dumps(call.response), 300)}")
     progress = [body for body in conversation.progress if id_key(body.get("id")) == id_key(call.id)]
     results: dict[object, Frame] = {}
     for body in [*progress, call.result]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.verify.conversation import (
     ConformanceError,
     encode_frame,
@@ -122,7 +123,7 @@ def invalid_ids(kit: Kit) -> None:
                 raise ConformanceError(f"the id {id_key(id)} got no response")
             if response["id"] is not None or error_code(response) != -32600:
                 raise ConformanceError(
-                    f"the id {id_key(id)} was answered with {json.dumps(response)[:200]}"
+                    f"the id {id_key(id)} was answered with {excerpt(json.dumps(response), 200)}"
                 )
 
 

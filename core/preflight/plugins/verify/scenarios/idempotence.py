@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.protocol import DEVICE, DeviceInfo
 from preflight.plugins.verify.conversation import CallOutcome, ConformanceError, Conversation
 from preflight.plugins.verify.kit import Baseline, InterruptPoint, Kit, NotApplicableError, Scenario
@@ -108,7 +109,7 @@ def _succeed(conversation: Conversation, kit: Kit, method: str) -> CallOutcome:
     if outcome.error:
         raise ConformanceError(f"{method} failed: {outcome.error}", conversation.log.frames)
     if method == "check" and not isinstance(outcome.result.get("needs_change"), bool):
-        message = f"expected a boolean needs_change, got {json.dumps(outcome.result)[:300]}"
+        message = f"expected a boolean needs_change, got {excerpt(json.dumps(outcome.result), 300)}"
         raise ConformanceError(message, conversation.log.frames)
     return outcome
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight.plugins.verify.conversation import (
     ConformanceError,
@@ -67,7 +68,7 @@ def schemas(kit: Kit) -> None:
         try:
             Schema(schema)
         except InvalidSchemaError as exc:
-            raise ConformanceError(f"{name} is invalid: {str(exc)[:300]}") from exc
+            raise ConformanceError(f"{name} is invalid: {excerpt(str(exc), 300)}") from exc
 
 
 def params(kit: Kit) -> None:
@@ -80,7 +81,7 @@ def params(kit: Kit) -> None:
     try:
         violations = Schema(schema).violations(kit.args or {})
     except InvalidSchemaError as exc:
-        raise ConformanceError(f"params_schema is invalid: {str(exc)[:300]}") from exc
+        raise ConformanceError(f"params_schema is invalid: {excerpt(str(exc), 300)}") from exc
     if violations:
         raise ConformanceError(violations[0])
 
