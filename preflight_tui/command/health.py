@@ -40,6 +40,7 @@ def run(args: Namespace) -> int:
 
     end_with_console(args.engine_ready_fd)
     refresh = Refresh(request)
+    args.run_id = refresh.request.run_id  # the flags override the request
     try:
         code = run_request(refresh.request, args, observer=refresh.follow)
     finally:

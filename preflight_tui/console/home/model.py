@@ -51,6 +51,8 @@ class Overview(msgspec.Struct, kw_only=True):
     targets: list[TargetStatus] = []
     playbooks: list[Path] = []
     runs: list[KnownRun] = []
+    refreshes: list[KnownRun] = []
+    """Home's own health checks. Their verdicts count, but they are not listed as runs."""
     waiting: dict[Path, RolloutChanged] = {}
     """The folders of the runs whose rollouts wait for the operator."""
 
@@ -65,7 +67,7 @@ class Overview(msgspec.Struct, kw_only=True):
     def status_version(self) -> list[int]:
         """Return a value that changes when a run starts, advances or ends, or after a contact."""
         folder = self.project.folder
-        live = [known.run for known in self.runs if known.is_live]
+        live = [known.run for known in (*self.runs, *self.refreshes) if known.is_live]
         written = _modification_times([run.record for run in live])
         return [
             *_modification_times([runs_folder(folder), last_seen_path(folder)]),
@@ -102,7 +104,7 @@ def load_overview(
         problems = list(exc.problems)
     folder = project.folder
     playbooks = [*find_playbooks(folder), *filter(os.path.isfile, known_playbooks)]
-    runs = [run for run in project_runs(folder) if not is_refresh(run.folder)]
+    runs = project_runs(folder)
     hosts = project.hosts if project.has_inventory else [LOCALHOST]
     lacks_results = quick and bool(runs) and not os.path.exists(summary_path(folder))
     known = list(map(with_liveness, runs))
@@ -113,7 +115,8 @@ def load_overview(
         problems=problems,
         targets=fleet_status(folder, hosts, [] if lacks_results else runs),
         playbooks=list(dict.fromkeys(playbooks)),
-        runs=known,
+        runs=[each for each in known if not is_refresh(each.run.folder)],
+        refreshes=[each for each in known if is_refresh(each.run.folder)],
         waiting={
             run.folder: event
             for run, is_live in known
