@@ -17,8 +17,10 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project
 from preflight.records.apps import App, AppList, save_apps
 from preflight.records.last_seen import LastSeenRecorder
+from preflight.system.cancellation import unwrap_exception_group
 
 _WITHIN_S = 60
+_SAVE_EVERY_S = 1
 _CONCURRENCY = 16
 _FULL_PATH = "/usr/local/bin/preflight-app"  # on some systems, sudo leaves it out of the PATH
 _NOT_FOUND = 127
@@ -59,7 +61,13 @@ async def ask_for_apps(
         return host.name, AppList(asked_at=_now(), error=error)
 
     try:
-        save_apps(project.folder, dict(await asyncio.gather(*map(ask, hosts))))
+        with unwrap_exception_group():
+            async with asyncio.TaskGroup() as group:
+                pending = {group.create_task(ask(host)) for host in hosts}
+                while pending:  # a host that hangs must not hold back the others' answers
+                    done, pending = await asyncio.wait(pending, timeout=_SAVE_EVERY_S)
+                    if done:
+                        save_apps(project.folder, dict(task.result() for task in done))
     finally:
         last_seen.save()
 

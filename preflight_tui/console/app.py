@@ -5,9 +5,11 @@ The engine of a run is a separate process, so the run continues whatever happens
 
 from __future__ import annotations
 
+import asyncio
 import math
 import time
 from collections.abc import Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
@@ -80,6 +82,8 @@ class ConsoleApp(RunConsole):
 
     async def on_mount(self) -> None:
         """Open the first screen."""
+        # Each running command occupies a thread, and the default is only six on two cores.
+        asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(max_workers=128))
         if self.at_home:
             await self.push_screen(self.home.enter())
             self.paint(None)

@@ -1,8 +1,10 @@
 """A home screen that is left open."""
 
 import asyncio
+import os
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -116,6 +118,35 @@ async def test_a_hanging_health_check_holds_back_no_other_machine():
         Path("player").unlink()
         await ui.until(lambda: an_hour_later(live) or "1 unhealthy" in ui.text)
         assert "beta" in live.refresher.health.busy
+        assert not ui.app.home.overview.runs
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="listing the apps needs root")
+async def test_a_hanging_query_for_apps_holds_back_no_other_machine(tmp_path, monkeypatch):
+    launcher = tmp_path / "preflight-app"
+    launcher.write_text(f"#!/bin/sh\nmkdir {tmp_path}/first 2>&- && exec sleep 300\necho []")
+    launcher.chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    hosts = ", ".join(f"{{name: {name}, transport: local}}" for name in ("alpha", "beta", "gamma"))
+    Path("preflight.yml").write_text(f"inventory: {{hosts: [{hosts}]}}")
+    await asyncio.to_thread(preflight, tmp_path, "facts")
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        home, live = ui.app.home, ui.app.home.live
+        await ui.sees("3 online")
+        live.start(["alpha", "beta", "gamma"])
+        live.tick()
+        await ui.sees("1 unhealthy")  # alpha, whose check is in the same round
+        await ui.until(lambda: len(live.refresher.health.busy) == 1)
+        ((other, first),) = home.apps.items()
+        assert not first.error
+        await ui.until(lambda: an_hour_later(live) or home.apps[other] != first)
+        assert not {"beta", "gamma"} <= home.apps.keys()
+
+
+async def test_hanging_commands_leave_threads_for_the_console():
+    async with open_app(ConsoleApp()):
+        barrier = threading.Barrier(40, timeout=10)
+        await asyncio.gather(*(asyncio.to_thread(barrier.wait) for _ in range(40)))
 
 
 def test_a_refresh_ends_when_its_console_is_killed():

@@ -8,6 +8,7 @@ import pytest
 from PIL import Image
 
 from preflight.errors import Reason
+from preflight.events import TargetInfo
 from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import LastSeenRecorder
 from preflight_tui.console.app import ConsoleApp
@@ -15,6 +16,7 @@ from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.wall import WallScreen
 from tests.tui.harness import open_app
 
+INFO = TargetInfo(family="linux", runtime_kind="posix-shell")
 MORNING = datetime(2026, 3, 2, 8, 15).astimezone().isoformat()
 
 
@@ -184,7 +186,20 @@ async def test_a_capture_that_hangs_delays_no_other(project):
         await ui.until(lambda: rounds)
         add_screenshot(project, "lobby")
         add_screenshot(project, "shop", error="wrong password")  # not yet known as a refusal
+        contacts = LastSeenRecorder(project)
+        contacts.record_success("lobby", INFO, "")
+        contacts.record_success("cinema", INFO, "")  # where the capture hangs
+        contacts.record_failure("tower", "connection refused")
+        contacts.save()
+        await ui.app.home.reload()
         await ui.app.screen.tick()
         ui.app.home.live.refresher.clock = lambda: 10
         await ui.app.screen.tick()
-        await ui.until(lambda: rounds[1:] == [["lobby"]])
+        await ui.until(lambda: rounds[1:] == [["lobby"], ["tower"]])
+
+
+@pytest.mark.parametrize("lane", ["working", "failing"])
+def test_a_machine_that_hangs_alone_holds_back_no_visible_one(lane):
+    schedule, names = Schedule(10), ["hangs", "other"]
+    schedule.begin(lane, ["hangs"], names, 0)
+    assert schedule.begin(lane, [*names, "hidden"], names, 10).names == ["other"]

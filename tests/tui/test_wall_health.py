@@ -2,7 +2,10 @@
 
 import asyncio
 import json
+import os
 import shutil
+import signal
+import subprocess
 import threading
 import time
 from pathlib import Path
@@ -23,12 +26,13 @@ from screenshots.fleet_scenes import NOW, ago, fleet
 from screenshots.home_scenes import FixedHome
 from tests.e2e.rollouts import test_browser_health as browser
 from tests.support.command import preflight
+from tests.support.processes import alive, sleepers, unique_duration
 from tests.support.sshd import sshd, sshd_skip_reason
 from tests.support.tcp_proxy import proxy
 from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
 from tests.tui.harness import open_app
-from tests.tui.terminal import PYTHON, tmux
+from tests.tui.terminal import PYTHON, on_pty, tmux
 from tests.tui.test_home_live import break_down
 from tests.tui.test_wall import add_screenshot, project, wall
 
@@ -194,9 +198,7 @@ async def test_a_machine_that_reboots_comes_back_without_a_key(project, server):
             assert not ui.app.home.shots["lobby"].error
 
 
-@pytest.mark.xdist_group("screenshot")
-@pytest.mark.skipif(not all(map(shutil.which, ("chromium", "tmux"))), reason="needs chromium, tmux")
-def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path, server):
+def write_inventory(folder, server, display):
     host = {
         "name": "lobby",
         "address": server.address,
@@ -204,9 +206,40 @@ def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path,
         "username": server.me,
         "private_key": str(server.key_file),
         "known_hosts_file": str(server.known_hosts()),
-        "vars": {"screenshot_display": ":91"},
+        "vars": {"screenshot_display": display},
     }
-    (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
+    (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
+
+
+@pytest.mark.parametrize("victim", ["launcher", "console"])
+def test_a_killed_wall_leaves_no_process_or_connection(tmp_path, server, victim):
+    add_screenshot(tmp_path, "source")
+    write_inventory(tmp_path, server, str(tmp_path / ".preflight/screenshots/source.png"))
+    seconds = unique_duration()
+    hangs = f"health: [{{shell: {{script: sleep {seconds}}}}}]"
+    (tmp_path / "site.yml").write_text(f"targets: all\n{hangs}\ntasks: [{{debug: {{msg: a}}}}]")
+
+    def connections():
+        return subprocess.check_output(["ss", "-Htn", "dport", str(server.port)])
+
+    def children(pid):
+        return [*map(int, subprocess.check_output(["pgrep", "-P", str(pid)]).split())]
+
+    with on_pty(PYTHON, tmp_path, env={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
+        terminal.sees("lobby")
+        terminal.press("v", "Screens")
+        wait_until(lambda: terminal.read() or sleepers(seconds))
+        assert connections()
+        (console,) = children(launcher := terminal.process.pid)
+        pids = [launcher, console, *children(console), *sleepers(seconds)]
+        os.kill(console if victim == "console" else launcher, signal.SIGKILL)
+        wait_until(lambda: terminal.read() or not (any(map(alive, pids)) or connections()))
+
+
+@pytest.mark.xdist_group("screenshot")
+@pytest.mark.skipif(not all(map(shutil.which, ("chromium", "tmux"))), reason="needs chromium, tmux")
+def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path, server):
+    write_inventory(tmp_path, server, ":91")
     (tmp_path / "site.yml").write_text(
         "targets: all\ntasks: [{shell: {cmd: 'true'}}]\n"
         "health: [{name: Screen, screen: {min_content: 5%}}]"

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Mapping, Sequence
 
 from textual.dom import DOMNode
 
@@ -24,7 +24,7 @@ from preflight.status.targets import TargetStatus
 from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home.health import due_checks, health_command
-from preflight_tui.console.home.refresher import GROUP, Refresher
+from preflight_tui.console.home.refresher import GROUP, Known, Refresher
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
 from preflight_tui.views.status.fleet import format_age
@@ -73,6 +73,15 @@ def _whose_turn(
     return due
 
 
+async def _start(
+    group: asyncio.TaskGroup, command: Coroutine[object, object, ChildExit]
+) -> asyncio.Task[ChildExit]:
+    """Give a command a head start: few processes then run at once, and a hang stops no other."""
+    task = group.create_task(command)
+    await asyncio.wait([task], timeout=_TICK_S)
+    return task
+
+
 class Live:
     """The refreshes of one project. ``names`` are the targets that the operator has asked for."""
 
@@ -86,7 +95,6 @@ class Live:
         self._commands = _Commands(home)
         self._has_failed = False
         self._turns: Counter[str] = Counter()  # each target's rounds so far
-        self._judged_at: dict[str, str] = {}
         self.refresher = Refresher(on_absence=self._turns.clear)  # health has the first turn
 
     @property
@@ -191,25 +199,13 @@ class Live:
         visible: Collection[str],
         work: Callable[[list[str]], Awaitable[None]],
     ) -> None:
-        statuses = self._refreshable(among)
-        self._note_verdicts(statuses)
-        names = [status.host.name for status in statuses]
+        known = {
+            status.host.name: Known(status, (status.apps, [each.at for each in status.verdicts]))
+            for status in self._refreshable(among)
+        }
         self.refresher.start_due(
-            self.refresher.health, work, owner, names=names, visible=visible, failing=self._failing
+            self.refresher.health, work, owner, known=known, visible=visible, failing=self._failing
         )
-
-    def _note_verdicts(self, statuses: Sequence[TargetStatus]) -> None:
-        """Free the machines that were found healthy, even if another one of their round hangs.
-
-        A failure may be a refused password, of which we learn only when its command ends.
-        """
-        answered: set[str] = set()
-        for status in statuses:
-            name, at = status.host.name, max((each.at for each in status.verdicts), default="")
-            if at != self._judged_at.get(name, at) and status.verdict == "healthy":
-                answered.add(name)
-            self._judged_at[name] = at
-        self.refresher.health.note_answers(answered, self.refresher.clock())
 
     def _refreshable(self, names: Collection[str]) -> list[TargetStatus]:
         statuses = self._home.statuses([*names])
@@ -226,18 +222,23 @@ class Live:
         }
 
     async def _round(self, names: list[str]) -> None:
-        home, was_failing = self._home, self._failing()
+        home, commands, was_failing = self._home, self._commands, self._failing()
         without_root = [name for name in names if name in home.jobs.sudo.outdated]
-        if without_root:  # they can still show that they answer
-            await self._commands.run_command(["facts", *home.target_args(without_root)])
         others = [name for name in names if name not in without_root]
-        checks = _whose_turn(await self._checks_for(self._commands, others), self._turns, others)
+        checks = _whose_turn(await self._checks_for(commands, others), self._turns, others)
         checked = {name for among in checks.values() for name in among}
-        result = await self._read_apps(self._commands, [n for n in others if n not in checked])
-        if not result.code:
-            result = await self._check(self._commands, checks)
+        async with asyncio.TaskGroup() as group:
+            if without_root:  # they can still show that they answer
+                await _start(
+                    group, commands.run_command(["facts", *home.target_args(without_root)])
+                )
+            unchecked = [name for name in others if name not in checked]
+            tasks = [await _start(group, self._read_apps(commands, unchecked))]
+            for path, among in checks.items():
+                tasks.append(await _start(group, self._check(commands, {path: among})))
         self.hurry(checked & (was_failing ^ self._failing()))  # or "up 20m" stays beside a crash
-        if result.code and not home.overview.problems:  # a broken inventory has its own screen
+        has_failed = any(task.result().code for task in tasks)
+        if has_failed and not home.overview.problems:  # a broken inventory has its own screen
             self.stop()
             self._has_failed = True
             home.redraw()
@@ -252,10 +253,12 @@ class Live:
         checks = _whose_turn(await due_checks(home, names, or_first=True), self._turns, with_apps)
         commands = _Commands(home, self.passwords | home.jobs.answers)
         commands.may_prompt = False
-        for path, among in checks.items():
-            await commands.run_command([*health_command(home, path, among), "--for-home"])
-        if unchecked := sorted(set(with_apps).difference(*checks.values())):
-            await home.read_apps(unchecked, commands, asks_for_sudo=False)
+        async with asyncio.TaskGroup() as group:
+            for path, among in checks.items():
+                command = [*health_command(home, path, among), "--for-home"]
+                await _start(group, commands.run_command(command))
+            if unchecked := sorted(set(with_apps).difference(*checks.values())):
+                await home.read_apps(unchecked, commands, asks_for_sudo=False)
         await asyncio.shield(home.reload(force=False))  # the wall may close meanwhile
 
     async def _checks_for(self, commands: _Commands, names: Sequence[str]) -> dict[str, list[str]]:

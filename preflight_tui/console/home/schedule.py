@@ -27,8 +27,8 @@ class Round:
     lane: Lane
     names: list[str]
     began_at: float
+    holds_lane_until: float
     answered: set[str] = field(default_factory=set[str])
-    holds_lane_until: float = math.inf
     spans_absence: bool = False
 
 
@@ -50,28 +50,28 @@ class Schedule:
         self, lane: Lane, names: Sequence[str], visible: Collection[str], now: float
     ) -> Round | None:
         """Begin a round if one is due. A visible machine that is untried is due at once."""
-        if any(each.lane == lane and now < each.holds_lane_until for each in self.running):
+        running = [each for each in self.running if each.lane == lane]
+        if any(now < each.holds_lane_until for each in running):
             return None
         busy = self.busy
         waited = {n: now - self.tried_at.get(n, -math.inf) for n in names if n not in busy}
         due = [name for name in waited if name in visible and waited[name] >= self._min_rest_s]
         if now < self._rests_until.get(lane, now):
             due = [name for name in due if name not in self.tried_at]
-        else:
+        elif all(each.answered for each in running):  # else they could pile up on a slow line
             hidden = [n for n in waited if n not in visible and waited[n] >= _HIDDEN_REST_S]
             due += sorted(hidden, key=lambda name: -waited[name])[:_HIDDEN_PER_ROUND]
         if not due:
             return None
         self.tried_at.update(dict.fromkeys(due, now))
-        self.running.append(Round(lane, due, now))
+        self.running.append(Round(lane, due, now, holds_lane_until=now + self._rest_s))
         return self.running[-1]
 
-    def note_answers(self, names: set[str], now: float) -> None:
+    def note_answers(self, running: Round, names: set[str], now: float) -> None:
         """Let machines go on after their rest, even if another one of their round still hangs."""
-        for each in self.running:
-            if new := names.intersection(each.names) - each.answered:
-                each.answered |= new
-                each.holds_lane_until = now + self._rest_after(each, now)
+        if names - running.answered:
+            running.answered |= names
+            running.holds_lane_until = now + self._rest_after(running, now)
 
     def end(self, ended: Round, now: float, *, has_failure: bool = False) -> None:
         """End a round, and begin the rest."""

@@ -194,16 +194,24 @@ class Session:
             name, text = json.loads(message)
             logs[name] = text
 
-        def masked(answers: Mapping[str, str]) -> dict[str, list[str]]:
+        def masked(texts: Mapping[str, str], answers: Mapping[str, str]) -> dict[str, list[str]]:
             secrets = project_secrets(self.overview.project, answers)
-            return {name: [*secrets.mask_lines(text.splitlines())] for name, text in logs.items()}
+            return {name: [*secrets.mask_lines(text.splitlines())] for name, text in texts.items()}
+
+        async def show_answers() -> None:
+            if arrived := {name: logs.pop(name) for name in [*logs]}:
+                answers = self.jobs.answers | jobs.answers
+                self.logs.update(await asyncio.to_thread(masked, arrived, answers))
+            self.set_apps(self.apps | read_apps(self.folder))
+            self.redraw()
 
         command = ["facts", "--for-menu", *self.target_args(names)]
-        result = await jobs.run_command(command, received, asks_for_sudo=asks_for_sudo)
-        if logs:
-            self.logs |= await asyncio.to_thread(masked, {**self.jobs.answers, **jobs.answers})
-        self.set_apps(self.apps | read_apps(self.folder))
-        self.redraw()
+        meanwhile = self.app.set_interval(_WATCH_S, lambda: self.app.run_worker(show_answers))
+        try:
+            result = await jobs.run_command(command, received, asks_for_sudo=asks_for_sudo)
+        finally:
+            meanwhile.stop()
+        await show_answers()
         return result
 
     def set_apps(self, answers: dict[str, AppList]) -> None:

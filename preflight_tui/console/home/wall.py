@@ -24,6 +24,7 @@ from preflight_tui.console.external import open_on_desktop
 from preflight_tui.console.home import target_tools
 from preflight_tui.console.home.health import doubt_health
 from preflight_tui.console.home.menu import open_menu
+from preflight_tui.console.home.refresher import Known
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.wall_tile import Tile, fits_separator
 from preflight_tui.console.keys.table import Key, bindings, by_id, hints
@@ -77,7 +78,6 @@ class WallScreen(Dialog[None]):
         self._schedule = self._refresher.pictures
         self._schedule.hurry(targets)
         self._schedule.end_rests()
-        self._shots = home.shots  # as of the last tick
         self._captured: set[str] = set()
         self._toggled_at = -math.inf
         self._is_paused = False
@@ -137,17 +137,12 @@ class WallScreen(Dialog[None]):
         await self._show()
 
     def _start_captures(self) -> None:
-        before, self._shots = self._shots, self._home.shots
-        arrived = {name for name, shot in self._shots.items() if shot != before.get(name)}
-        # A failure may be a refused login, which is only recorded when its command ends.
-        answered = (arrived & self._schedule.busy) - self._failing()
-        self._schedule.note_answers(answered, self._refresher.clock())
-        names = [name for name in self._targets if self._may_capture(name)]
+        names = filter(self._may_capture, self._targets)
         self._refresher.start_due(
             self._schedule,
             self._capture,
             self,
-            names=names,
+            known={name: Known(self._targets[name], self._home.shots.get(name)) for name in names},
             visible=self._page(),
             failing=self._failing,
         )
