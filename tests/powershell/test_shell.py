@@ -2,6 +2,7 @@
 
 import pytest
 
+from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.errors import ModuleError
 from preflight.interfaces.target import ExecResult
 from tests.support.windows.targets import shares_powershell
@@ -100,3 +101,9 @@ async def test_unless_that_cannot_start_is_no_answer(bench, machine):
     program.write_text("")
     with pytest.raises(ModuleError, match="unless: cannot start"):
         await bench.check("shell", cmd="true", unless=[str(program)])
+
+
+async def test_an_error_names_no_line_of_a_script_that_the_user_did_not_write(bench):
+    bench.change_context(folder=BUILTIN_FOLDERS[0] / "windows-app")
+    with pytest.raises(ModuleError, match=r"^bad \(the script ended with exit code 1\)$"):
+        await bench.apply("shell", script="throw 'bad'")
