@@ -21,11 +21,11 @@ from preflight_tui.console.keys.table import keymap
 from preflight_tui.console.keys.user_keys import UserKeys
 from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.panes.base import wrap
-from preflight_tui.console.panes.hints import press_clicked
+from preflight_tui.console.panes.hints import press_clicked, toast_markup
 from preflight_tui.console.textual_adapter import AppAdapter
 from preflight_tui.console.theme import THEMES, adapted, save_theme, start_theme
 from preflight_tui.views.tasks.states import ascii_symbols, in_ascii
-from preflight_tui.views.text.parts import text_of
+from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain_lines
 
 _EXIT_TIMEOUT_S = 2.0  # force the exit this long after a termination signal
@@ -132,17 +132,23 @@ class BaseApp(AppAdapter):
     ) -> None:
         """Show a toast until the next key or toast. Warnings stay for their full timeout.
 
-        ``markup`` is ignored, because messages contain text from targets and plugins.
+        Toasts have no ``title``. ``markup`` is ignored: messages quote targets and plugins.
         """
+        lines: list[Parts] = [[(line, "")] for line in plain_lines(message)]
+        self.toast(*lines, severity=severity, timeout=timeout)
+
+    def toast(
+        self, *lines: Parts, severity: SeverityLevel = "information", timeout: float | None = None
+    ) -> None:
+        """Notify with sanitized lines, whose hints can be clicked."""
         self._dismiss_toasts()
         if severity != "information":
             self._warned_until = self.monotonic() + (timeout or self.NOTIFICATION_TIMEOUT)
         self._has_toast = True
         # A toast that takes the width of its text does not wrap by itself.
         width = self.size.width - _TOAST_MARGIN
-        lines = [part for line in plain_lines(message) for part in wrap([(line, "")], width)]
-        text = "\n".join(map(text_of, lines))
-        super().notify(text, title=title, severity=severity, timeout=timeout, markup=False)
+        text = "\n".join(toast_markup(row) for line in lines for row in wrap(line, width))
+        super().notify(text, severity=severity, timeout=timeout)
 
     def dismiss_warnings(self) -> None:
         """Dismiss all toasts, even warnings whose time is not up."""

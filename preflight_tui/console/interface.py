@@ -11,6 +11,7 @@ from typing import NamedTuple, cast
 
 from textual.app import App
 from textual.dom import DOMNode
+from textual.notifications import SeverityLevel
 
 from preflight_tui.console.cursor import Cursor
 from preflight_tui.console.engine_process import ChildExit
@@ -127,6 +128,12 @@ class Console(App[int]):
     @abstractmethod
     def idle_s(self) -> float:
         """Return the seconds since the last key or click."""
+
+    @abstractmethod
+    def toast(
+        self, *lines: Parts, severity: SeverityLevel = "information", timeout: float | None = None
+    ) -> None:
+        """Notify with sanitized lines, whose hints can be clicked."""
 
     @abstractmethod
     def redraw(self) -> None:

@@ -1,13 +1,23 @@
 """A click on the hint of a key acts like the key."""
 
+import random
+from types import SimpleNamespace
+
 import pytest
+from textual.content import Content
 from textual.screen import ModalScreen
 
 from preflight_tui.console.home.demo_tour import Tour
+from preflight_tui.console.home.log_viewer import LogViewer
 from preflight_tui.console.interface import Options
+from preflight_tui.console.keys.table import first_key
+from preflight_tui.console.panes.hints import toast_markup
 from preflight_tui.console.screens.dialogs import ChoiceDialog, TextDialog
+from preflight_tui.console.screens.help import HelpDialog
+from preflight_tui.console.screens.picker import Picker
 from preflight_tui.console.screens.sudo import SudoDialog
 from preflight_tui.views.run_screens.sudo_question import QuestionText
+from preflight_tui.views.text.parts import clickable, text_of
 from screenshots.home_scenes import FixedHome
 from tests.tui.harness import open_app, open_console, scene_lines
 from tests.tui.test_home_live import break_down
@@ -75,3 +85,89 @@ async def test_the_tour_follows_the_selection_and_its_keys_can_be_clicked():
         await ui.sees("The tour needs all kiosks")
         await ui.click("esc clears")
         await ui.sees("Select fossils-1: its log")
+
+
+async def test_only_the_hint_in_a_notification_presses_a_key():
+    async with open_app(FixedHome("fleet-3", Options())) as ui:
+        for text, marks in [("forged", 1), ("press esc", 0)]:
+            ui.app.home.choices.marked = {ui.app.screen.selected}
+            ui.app.home.jobs.say_busy("[keys='nav.back']forged[/]")
+            await ui.sees("[keys='nav.back']forged[/] Wait")
+            await ui.click(text)
+            assert len(ui.app.home.choices.marked) == marks
+
+
+def test_any_text_beside_a_hint_stays_text():
+    pieces = [*"[]\\/ '\"$a=#", "[/]", "[b]", "[@click=app.quit]", "/*", "*/"]
+    choose = random.Random(1).choices
+    for _ in range(500):
+        text = "".join(choose(pieces, k=6))
+        shown = Content.from_markup(toast_markup([(text, ""), clickable("go", "", "help")]))
+        assert shown.plain == text + (" go" if text.endswith("\\") else "go")
+        assert [shown.plain[span.start : span.end] for span in shown.spans] == ["go"]
+
+
+async def test_a_row_of_the_help_acts_only_where_its_key_applies():
+    async with open_console(scene_lines("running"), size=(170, 70)) as ui:
+        await ui.press("?", "a")
+        await ui.click("jump between")
+        assert isinstance(ui.app.screen, HelpDialog)
+        await ui.click("mark or unmark the machine")
+        assert ui.app.marked
+        await ui.press("ctrl+c", "?")
+        await ui.click("C, y")
+        await ui.sees("Cancelling")
+
+
+async def test_the_hints_of_a_log_and_of_an_empty_picker(tmp_path):
+    async with open_app(FixedHome("fleet-3", Options())) as ui:
+        await ui.app.push_screen(LogViewer(ui.app.home, "pc", "app.log"))
+        await ui.sees("tries again")
+        (tmp_path / "app.log").write_text("first line\n")
+        await ui.click("tries again")
+        await ui.sees("first line")
+        await ui.press("&", "z", "enter")
+        await ui.sees("esc clears")
+        await ui.click("esc clears")
+        await ui.sees("first line")
+        picked = []
+        await ui.app.push_screen(Picker("Tags", [], []), picked.append)
+        await ui.press("z")
+        await ui.click("Enter uses")
+        assert picked == [["z"]]
+
+
+async def test_the_tour_names_a_key_only_on_the_row_that_it_means(monkeypatch):
+    async with open_app(FixedHome("fleet-3", Options())) as ui:
+        tour, kiosk = Tour(ui.app.home), ui.app.screen.selected
+        tour.has_rolled_out = True
+        monkeypatch.setattr("preflight_tui.console.home.demo_tour._BLACK_KIOSK", kiosk)
+        for step, key, caption in [
+            ("download", "g", "The log says"),
+            ("download", "down", f"Select {kiosk}:"),
+            ("health", "down", f"Select {kiosk}."),
+            ("health", "g", "can check its health"),
+            ("restart", first_key("home.screens", {}), "restarts its player"),
+            ("restart", "right", "is still black. Select it."),
+        ]:
+            monkeypatch.setattr(tour, "_next_step", lambda step=step: step)
+            await ui.press(key)
+            assert caption in text_of(tour.line())
+
+
+async def test_the_tour_offers_the_cancel_only_for_the_slow_kiosk(monkeypatch):
+    async with open_console(scene_lines("running")) as ui:
+        grid = ui.app.store.grid
+        slow = next(row for row in range(len(grid.rows)) if grid.running(row))
+        monkeypatch.setattr(
+            "preflight_tui.console.home.demo_tour._SLOW_KIOSK", grid.rows[slow].target
+        )
+        tour = Tour(SimpleNamespace(app=ui.app))
+        tour._downloading("wire")
+        ui.app.move_cursor(slow, 0, pin=True)
+        assert "cancels its download" in tour._downloading("run")
+        await ui.press("down")
+        assert "Select it." in tour._downloading("run")
+        await ui.press("space")
+        ui.app.move_cursor(slow, 0, pin=True)
+        assert "clears a filter or the marks" in tour._downloading("run")

@@ -103,7 +103,11 @@ async def test_the_help_fits_one_screen_and_lists_each_key_once(console: Opener,
         pane = ui.app.screen.query_one("#lines")
         assert pane.content_height == len(pane.lines) <= pane.size.height
         pairs = (pair for line in pane.lines for pair in pairwise(line))
-        rows = [(name, text.strip()) for (name, style), (text, _) in pairs if style == "key"]
+        rows = [
+            (name, text.strip())
+            for (name, style), (text, _) in pairs
+            if style.partition("@")[0] == "key"
+        ]
         assert len(rows) == len({text for _, text in rows})
         advertised = {key_name(key.id, {}) for key in filter(works, TABLE) if key.id != "home.find"}
         assert advertised <= {name.split(", ")[0] for name, _ in rows}

@@ -5,7 +5,7 @@ from rich.console import COLOR_SYSTEMS
 
 from preflight_tui.console.interface import Options
 from preflight_tui.console.panes.matrix import Matrix
-from preflight_tui.console.theme import CONTRAST, DARK, LIGHT, STYLES
+from preflight_tui.console.theme import ANSI, CONTRAST, DARK, LIGHT, STYLES
 from tests.tui.harness import scene_lines
 from tests.tui.terminal import fixable_project, on_pty
 
@@ -32,6 +32,20 @@ async def test_selection_and_text_differ_from_their_background(console, monkeypa
             assert min(distance(colour, bar), distance(colour, background)) >= 60, name
         meanings = ("ok", "warning", "error", "muted", "key")
         assert len({shown(text[name]) for name in meanings}) == len(meanings)
+        await ui.press("ctrl+c")
+        answers = ui.app.screen.query_one("#answers")
+        bar, background = (next(iter(answers.render_line(y))).style.bgcolor for y in (0, 1))
+        assert distance(bar, background) >= (16 if depth == "truecolor" else 20)
+
+
+async def test_the_selection_is_underlined_in_the_terminals_own_colours(console):
+    async with console(scene_lines("running"), options=Options(theme=ANSI.name)) as ui:
+        matrix = ui.app.screen.query_one(Matrix)
+        await ui.press("ctrl+c")
+        for pane in (matrix, ui.app.screen.query_one("#answers")):
+            rows = map(pane.render_line, range(pane.size.height))
+            (row,) = [row for row in rows if all(part.style.underline for part in row)]
+            assert row.text.startswith("▸")
 
 
 @pytest.mark.parametrize(

@@ -22,7 +22,7 @@ from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.views.changes.diff import diff_lines
 from preflight_tui.views.run_screens.task_params import own_source_of
-from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.parts import Parts, clickable
 from preflight_tui.views.text.sanitize import plain, plain_lines
 from preflight_tui.views.text.wording import pluralize
 
@@ -113,7 +113,8 @@ class _Fix:
             app.notify("Nothing was changed.")
         elif app.active:
             key = key_name("run.retry", app.key_overrides)
-            app.notify(f"Saved. This run keeps the old tasks; a retry ({key}) has your edit.")
+            hint = clickable(f"a retry ({key}) has your edit.", "", "run.retry")
+            app.toast([("Saved. This run keeps the old tasks; ", ""), hint])
         else:
             app.notify("Saved. The next run has your edit.")
 

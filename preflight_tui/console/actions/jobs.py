@@ -14,10 +14,11 @@ from preflight.secrets.prompts import question_for
 from preflight_tui.console.actions.sudo import SudoAnswers
 from preflight_tui.console.engine_process import Child, ChildExit
 from preflight_tui.console.interface import Console
+from preflight_tui.console.keys.table import key_name
 from preflight_tui.console.screens.dialogs import Prompt, TextDialog
 from preflight_tui.views.text.cells import abbreviate
 from preflight_tui.views.text.console_advice import for_console
-from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.parts import Parts, clickable
 from preflight_tui.views.text.sanitize import plain, plain_output
 
 if TYPE_CHECKING:
@@ -103,6 +104,11 @@ class Jobs:
         result = await self.run_child(argv, on_notice, to_end=True, asks_for_sudo=asks_for_sudo)
         assert not isinstance(result, Path)
         return result
+
+    def say_busy(self, reason: str) -> None:
+        """Say why a job cannot start a second time."""
+        hint = clickable(f"press {key_name('nav.back', self._app.key_overrides)}.", "", "nav.back")
+        self._app.toast([(f"{reason} Wait for them, or ", ""), hint])
 
     def show_failure(self, title: str, failure: ChildExit) -> None:
         """Show a failed command's output, unless the operator cancelled it."""

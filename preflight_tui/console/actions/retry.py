@@ -12,10 +12,11 @@ from preflight_tui.console.actions.review import is_reviewed
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.interface import Console, OnFailure
 from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.views.run_screens import unfinished
 from preflight_tui.views.tasks.states import State
-from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.parts import Parts, clickable
 from preflight_tui.views.text.wording import pluralize
 
 _NEW_REVIEW = "This run was reviewed, so you first review what the retry would change."
@@ -185,12 +186,12 @@ def _notes(app: Console) -> list[Parts]:
     review: list[Parts] = [[], [(_NEW_REVIEW, "")]] if is_reviewed(app) else []
     if not app.over:
         note = f"This run continues: {key_name('nav.back', app.key_overrides)} returns to it."
-    elif rest := app.partly_retried_run():
+        return [[], [(note, "muted")], *review]
+    if rest := app.partly_retried_run():
         hint = unfinished.remaining_hint(rest, key_name("screen.runs", app.key_overrides))
-        note = f"Besides, {hint}."
-    else:
-        return review
-    return [[], [(note, "muted")], *review]
+        pointer = clickable(f"Besides, {hint}.", "muted", "dialog.close", "screen.runs")
+        return [[], [pointer], *review]
+    return review
 
 
 def _retry_all_answer(app: Console) -> Answer:
@@ -209,13 +210,19 @@ def _count_tasks(app: Console, *columns_by_target: Iterable[int]) -> int:
 
 
 def _can_retry(app: Console) -> bool:
+    if not app.over and not app.options.replay and app.store.waves.plan is not None:
+        hint = key_hint(app, "run.cancel", "cancels a slow machine.")
+        app.toast([("Retry after the rollout ends. To end it sooner, ", ""), hint])
+        return False
     if not app.over:
         message = _obstacle_while_running(app)
     elif not unfinished.has_unfinished(app.store):
-        reason = "every task is done"
+        reason = ("every task is done.", "")
         if rest := app.partly_retried_run():
-            reason = unfinished.remaining_hint(rest, key_name("screen.runs", app.key_overrides))
-        message = f"Nothing is left to retry: {reason}."
+            text = unfinished.remaining_hint(rest, key_name("screen.runs", app.key_overrides))
+            reason = clickable(f"{text}.", "", "screen.runs")
+        app.toast([("Nothing is left to retry: ", ""), reason])
+        return False
     else:
         message = app.retry_error()
     if message:
@@ -226,9 +233,6 @@ def _can_retry(app: Console) -> bool:
 def _obstacle_while_running(app: Console) -> str:
     if app.options.replay:
         return "The replay is still playing. Retry after it ends."
-    if app.store.waves.plan is not None:
-        key = key_name("run.cancel", app.key_overrides)
-        return f"Retry after the rollout ends. To end it sooner, {key} cancels a slow machine."
     if not app.active or not _retryable(app):
         return "The run is still active. Retry a machine after it finishes."
     return app.retry_error()

@@ -12,7 +12,7 @@ from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.actions.variables import describe_overrides, variable_notes
 from preflight_tui.console.feed.source import request_error
 from preflight_tui.console.interface import Console
-from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.views.review import review_text
 from preflight_tui.views.rollout.waves import describe_plan
@@ -32,7 +32,9 @@ def ask(app: Console) -> None:
     if not app.over:
         message = "The check is still running. Apply after it finishes."
     elif not count:
-        message = "Nothing is selected: space selects a change, a selects all."
+        one = key_hint(app, "review.tick", "selects a change, ")
+        app.toast([("Nothing is selected: ", ""), one, key_hint(app, "review.all", "selects all.")])
+        return
     else:
         message = request_error(app.options.run_folder)
     if message:
@@ -84,16 +86,9 @@ def ask(app: Console) -> None:
 def warn_unapproved(app: Console) -> None:
     """Warn if any task was skipped because its change differed from the review."""
     if app.store.grid.counts[State.NOT_AS_APPROVED]:
-        app.notify(
-            f"Some changes differ from what you approved: {review_hint(app)}.",
-            severity="warning",
-            timeout=15,
-        )
-
-
-def review_hint(app: Console) -> str:
-    """Return a hint that names the key for a new review."""
-    return f"press {key_name('screen.review', app.key_overrides)} to review"
+        text = ("Some changes differ from what you approved: press ", "")
+        hint = key_hint(app, "screen.review", "to review.")
+        app.toast([text, hint], severity="warning", timeout=15)
 
 
 def is_reviewed(app: Console) -> bool:

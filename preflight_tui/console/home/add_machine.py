@@ -20,11 +20,11 @@ from preflight.records.last_seen import LastSeenRecorder
 from preflight.secrets.identities import DEFAULT_IDENTITY
 from preflight_tui.console.actions.store_sudo import ensure_identity
 from preflight_tui.console.home.session import Session
-from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.form import Field, Form
 from preflight_tui.views.text.parts import Parts, label
-from preflight_tui.views.text.sanitize import one_line, plain
+from preflight_tui.views.text.sanitize import one_line, plain, plain_lines
 
 _FIELDS = (
     Field("address", "Address", "lobby.example.org, or 192.0.2.10:2222"),
@@ -197,10 +197,9 @@ class _Dialogs:
         home.choices.query = ""
         home.choices.login = {name: getattr(machine, name) for name in _REMEMBERED}
         home.go("targets", host.name)
-        check = key_name("home.check", self._app.key_overrides)
-        self._app.notify(
-            f"Added {name}. Press {check} to see what would change.\n{created}".strip()
-        )
+        check = key_hint(self._app, "home.check", "to see what would change.")
+        notes: list[Parts] = [[(line, "")] for line in plain_lines(created.strip())]
+        self._app.toast([(f"Added {name}. Press ", ""), check], *notes)
 
 
 def _verdict(report: Report) -> str:

@@ -45,7 +45,7 @@ def _after_asking(home: Session, names: Sequence[str], then: Callable[[], object
             home.app.call_later(then)
 
     if _ASKING in home.jobs.activities:
-        home.app.notify("Machines are being asked for their apps. Wait for them, or press esc.")
+        home.jobs.say_busy("Machines are being asked for their apps.")
     else:
         home.jobs.start(_ASKING, f"asking {describe_targets(names)} for apps", ask)
 

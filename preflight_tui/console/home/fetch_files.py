@@ -22,7 +22,7 @@ _MAX_QUESTION_LINES = 5  # a longer report has to scroll
 def ask_path(home: Session, names: Sequence[str]) -> None:
     """Prompt for a path, and copy it from the targets in the background."""
     if _JOB in home.jobs.activities:
-        home.app.notify("Files are being fetched. Wait for them, or press esc.")
+        home.jobs.say_busy("Files are being fetched.")
         return
 
     def submitted(text: str | None) -> None:

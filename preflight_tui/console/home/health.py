@@ -22,7 +22,7 @@ def check_health(home: Session, names: Sequence[str]) -> None:
             await home.ask_for_apps(shown)  # or the details could contradict the result
 
     if _JOB in home.jobs.activities:
-        home.app.notify("Health checks are running. Wait for them, or press esc.")
+        home.jobs.say_busy("Health checks are running.")
     else:
         home.jobs.start(_JOB, f"checking the health of {describe_targets(names)}", check)
 

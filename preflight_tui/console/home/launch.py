@@ -22,7 +22,7 @@ from preflight_tui.console.external import copy
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.validation import Report
 from preflight_tui.console.interface import display_path
-from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.console.screens.picker import Choice, Picker
 from preflight_tui.views.rollout.halts import halt_lines, noted_rollout
@@ -67,8 +67,8 @@ def run_playbook(home: Session, verb: Verb, playbook: str) -> None:
         elif home.chosen_names():
             home.app.notify("None of the selected machines is among the playbook's machines.")
         else:
-            key = key_name("home.targets", home.app.key_overrides)
-            home.app.notify(f"No machine is selected. Press {key} to select some.")
+            hint = key_hint(home.app, "home.targets", "to select some.")
+            home.app.toast([("No machine is selected. Press ", ""), hint])
 
     home.when_validated(start)
 

@@ -22,7 +22,7 @@ from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Dialog, Prompt
 from preflight_tui.views.logs.search import FILTER_HINT
 from preflight_tui.views.logs.text_log import TextLog
-from preflight_tui.views.text.parts import Item, Part
+from preflight_tui.views.text.parts import Item, Part, clickable
 from preflight_tui.views.text.sanitize import one_line, plain
 
 _MAX_BYTES = 32 * 1024 * 1024
@@ -40,6 +40,8 @@ _HINTS = {
 
 
 class _LogPane(OutputPane):
+    BACK_KEY = "viewer.back"
+
     @property
     def time(self) -> str:
         """A log has its own timestamps."""
@@ -109,8 +111,9 @@ class LogViewer(Dialog[None]):
         self._show_state(state)
 
     def _fail(self, error: str) -> None:
-        self._text.add_note(f"{one_line(error)} ({self._pane.key('viewer.reload')} tries again)")
-        self._show_state(("not reading", "error"))
+        self._text.add_note(one_line(error))
+        state = f"not reading: {self._pane.key('viewer.reload')} tries again"
+        self._show_state(clickable(state, "error", "viewer.reload"))
 
     def _show_state(self, state: Part) -> None:
         self._state = state

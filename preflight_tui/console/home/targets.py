@@ -19,6 +19,7 @@ from preflight_tui.console.home.preview import Preview, Room, title_of
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.console.keys.table import Key, bindings
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
 from preflight_tui.views.text.parts import LazyLines, Parts
@@ -267,8 +268,8 @@ class TargetsScreen(HomeScreen):
             if result.code:
                 home.jobs.show_failure("Some wake packets could not be sent", result)
             else:
-                hint = f"{self.key('home.refresh')} checks which machines are up"
-                home.app.notify(f"Wake-on-LAN sent; {hint}.")
+                hint = key_hint(home.app, "home.refresh", "checks which machines are up.")
+                home.app.toast([("Wake-on-LAN sent; ", ""), hint])
 
         lines: list[Parts] = [[(f"Switch on {subject}?", "bold")]]
         answer = Answer(

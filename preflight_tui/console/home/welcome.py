@@ -6,6 +6,7 @@ from typing import ClassVar
 
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import bindings
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.views.text.parts import Parts
 
 _OPTIONS = {
@@ -65,7 +66,8 @@ class WelcomeScreen(HomeScreen):
                 home.jobs.show_failure("The project was not created", result)
                 return
             await home.reload()
-            check, add = self.key("home.check"), self.key("home.add")
-            home.app.notify(f"Project created. At home, {add} adds a machine; {check} checks it.")
+            add = key_hint(home.app, "home.add", "adds a machine; ")
+            check = key_hint(home.app, "home.check", "checks it.")
+            home.app.toast([("Project created. At home, ", ""), add, check])
 
         home.jobs.start("init", "creating the project", create)

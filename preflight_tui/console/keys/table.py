@@ -534,8 +534,8 @@ def keys_of(name: str, overrides: Mapping[str, str]) -> list[str]:
 
 
 def first_key(name: str, overrides: Mapping[str, str]) -> str:
-    """Return the key that hints name for an action ID. A text field's enter and tab are fixed."""
-    if name in ("enter", "tab"):
+    """Return the key that hints name for an action ID. Any other name is a fixed key."""
+    if name not in _BY_ID:
         return name
     return (keys_of(name, overrides) or keys_of("palette", overrides) or ["colon"])[0]
 

@@ -84,8 +84,10 @@ class Pane(Widget):
         """Return the overlay style of the selected line."""
         variables = console(self).theme_variables
         value = variables.get("selection", variables["panel"])
-        if not value.startswith("#"):  # an ANSI theme
-            return Style(bold=True)
+        if not value.startswith("#"):  # an ANSI theme: no colour suits every terminal
+            return Style(bold=True, underline=True)
+        if value.upper() == self.styles.background.hex:  # a dialog has the panel's colour
+            value = variables["background"]
         return Style(color=variables.get("selection-text"), bgcolor=value)
 
     def key(self, name: str) -> str:

@@ -6,6 +6,8 @@ the text through wrapping and into borders, and text from a machine is never tak
 
 from __future__ import annotations
 
+from itertools import groupby
+
 from textual import events
 from textual.binding import Binding
 from textual.content import Content
@@ -14,7 +16,7 @@ from textual.style import Style
 
 from preflight_tui.console.interface import Console
 from preflight_tui.console.keys.table import first_key, key_name
-from preflight_tui.views.text.parts import Part, Parts, clickable
+from preflight_tui.views.text.parts import Part, Parts, clickable, text_of
 
 
 def key_hint(app: Console, key: str, text: str, style: str = "") -> Part:
@@ -35,6 +37,18 @@ def border_label(parts: Parts, separator: str = " · ") -> Content:
         for text, name in parts
         if text
     )
+
+
+def toast_markup(line: Parts) -> str:
+    """Return a line as markup, the only form in which a toast takes metadata."""
+    markup = ""
+    for name, parts in groupby(line, key=lambda part: part[1]):
+        # Textual's escape() misses some brackets. A final backslash would escape the next tag.
+        text = text_of(list(parts)).replace("[", r"\[")
+        text += " " if text.endswith("\\") else ""
+        keys = split_style(name)[1].get("keys")
+        markup += f"[keys='{keys}']{text}[/]" if keys else text
+    return markup
 
 
 def press_clicked(app: Console, click: events.Click) -> None:

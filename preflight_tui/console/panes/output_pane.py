@@ -27,7 +27,7 @@ from preflight_tui.console.panes.output_line import (
 from preflight_tui.console.panes.viewport import Viewport
 from preflight_tui.views.logs.log import Lines, LogReader
 from preflight_tui.views.logs.search import Filter, Search
-from preflight_tui.views.text.parts import clickable
+from preflight_tui.views.text.parts import Part, Parts, clickable
 from preflight_tui.views.text.sanitize import plain, plain_output
 
 _MAX_CACHED_LINES = 512
@@ -47,6 +47,7 @@ class WiderSearch(Protocol):
 class OutputPane(Pane, can_focus=True):
     """Displays a reader's lines and follows the end until the operator scrolls up."""
 
+    BACK_KEY = "nav.back"
     BINDINGS = bindings("log")
     ALLOW_SELECT = True
 
@@ -259,7 +260,8 @@ class OutputPane(Pane, can_focus=True):
             if self._length:
                 return self.blank(width)
             # Always wrap: on a narrow screen, a failure's reason appears only here.
-            placeholder = wrap([(_empty_message(self.filter, self.empty), "muted")], width)
+            clear = self.hint(self.BACK_KEY, "clears the filter.", "muted")
+            placeholder = wrap(_empty_message(self.filter, self.empty, clear), width)
             return self.strip(placeholder[y], width) if y < len(placeholder) else self.blank(width)
         line, piece = self.viewport.shown[y]
         strips = self._line(line)
@@ -358,14 +360,14 @@ def _count_labels(reader: LogReader | None, line_filter: Filter | None) -> list[
     return parts
 
 
-def _empty_message(line_filter: Filter | None, empty: str) -> str:
+def _empty_message(line_filter: Filter | None, empty: str, clear: Part) -> Parts:
     """Return the text for an empty pane: ``empty``, unless a filter hides the lines."""
     if line_filter is None:
-        return empty
+        return [(empty, "muted")]
     if not line_filter.done:
-        return "filtering the output…"
+        return [("filtering the output…", "muted")]
     total = _lines(line_filter.scanned_lines)
-    return f'0 of {total} match "{plain(line_filter.text)}". esc clears the filter.'
+    return [(f'0 of {total} match "{plain(line_filter.text)}". ', "muted"), clear]
 
 
 def _lines(count: int) -> str:

@@ -8,6 +8,7 @@ from typing import ClassVar, NamedTuple
 
 from rich.cells import cell_len
 from textual.binding import BindingType
+from textual.screen import Screen
 
 from preflight_tui.console.keys.table import (
     PRIORITY,
@@ -22,12 +23,13 @@ from preflight_tui.console.keys.table import (
     works_in_run,
 )
 from preflight_tui.console.panes.base import wrap
+from preflight_tui.console.panes.hints import split_style
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.dialogs import Dialog, TextDialog, dialog_key
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views.tasks.states import APPEARANCES, Appearance, legend
-from preflight_tui.views.text.parts import Part, Parts, text_of
+from preflight_tui.views.text.parts import Part, Parts, clickable, text_of
 
 _COLUMN_WIDTH, _GAP, _MAX_COLUMNS = 50, 2, 3
 _SINGLE_COLUMN_WIDTH = 66
@@ -40,7 +42,12 @@ _HOME_SECTIONS = {
     "home": "every tab",
     "list": "lists",
 }
-_SYNONYMS = {"home.find", "home.review_target", "home.apply_target", "wire.filter"}
+_SYNONYMS = {
+    "home.find": "run.filter",
+    "home.review_target": "home.review",
+    "home.apply_target": "home.apply",
+    "wire.filter": "find.filter",
+}
 """Actions that the help lists under another ID, unless the user has given them other keys."""
 _ABOUT_THE_MATRIX = ("run.filter", "run.sort", "run.diff", "task.given", "task.edit", "run.command")
 _SHARED_AT_HOME = ("home.check", "home.review", "home.apply", "home.edit")
@@ -60,9 +67,16 @@ class HelpDialog(TextDialog):
     BINDINGS: ClassVar[list[BindingType]] = bindings("help")
     DEFAULT_CSS = "HelpDialog #lines { max-width: 100%; max-height: 100%; }"
 
-    def __init__(self, screen: object, overrides: Mapping[str, str], *, at_home: bool) -> None:
+    def __init__(
+        self, screen: Screen[object], overrides: Mapping[str, str], *, at_home: bool
+    ) -> None:
         super().__init__("Keys", [])
         self._overrides = overrides
+        self._working_keys: dict[str, str] = {}  # by action ID; a key means other things elsewhere
+        for key, active in screen.active_bindings.items():
+            name = (active.binding.id or "").partition(".")[2]
+            self._working_keys |= dict.fromkeys((name, _SYNONYMS.get(name, name)), key)
+        self._is_about_dialog = not isinstance(screen, BaseScreen)
         self._other_sections: list[Section] = []  # the long list while the short one shows
         self._shows_all = False
         if isinstance(screen, ConsoleScreen) and not at_home:
@@ -100,7 +114,15 @@ class HelpDialog(TextDialog):
 
     def _section(self, title: str, keys: Iterable[Key]) -> Section:
         listed = (key for key in keys if key.id not in _SYNONYMS or key.id in self._overrides)
-        return Section(title, [((self._key_names(key), "key"), key.text) for key in listed])
+        return Section(title, list(map(self._row, listed)))
+
+    def _row(self, key: Key) -> tuple[Part, str]:
+        """Describe a key. If it works on the screen below, a click presses it there."""
+        pressed = self._working_keys.get(key.id)
+        if self._is_about_dialog or key.where == "anywhere":
+            pressed = self._overrides.get(key.id, key.keys).split(",")[0]
+        keys = ("dialog.close", pressed) if pressed else ()
+        return clickable(self._key_names(key), "key", *keys), key.text
 
     def _key_names(self, key: Key) -> str:
         """Name the advertised key. The user's own keys and those for moving are all named."""
@@ -136,12 +158,12 @@ class HelpDialog(TextDialog):
         """List the keys of one tab of the project."""
         context = "installed" if screen.TAB == "plugins" else screen.TAB
         keys = [key for key in TABLE if context in bound(key)] or screen.hints()
-        return [Section("this tab", [((self._key_names(key), "key"), key.text) for key in keys])]
+        return [Section("this tab", list(map(self._row, keys)))]
 
     def _run_sections(self) -> list[Section]:
         keys = [key for key in TABLE if works_in_run(key)]
         keys += [
-            Key(binding.id or "", binding.key, "", binding.description, "app")
+            Key(binding.id or "", binding.key, "", binding.description, "anywhere")
             for binding in PRIORITY
             if binding.id != "app.quit_now"
         ]
@@ -171,7 +193,10 @@ def _lines(section: Section, width: int) -> list[Parts]:
     indent = max((cell_len(name) for (name, _), _ in section.rows), default=0) + 2
     lines: list[Parts] = [[(section.title, "bold")]]
     for (name, style), text in section.rows:
-        lines += wrap([(name, style), (" " * (indent - cell_len(name)) + text, "")], width, indent)
+        meaning = clickable(
+            " " * (indent - cell_len(name)) + text, "", *split_style(style)[1].values()
+        )
+        lines += wrap([(name, style), meaning], width, indent)
     if section.note:
         lines += [[], *wrap([(section.note, "muted")], width)]
     return lines

@@ -191,7 +191,8 @@ class ScreenWithOutput(ConsoleScreen):
         if view.filter is not None and not view.filter.done:
             self.notify("The filter is still scanning: try again.")
         elif len(view.lines) > MAX_COPY_LINES:
-            self.notify(f"Too long to copy: {self.key('out.export')} writes it to a file.")
+            hint = view.hint("out.export", "writes it to a file.")
+            self.console_app.toast([("Too long to copy: ", ""), hint])
         else:
             exports.copy_text(self.console_app, "\n".join(exports.text_lines(view.lines)))
 

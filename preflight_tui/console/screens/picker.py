@@ -16,7 +16,7 @@ from preflight_tui.console.panes.bars import KeyBar
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Dialog
 from preflight_tui.views.text.cells import cell_width, padded
-from preflight_tui.views.text.parts import LazyLines, Parts
+from preflight_tui.views.text.parts import LazyLines, Parts, clickable
 from preflight_tui.views.text.sanitize import plain
 
 _MAX_ROWS = 12
@@ -99,9 +99,10 @@ class Picker(Dialog["list[str] | None"]):
 
     def _show(self, selected: int | None = None) -> None:
         listed = self._listed
-        empty = "Enter uses the text as typed." if self._is_multiple else "Nothing matches."
+        as_typed = clickable("Enter uses the text as typed.", "muted", "pick.accept")
+        empty = as_typed if self._is_multiple else ("Nothing matches.", "muted")
         lines = LazyLines(len(listed), lambda at: self._line(listed[at]))
-        self._list.show(lines if listed else [[(empty, "muted")]], selected)
+        self._list.show(lines if listed else [[empty]], selected)
         ticks = f", {len(self._ticked)} ticked" if self._ticked else ""
         self.query_one("#box").border_subtitle = f"{len(listed)} listed{ticks}"
 

@@ -14,6 +14,7 @@ from preflight_tui.console.feed.history import (
     project_runs,
     reload_run,
 )
+from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.views.status.recent_runs import is_follow_up, run_name, run_result
@@ -81,7 +82,8 @@ class RunsScreen(ConsoleScreen):
     async def action_for_run(self, action: str) -> None:
         """Refuse the key if the operator could think that it acts on the selected run."""
         if self._is_other_run_selected:
-            self.notify("This key acts on the open run. Press enter to open the selected one.")
+            hint = key_hint(self.console_app, "nav.open", "to open the selected one.")
+            self.console_app.toast([("This key acts on the open run. Press ", ""), hint])
         else:
             await super().action_for_run(action)
 

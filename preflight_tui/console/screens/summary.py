@@ -112,7 +112,7 @@ class SummaryScreen(ConsoleScreen):
             if not (rest := app.partly_retried_run()):
                 return [("No problems.", "ok")]
             text = unfinished.remaining_hint(rest, self.key("screen.runs"))
-            return [(f"No problems here; {text}.", "warning")]
+            return [clickable(f"No problems here; {text}.", "warning", "screen.runs")]
         text = unfinished.format_count(sum(map(len, remaining.values())), len(remaining))
         retry = clickable(
             f"press {self.key('run.retry_all')} to retry.", "warning", "run.retry_all"
