@@ -19,6 +19,7 @@ from tests.support.wheels import build_wheel
 PAGE = "docs/plugins/cms-plugin.md"
 TOKEN = "token-of-the-cms"
 VERSION = 42
+MAINTENANCE = ("", b"")  # stands for the status 503
 
 
 @dataclass(frozen=True)
@@ -51,6 +52,8 @@ def publish(folder: Path, films: int, megabytes: int) -> Path:
     for name in names:
         with (content / name).open("wb") as file:
             file.writelines(os.urandom(1_000_000) for _ in range(megabytes))
+            file.seek(0)
+            file.write(b"\0\0\0\x18ftyp")  # as an MP4 begins
     for place in (folder, content):
         (place / "playlist.json").write_text(json.dumps({"version": VERSION, "films": names}))
     return content
@@ -76,7 +79,11 @@ def serve_cms(folder: Path, on_import: str = "") -> Generator[Cms]:
                 return self.send_error(401)
             if self.path not in answers:
                 return super().do_GET()
-            if answer := answers[self.path]:
+            if (answer := answers[self.path]) == MAINTENANCE:
+                self.send_response(503)
+                self.send_header("Retry-After", "3600")
+                self.end_headers()
+            elif answer:
                 self.send_response(200)
                 self.send_header("Content-Type", answer[0])
                 self.end_headers()

@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from tests.support.cms import TOKEN, install_plugin, publish, serve_cms
+from tests.support.cms import MAINTENANCE, TOKEN, install_plugin, publish, serve_cms
 from tests.support.folders import read_tree, write_tree
 from tests.support.site import Site
 
@@ -17,6 +17,9 @@ FAULTS = {
     "page-for-list": (LIST, ("text/html", b"Back soon"), "a playlist that is not JSON"),
     "page": (FILM, ("text/html", b"Back soon"), "sent no film"),
     "mislabelled-page": (FILM, ("video/mp4", b"\n<!DOCTYPE html>"), "sent no film"),
+    "php-warning": (FILM, ("video/mp4", b"<br />\n<b>Warning</b>"), "sent no film"),
+    "maintenance": (LIST, MAINTENANCE, "answered 503"),
+    "bare-list": (LIST, ("application/json", b"[]"), "lists no films"),
     "json": (FILM, ("application/json", b"[]"), "sent no film"),
     "empty-film": (FILM, ("video/mp4", b""), "sent no film"),
 }
@@ -44,6 +47,9 @@ def test_films_stay_until_the_cms_recovers(tmp_path, fault):
         assert error in site.apply(code=1)
         assert read_tree(player) == {"old.mp4": b"old"}
 
+        if fault == "empty-list":  # the list comes back in two steps, with the same version
+            cms.answers[LIST] = ("application/json", b'{"version": 42, "films": ["film #0.mp4"]}')
+            site.apply()
         cms.answers.clear()
         site.write(PLUGIN, original)
         site.apply()
