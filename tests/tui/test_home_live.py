@@ -12,7 +12,7 @@ import pytest
 from msgspec.structs import replace
 
 from preflight.history.target_history import Health
-from preflight.records.last_seen import Sighting
+from preflight.records.last_seen import LastSeenRecorder, Sighting
 from preflight.records.run_folders import list_runs
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.engine_process import ChildExit
@@ -141,6 +141,33 @@ async def test_a_hanging_query_for_apps_holds_back_no_other_machine(tmp_path, mo
         assert not first.error
         await ui.until(lambda: an_hour_later(live) or home.apps[other] != first)
         assert not {"beta", "gamma"} <= home.apps.keys()
+
+
+async def test_a_check_that_hangs_at_the_first_refresh_holds_back_no_other(monkeypatch):
+    monkeypatch.setattr("preflight_tui.console.home.live._PATIENCE_S", 0.1)
+    check = "[ {{ target.name }} = alpha ] || sleep 300"
+    Path("site.yml").write_text(PLAYBOOK.replace("[alpha]", "all").replace("echo >> checks", check))
+    Path("player").touch()
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        await ui.press("r")
+        await ui.sees("1 healthy")
+        Path("player").unlink()
+        await ui.until(lambda: an_hour_later(ui.app.home.live) or "1 unhealthy" in ui.text)
+        assert ui.app.jobs.activities
+
+
+async def test_a_machine_that_comes_back_is_judged_without_a_rest(tmp_path):
+    Path("player").touch()
+    contacts = LastSeenRecorder(tmp_path)
+    contacts.record_failure("alpha", "connection refused")
+    contacts.save()
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        live = ui.app.home.live
+        live.refresher.clock = live.refresher.time_of_day = lambda: 0
+        await ui.sees("1 offline")
+        live.hurry(["alpha"])  # its apps would be next
+        live.start(["alpha"])
+        await ui.until(lambda: live.tick() or "1 healthy" in ui.text)
 
 
 async def test_hanging_commands_leave_threads_for_the_console():
@@ -298,6 +325,10 @@ async def test_a_blank_picture_from_before_a_repair_is_old(tmp_path):
     status, shot = replace(status, sighting=seen), replace(shot, taken_at="2027-01-01T10:00:00Z")
     assert is_picture_old(status, shot)
     assert not is_picture_old(status, replace(shot, flat_colour=""))
+    health = {"site.yml": Health("unhealthy", "blank", shot.taken_at, "1", "site.yml")}
+    broken = replace(status, history=replace(status.history, health=health), assessment=None)
+    assert not is_picture_old(broken, shot)
+    assert is_picture_old(broken, replace(shot, flat_colour=""))
 
 
 async def test_a_new_problem_rises_and_the_cursor_stays_with_its_machine():

@@ -34,6 +34,7 @@ from preflight_tui.views.text.wording import pluralize
 
 _JOB = "contact"
 _TICK_S = 2.5
+_PATIENCE_S = 30.0
 
 
 class _Commands(Jobs):
@@ -44,16 +45,16 @@ class _Commands(Jobs):
         self.may_prompt = True
         self.sudo = home.jobs.sudo  # a machine gets the password that it has accepted
         self._console_jobs = home.jobs
-        self._typed = dict(typed or {})  # unlike ``answers``, it outlives a target's failure
+        self.typed = dict(typed or {})  # unlike ``answers``, it outlives a target's failure
 
     async def ask_secret(self, question: str) -> str | None:
         known = self._console_jobs.answers
-        if question not in self._typed and (self.may_prompt or question in known):
+        if question not in self.typed and (self.may_prompt or question in known):
             if (answer := await self._console_jobs.ask_secret(question)) is None:
                 return None
-            self._typed[question] = answer
-        self.answers.update(self._typed)
-        return self._typed.get(question)
+            self.typed[question] = answer
+        self.answers.update(self.typed)
+        return self.typed.get(question)
 
 
 def _whose_turn(
@@ -93,7 +94,7 @@ class Live:
         """What was typed for the last refresh, unless a target refused any of it."""
         self._home = home
         self._commands = _Commands(home)
-        self._has_failed = False
+        self._has_failed = self._job_blocks_rounds = False
         self._turns: Counter[str] = Counter()  # each target's rounds so far
         self.refresher = Refresher(on_absence=self._turns.clear)  # health has the first turn
 
@@ -124,35 +125,48 @@ class Live:
 
     def refresh(self, names: Sequence[str]) -> None:
         """Contact the targets now, and keep them fresh from then on."""
-        home = self._home
+        text = f"contacting {pluralize(len(names), 'machine')}"
+        self._home.jobs.start(_JOB, text, lambda: self._contact(names))
 
-        async def contact() -> None:
-            commands = _Commands(home)
-            outdated = commands.sudo.outdated
-            outdated.difference_update(names)
-            result = await commands.run_command(["facts", *home.target_args(names)])
-            await home.reload(force=False)
-            if result.code <= EXIT_FAILED:  # a target that is down shows in its row
-                home.jobs.describe(_JOB, "checking apps and health")
-                up = [status.host.name for status in home.statuses(names) if status.reachable]
-                result = await self._read_apps(commands, up)
-                if not result.code:
-                    result = await self._check(commands, await self._checks_for(commands, up))
-            no_login = any(status.contact == "no_login" for status in home.statuses(names))
-            if result.code or no_login or outdated.intersection(names):
-                home.jobs.answers.clear()  # one of them may have been mistyped
-            self.passwords = dict(home.jobs.answers)
-            if result.code:
-                home.jobs.show_failure("The machines were not refreshed", result)
-                return
-            commands.may_prompt, self._commands = False, commands
-            self._turns.clear()
-            self.refresher.notice_absence()  # there were no ticks while home was not live
-            self.refresher.health.end_rests()
-            self.refresher.health.tried_at.update(dict.fromkeys(names, self.refresher.clock()))
-            self.start(names)
+    async def _contact(self, names: Sequence[str]) -> None:
+        home, commands = self._home, _Commands(self._home)
+        self._job_blocks_rounds = True
+        commands.sudo.outdated.difference_update(names)
+        result = await commands.run_command(["facts", *home.target_args(names)])
+        await home.reload(force=False)
+        if result.code <= EXIT_FAILED:  # a target that is down shows in its row
+            home.jobs.describe(_JOB, "checking apps and health")
+            up = [status.host.name for status in home.statuses(names) if status.reachable]
+            result = await self._read_apps(commands, up)
+            if not result.code:
+                checks = await self._checks_for(commands, up)
+                # Refused passwords are known by now, so the rounds need not wait for a hung check.
+                timer = home.app.set_timer(_PATIENCE_S, lambda: self._go_live(commands, names))
+                try:
+                    result = await self._check(commands, checks)
+                finally:
+                    timer.stop()
+        no_login = any(status.contact == "no_login" for status in home.statuses(names))
+        if result.code or no_login or commands.sudo.outdated.intersection(names):
+            home.jobs.answers.clear()  # one of them may have been mistyped
+        self.passwords = dict(home.jobs.answers)
+        if result.code:
+            home.jobs.show_failure("The machines were not refreshed", result)
+        else:
+            self._go_live(commands, names)
 
-        home.jobs.start(_JOB, f"contacting {pluralize(len(names), 'machine')}", contact)
+    def _go_live(self, commands: _Commands, names: Sequence[str]) -> None:
+        """Begin the rounds after one rest, with the passwords that ``commands`` was given."""
+        self._commands = _Commands(self._home, commands.typed)
+        self._job_blocks_rounds = False
+        self._turns.clear()
+        self.refresher.notice_absence()  # there were no ticks while home was not live
+        self.refresher.health.end_rests()
+        self.refresher.health.tried_at.update(dict.fromkeys(names, self.refresher.clock()))
+        self.start(names)
+
+    def _blocking_jobs(self) -> set[str]:
+        return {job for job in self._home.jobs.activities if job != _JOB or self._job_blocks_rounds}
 
     def start(self, names: Collection[str]) -> None:
         """Include targets in the rounds."""
@@ -182,14 +196,14 @@ class Live:
         """Advance the ages, and start the rounds that are due."""
         home = self._home
         self.refresher.notice_absence()
-        if not self.names or not home.is_visible or _JOB in home.jobs.activities:
+        if not self.names or not home.is_visible or _JOB in self._blocking_jobs():
             return
         self._start_due(home.app, self.names, self.visible(), self._round)
         home.redraw()
 
     def check_for_wall(self, wall: DOMNode, names: Sequence[str]) -> None:
         """Start the wall's rounds, unless a job may be working on the same machines."""
-        if not self._home.jobs.activities:
+        if not self._blocking_jobs():
             self._start_due(wall, names, names, self._wall_round)
 
     def _start_due(
@@ -223,6 +237,7 @@ class Live:
 
     async def _round(self, names: list[str]) -> None:
         home, commands, was_failing = self._home, self._commands, self._failing()
+        was_down = [each.host.name for each in home.statuses(names) if each.contact == "down"]
         without_root = [name for name in names if name in home.jobs.sudo.outdated]
         others = [name for name in names if name not in without_root]
         checks = _whose_turn(await self._checks_for(commands, others), self._turns, others)
@@ -237,6 +252,10 @@ class Live:
             for path, among in checks.items():
                 tasks.append(await _start(group, self._check(commands, {path: among})))
         self.hurry(checked & (was_failing ^ self._failing()))  # or "up 20m" stays beside a crash
+        for status in home.statuses(was_down):
+            if status.reachable:  # its verdict is from before it came back
+                self.refresher.health.hurry([status.host.name])
+                self._turns[status.host.name] = 0
         has_failed = any(task.result().code for task in tasks)
         if has_failed and not home.overview.problems:  # a broken inventory has its own screen
             self.stop()
@@ -282,6 +301,6 @@ class Live:
             result = await commands.run_command(command, asks_for_sudo=commands.may_prompt)
             await home.reload(force=False)
             # A playbook that is being edited may not load. Its verdicts then stay, and grow old.
-            if result.code == EXIT_CANCELLED or (result.code and _JOB in home.jobs.activities):
+            if result.code == EXIT_CANCELLED or (result.code and commands.may_prompt):
                 return result
         return ChildExit(0, "")

@@ -72,7 +72,8 @@ def overdue_since(status: TargetStatus, now: float) -> str:
 def is_picture_old(status: TargetStatus, shot: Screenshot) -> bool:
     """Whether a picture may contradict the verdict beside it, which was found later."""
     found_at = status.sighting.checked_at
-    slack_s = 0 if condition_of(status).is_down or shot.flat_colour else _FRESH_S
+    agrees = condition_of(status).is_down == bool(shot.flat_colour)
+    slack_s = _FRESH_S if agrees else 0
     return bool(found_at) and parse_timestamp(found_at) - parse_timestamp(shot.taken_at) > slack_s
 
 
