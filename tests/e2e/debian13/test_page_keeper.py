@@ -194,6 +194,7 @@ def test_alert_restarts_firefox(tmp_path):
 def test_two_pages_on_two_monitors(tmp_path):
     width, height = SCREEN_SIZE
     recipe = blocks(GUIDE, "yaml")[2].replace("1920", str(width))
+    recipe = recipe.replace("HDMI-A-1", "HEADLESS-2").replace("HDMI-A-2", "HEADLESS-1")
     for side, colour in (("left", "red"), ("right", "blue")):
         page = f"data:text/html,<body bgcolor={colour}>".replace(" ", "%20")
         recipe = recipe.replace(f"https://example.org/{side}", page)
@@ -208,6 +209,8 @@ def test_two_pages_on_two_monitors(tmp_path):
         write_inventory(tmp_path, lab=machine)
         write_playbook(tmp_path, *yaml.safe_load(recipe)["tasks"])
         run(tmp_path, "apply", "kiosk.yml")
-        machine.sign_in(monitors=2)
         wanted = [(255, 0, 0)] * 2 + [(0, 0, 255)] * 2
-        wait_until(lambda: corners() == wanted, corners, TIMEOUT_S, poll_s=2)
+        for _ in range(4):  # the browsers race each other, and the desktop
+            machine.sign_in(monitors=2)
+            wait_until(lambda: corners() == wanted, corners, TIMEOUT_S, poll_s=2)
+            machine.sign_out()
