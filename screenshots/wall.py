@@ -57,7 +57,7 @@ def _output(command: str, env: Environment) -> str:
 
 
 def _shows_the_halt(text: str) -> bool:
-    is_loading = " loading" in text or "capturing" in text
+    is_loading = " loading" in text or "capturing" in text or "7 healthy" not in text
     return "so the rollout stopped" in text and "1 unhealthy" in text and not is_loading
 
 
