@@ -170,6 +170,20 @@ async def test_a_machine_that_comes_back_is_judged_without_a_rest(tmp_path):
         await ui.until(lambda: live.tick() or "1 healthy" in ui.text)
 
 
+async def test_a_first_check_that_hangs_is_not_taken_for_an_answer(tmp_path):
+    Path("site.yml").write_text(PLAYBOOK.replace("test -e player", "sleep 300"))
+    await asyncio.to_thread(preflight, tmp_path, "facts")
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        home, live = ui.app.home, ui.app.home.live
+        before = home.statuses(["alpha"])[0].sighting.checked_at
+        live.start(["alpha"])
+        live.tick()
+        await ui.until(lambda: home.statuses(["alpha"])[0].sighting.checked_at != before)
+        await ui.sees("1 unknown")
+        live.tick()
+        assert live.refresher.health.busy == {"alpha"}
+
+
 async def test_hanging_commands_leave_threads_for_the_console():
     async with open_app(ConsoleApp()):
         barrier = threading.Barrier(40, timeout=10)

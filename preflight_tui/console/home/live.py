@@ -213,10 +213,10 @@ class Live:
         visible: Collection[str],
         work: Callable[[list[str]], Awaitable[None]],
     ) -> None:
-        known = {
-            status.host.name: Known(status, (status.apps, [each.at for each in status.verdicts]))
-            for status in self._refreshable(among)
-        }
+        known: dict[str, Known] = {}
+        for status in self._refreshable(among):
+            judged_at = [each.at for each in status.verdicts if not each.is_awaited]
+            known[status.host.name] = Known(status, (status.apps, judged_at))
         self.refresher.start_due(
             self.refresher.health, work, owner, known=known, visible=visible, failing=self._failing
         )
