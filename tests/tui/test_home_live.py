@@ -143,13 +143,13 @@ async def test_a_hanging_query_for_apps_holds_back_no_other_machine(tmp_path, mo
         assert not {"beta", "gamma"} <= home.apps.keys()
 
 
-async def test_a_check_that_hangs_at_the_first_refresh_holds_back_no_other(monkeypatch):
-    monkeypatch.setattr("preflight_tui.console.home.live._PATIENCE_S", 0.1)
+async def test_a_check_that_hangs_after_r_does_not_stop_a_live_home():
     check = "[ {{ target.name }} = alpha ] || sleep 300"
     Path("site.yml").write_text(PLAYBOOK.replace("[alpha]", "all").replace("echo >> checks", check))
     Path("player").touch()
     async with open_app(ConsoleApp(), (120, 35)) as ui:
         await ui.press("r")
+        ui.app.home.live.start(["alpha", "beta"])  # only now, so that no round comes first
         await ui.sees("1 healthy")
         Path("player").unlink()
         await ui.until(lambda: an_hour_later(ui.app.home.live) or "1 unhealthy" in ui.text)

@@ -34,7 +34,6 @@ from preflight_tui.views.text.wording import pluralize
 
 _JOB = "contact"
 _TICK_S = 2.5
-_PATIENCE_S = 30.0
 
 
 class _Commands(Jobs):
@@ -140,12 +139,9 @@ class Live:
             result = await self._read_apps(commands, up)
             if not result.code:
                 checks = await self._checks_for(commands, up)
-                # Refused passwords are known by now, so the rounds need not wait for a hung check.
-                timer = home.app.set_timer(_PATIENCE_S, lambda: self._go_live(commands, names))
-                try:
-                    result = await self._check(commands, checks)
-                finally:
-                    timer.stop()
+                # Refused passwords are known by now, so what was live need not wait for the checks.
+                self._go_live(commands, [name for name in names if name in self.names])
+                result = await self._check(commands, checks)
         no_login = any(status.contact == "no_login" for status in home.statuses(names))
         if result.code or no_login or commands.sudo.outdated.intersection(names):
             home.jobs.answers.clear()  # one of them may have been mistyped
