@@ -2,6 +2,7 @@
 
 import ctypes
 import io
+import json
 import threading
 import wave
 from concurrent.futures import ThreadPoolExecutor
@@ -43,6 +44,11 @@ class _Handler(BaseHTTPRequestHandler):
         if self.headers["Upgrade-Insecure-Requests"] or self.path == "/count":
             site.loads.append(self.path)
         match self.path:
+            case path if path in site.routes:
+                if site.routes[path] is None:
+                    site.closing.wait()
+                else:
+                    self._send(*site.routes[path])
             case "/slow":
                 site.closing.wait()
             case "/login":
@@ -64,8 +70,12 @@ class _Handler(BaseHTTPRequestHandler):
 
     def do_POST(self):
         site = self.server.site
-        site.shown.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
-        self._send(200, site.scripts.pop() if site.scripts else "")
+        if self.path != "/shown":
+            self._send(422, "Please fill in all fields")
+            return
+        words = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        site.shown.append(words)
+        self._send(200, site.scripts.pop() if site.scripts and not words.startswith("=") else "")
 
     def _send(self, status, body, content_type="text/html"):
         with suppress(ConnectionError):
@@ -73,6 +83,8 @@ class _Handler(BaseHTTPRequestHandler):
             self.send_header("Content-Type", content_type)
             self.send_header("Cache-Control", self.server.site.caching)
             self.send_header("WWW-Authenticate", 'Basic realm="museum"')
+            if 300 <= status < 400:
+                self.send_header("Location", body)
             self.end_headers()
             self.wfile.write(body.encode() if isinstance(body, str) else body)
 
@@ -87,6 +99,8 @@ class Site:
         self._machine, self.port, self._server = machine, port, None
         self.status, self.error_page, self.version, self.caching = 200, "Sorry", "1", "no-store"
         self.loads, self.shown, self.scripts = [], [], []
+        self.routes = {}  # a status and a body or location for a path, or None for no answer
+        self.tls = None
         self.closing = threading.Event()
 
     def __enter__(self):
@@ -101,6 +115,10 @@ class Site:
     def start(self):
         with ThreadPoolExecutor(1) as thread:  # only that thread changes its namespace
             self._server = thread.submit(self._listen).result()
+        if self.tls:
+            self._server.socket = self.tls.wrap_socket(
+                self._server.socket, server_side=True, do_handshake_on_connect=False
+            )
         self._server.site, self.port = self, self._server.server_port
         threading.Thread(target=self._server.serve_forever, args=(0.01,)).start()
 
@@ -117,6 +135,13 @@ class Site:
     def run_in_page(self, script):
         self.scripts.append(script)
         wait_until(lambda: not self.scripts)
+
+    def evaluate(self, expression):
+        self.shown.clear()
+        request = f"{{method: 'POST', body: '=' + JSON.stringify({expression})}}"
+        self.run_in_page(f"(async () => fetch('/shown', {request}))()")
+        wait_until(lambda: any(words.startswith("=") for words in self.shown))
+        return json.loads(next(words[1:] for words in self.shown if words.startswith("=")))
 
     def wait_for_page(self, name="1/"):
         self.shown.clear()

@@ -58,13 +58,17 @@ class BrowserKiosk(Exhibit):
         self.edit("page-keeper/keeper.js", "RETRY_S = 10", "RETRY_S = 2")
         self.edit("page-keeper/keeper.js", "HANG_LOOKS = 10", "HANG_LOOKS = 16")
         self.edit("page-keeper/keeper.js", "BUSY_LOOKS = 7", "BUSY_LOOKS = 14")
+        self.edit("page-keeper/keeper.js", "QUIET_S = 180", "QUIET_S = 15")
         if inputs.get("idle_minutes"):
             self.edit("browser.sh", "idle_minutes=1", "idle_minutes=0.1")
         self.boot()
         self.wait_for_log(WATCHED)
 
-    def boot(self):
+    def use_virtual_screen(self):
         self.edit("browser.sh", r"\nWAIT_S", "\nexport DISPLAY=:88 TMPDIR=$HOME\nWAIT_S")
+
+    def boot(self):
+        self.use_virtual_screen()
         self.sign_in()
 
     def log(self, name="browser"):
@@ -78,8 +82,18 @@ class BrowserKiosk(Exhibit):
         kill_and_wait(*(int(line.split()[0]) for line in found))
 
     def touch(self):
-        click = ["xdotool", "mousemove", "200", "300", "click", "1"]
-        subprocess.run(click, env=os.environ | {"DISPLAY": ":88"}, check=True)
+        self.xdotool("mousemove", "200", "300", "click", "1")
+
+    def xdotool(self, *args):
+        subprocess.run(["xdotool", *args], env=os.environ | {"DISPLAY": ":88"}, check=True)
+
+    def report(self):
+        """Return the extension's last report of the page, with its time."""
+        file = self.home / ".local/state/preflight/browser.page"
+        return file.read_text().partition("\n")[0] if file.exists() else ""
+
+    def wait_for_report(self, text):
+        wait_until(lambda: text in self.report(), lambda: f"{self.report()}\n{self.log()}")
 
 
 @pytest.fixture
@@ -133,6 +147,7 @@ def test_page_comes_back_if_the_extension_crashes_too(kiosk, site):
 
 def test_hang_counts_unless_it_began_before_a_repair(kiosk, site):
     kiosk.show(site.url, "--force-app-mode")
+    kiosk.wait_for_report("shown")
     site.run_in_page("for (;;);")
     assert_no_load(site, 3)
     (kiosk.etc / "preflight/changed").write_text("repair\n")

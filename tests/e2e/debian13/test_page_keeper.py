@@ -214,3 +214,54 @@ def test_two_pages_on_two_monitors(tmp_path):
             machine.sign_in(monitors=2)
             wait_until(lambda: corners() == wanted, corners, TIMEOUT_S, poll_s=2)
             machine.sign_out()
+
+
+def test_blank_page_in_a_slow_browser_stops_at_the_first_machine(tmp_path):
+    health = [{"shell": {"cmd": "preflight-app", "args": ["health", "browser"]}}, {"screen": {}}]
+    slow = "printf '#!/bin/sh\\nsleep 40; exec /usr/bin/chromium \"$@\"' >/usr/local/bin/chromium"
+    # Unlike labwc, GNOME is not blank behind the browser.
+    with kiosk(tmp_path / "a", "gnome") as (first, site), kiosk(tmp_path / "b") as (second, other):
+        site.wait_for_page()
+        other.wait_for_page()
+        site.routes["/blank"] = (200, "<!--")
+        first.run(f"{slow}; chmod +x /usr/local/bin/chromium")
+        write_inventory(tmp_path, first=first, second=second)
+        write_playbook(tmp_path, browser(f"{site.url}/blank", restart=True), health=health)
+        output = run(tmp_path, "apply", "kiosk.yml", "--waves", "1,rest", "--soak", "0", code=1)
+        assert "the screen stayed" in output
+        assert "untouched: second" in output
+        assert (site.loads, other.loads) == (["/", "/blank"], ["/"])
+
+
+# Taps the page, and drags a finger down from the top edge.
+SWIPE = """
+const {Gio, GLib} = imports.gi;
+const R = "org.gnome.Mutter.RemoteDesktop", C = "org.gnome.Mutter.ScreenCast";
+const call = (name, path, face, method, type, ...args) => Gio.DBus.session.call_sync(name, path,
+  face, method, type ? new GLib.Variant(type, args) : null, null, 0, -1, null).recursiveUnpack()[0];
+const remote = call(R, "/org/gnome/Mutter/RemoteDesktop", R, "CreateSession");
+const id = call(R, remote, "org.freedesktop.DBus.Properties", "Get", "(ss)",
+  R + ".Session", "SessionId");
+const cast = call(C, "/org/gnome/Mutter/ScreenCast", C, "CreateSession", "(a{sv})",
+  {"remote-desktop-session-id": new GLib.Variant("s", id)});
+const screen = call(C, cast, C + ".Session", "RecordMonitor", "(sa{sv})", "", {});
+const send = (...args) => call(R, remote, R + ".Session", ...args);
+send("Start");
+for (const from of [400, 400, 1, 1]) {
+  send("NotifyTouchDown", "(sudd)", screen, 0, 400, from);
+  for (let y = from + 5; y < 400; y += 25, GLib.usleep(1e4))
+    send("NotifyTouchMotion", "(sudd)", screen, 0, 400, y);
+  send("NotifyTouchUp", "(u)", 0);
+  GLib.usleep(2e6);
+}
+"""
+
+
+def test_window_fills_the_screen_again_after_a_swipe(tmp_path):
+    with kiosk(tmp_path, "gnome", idle_minutes=1) as (machine, site):
+        site.wait_for_page()
+        machine.run("preflight-app health browser")
+        machine.run(f"gjs -c '{SWIPE}'", "visitor")
+        assert site.evaluate("innerHeight") < SCREEN_SIZE[1]
+        wait_for_new_page(site, "2")
+        wait_until(lambda: site.evaluate("innerHeight") == SCREEN_SIZE[1])

@@ -106,11 +106,12 @@ def shows_the_broken_page(env, *, has_text):
 
 
 def manuals_checks():
-    """Return the recipe's checks, without their pauses."""
+    """Return the recipe's checks, without their pauses, for a browser that has no launcher."""
     (recipe,) = (
         text for text in blocks("docs/guides/health.md", "yaml") if "linux-browser" in text
     )
     checks = [check | {"retries": 0} for check in yaml.safe_load(recipe)["health"]]
+    assert checks.pop(1)["shell"]["cmd"] == "preflight-app"  # see apps/test_page_health.py
     checks[-1]["screen"]["interval"] = "1ms"
     return checks
 

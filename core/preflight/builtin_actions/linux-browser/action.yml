@@ -9,6 +9,8 @@ inputs:
   private: {type: bool, default: false, description: "use private mode, which keeps no history or cookies"}
   args: {default: [], description: a list of further flags for the browser}
   idle_minutes: {type: int, default: 0, description: "the minutes from a visitor's last touch until the page returns; 0 is off"}
+  refresh_seconds: {type: int, default: 0, description: "the seconds after which an untouched screen loads its page afresh; 0 is off"}
+  next_urls: {default: [], description: "a list of further pages; each refresh takes the next one"}
   restart: {type: bool, default: false, description: "restart a running browser after a change, to show a new url at once"}
   desktop:
     type: string
@@ -27,9 +29,24 @@ tasks:
     assert:
       that:
         - idle_minutes >= 1 and idle_minutes <= 1440
-        - browser is search('chromium[^/]*$') and not private
-        - args | map('string') | select('match', '--incognito$|--disable-extensions($|-except)') | list == []
+        - &has_keeper browser is search('chromium[^/]*$') and not private
+        - &has_extensions args | map('string') | select('match', '--incognito$|--disable-extensions($|-except)') | list == []
       fail_msg: idle_minutes is from 1 to 1440, and needs Chromium without private, and with its extensions on
+
+  - name: Check refresh_seconds
+    when: refresh_seconds != 0
+    assert:
+      that: [refresh_seconds >= 5, *has_keeper, *has_extensions]
+      fail_msg: refresh_seconds is at least 5, and needs Chromium without private, and with its extensions on
+
+  - name: Check next_urls
+    when: next_urls != []
+    assert:
+      that:
+        - next_urls is sequence and next_urls is not string and next_urls is not mapping
+        - next_urls | reject('string') | list == [] and '' not in next_urls
+        - refresh_seconds != 0
+      fail_msg: next_urls is a list of addresses, and needs refresh_seconds
 
   - name: Desktop
     uses: preflight/linux-desktop
@@ -193,6 +210,37 @@ tasks:
         - check
       args: [-c, *welcome, sh, apply]
 
+  # Chromium skips a policy that it cannot read, so the file's group limits it to the account.
+  - name: Set whether the browser remembers what was typed
+    shell:
+      cmd: sh
+      env:
+        ACCOUNT: "{{ username }}"
+        IDLE_MINUTES: "{{ idle_minutes }}"
+        # Without the blocklist, a password that was saved earlier is still filled in.
+        POLICY: >-
+          {"AutofillAddressEnabled": false, "AutofillCreditCardEnabled": false,
+          "PasswordManagerEnabled": false, "PasswordManagerBlocklist": ["*"]}
+      unless:
+        - sh
+        - -c
+        - &typing |
+          file=/etc/chromium/policies/managed/preflight-idle.json
+          if [ "$IDLE_MINUTES" = 0 ]; then
+            if [ "$1" = apply ]; then rm -f $file; elif [ -e $file ]; then echo "$file would be removed"; exit 1; fi
+            exit
+          fi
+          group=0 mode=644
+          [ -z "$ACCOUNT" ] || group=$(id -g -- "$ACCOUNT" 2>/dev/null) mode=640
+          if [ "$1" = check ]; then
+            [ "$(stat -c '%g %a' $file 2>&1) $(cat $file 2>&1)" = "$group $mode $POLICY" ] || { echo "$file would be written"; exit 1; }
+          elif [ -n "$group" ]; then # otherwise a later task creates the account, and the next apply does this
+            install -D -g "$group" -m $mode /dev/null $file && printf '%s\n' "$POLICY" >$file
+          fi
+        - sh
+        - check
+      args: [-c, *typing, sh, apply]
+
   # With its file as an argument, the browser restarts when that file's build is swapped.
   - name: Make it an app
     file:
@@ -209,12 +257,28 @@ tasks:
       creates: /etc/preflight/changed
 
   - name: Install the extension that keeps the page
-    when: &has_keeper browser is search('chromium[^/]*$') and not private
-    for_each: [manifest.json, keeper.js, touches.js, host.sh]
+    when: *has_keeper
+    register: extension
+    for_each: [keeper.js, touches.js, host.sh, name-worker.sh]
     file:
       dest: /etc/preflight/page-keeper/{{ item }}
       src: page-keeper/{{ item }}
       mode: "{{ '0755' if item == 'host.sh' else '0644' }}"
+
+  - name: Describe the extension
+    when: *has_keeper
+    register: manifest
+    file:
+      dest: /etc/preflight/page-keeper/manifest.in.json
+      content_template: page-keeper/manifest.json.j2
+
+  - name: Make Chromium take this version of the extension
+    when: *has_keeper
+    shell:
+      cmd: sh
+      args: [/etc/preflight/page-keeper/name-worker.sh, apply]
+      env: {CHANGED: "{{ extension.changed or manifest.changed }}"} # a check has not written the new files
+      unless: [sh, -c, '[ "$CHANGED" != true ] && sh /etc/preflight/page-keeper/name-worker.sh check']
 
   # The extension's ID in this file follows from the public key in its manifest.
   - name: Let the extension report to the launcher

@@ -8,6 +8,9 @@ browser='{{ browser | replace("'", "'\\''") }}'
 url='{{ url | replace("'", "'\\''") }}'
 private={{ private }}
 idle_minutes={{ idle_minutes }}
+refresh_seconds={{ refresh_seconds }}
+next_urls={{ next_urls | to_json | quote }}
+tab_urls={{ args | map('string') | select('match', '[^-]') | list | to_json | quote }}
 KEEPER=/etc/preflight/page-keeper
 WAIT_S=30 # for the page's server, before the browser starts without it
 
@@ -136,6 +139,16 @@ print_system_extensions() (
   printf '%s\n' $CHROMIUM_FLAGS | sed -n 's/^--load-extension=//p' | tail -n 1
 ) 2>/dev/null
 
+# Make the health check wait for the extension's first report, unless a flag turns the extension off.
+announce_report() {
+  [ -n "$PREFLIGHT_REPORT" ] && [ -n "$PREFLIGHT_PAGE" ] || return 0
+  for flag; do
+    case $flag in --incognito | --disable-extensions | --disable-extensions-except=*) return ;; esac
+  done
+  read_clock
+  echo "$now awaited" >"$PREFLIGHT_REPORT"
+}
+
 # A server on this machine may have a new build, which the browser's cache would hide.
 if find_server && is_local; then
   case $browser in
@@ -157,21 +170,25 @@ case $private:${browser##*/} in
     done
     set -- "$@" "--load-extension=${extensions:+$extensions,}$KEEPER"
     export PREFLIGHT_PAGE="$url" PREFLIGHT_IDLE_MINUTES="$idle_minutes"
+    export PREFLIGHT_REFRESH_SECONDS="$refresh_seconds" PREFLIGHT_NEXT_URLS="$next_urls" PREFLIGHT_TAB_URLS="$tab_urls"
     ;;
 esac
 
 if ! find_server || ! command -v bash >/dev/null || wait_for_server; then
+  announce_report "$@"
   clear_cache_after_restart "$@"
   "${executable:-$browser}" "$@" "$url" || exit
 else
   # The browser may have a copy of the page. If it shows an error instead, it may never try again.
   echo "$host:$port does not answer: starting the browser without it"
+  announce_report "$@"
   "${executable:-$browser}" "$@" "$url" &
   while sleep 2; kill -0 $! 2>/dev/null; do
     server_answers || continue
     echo "$host:$port answers now: starting the browser again"
     kill $!
     wait
+    unset PREFLIGHT_PAGE # an apply may have chosen another browser
     exec /bin/sh "$0" show
   done
   wait $! || exit

@@ -19,6 +19,8 @@
 #   updating      it is closed while its files are swapped
 #   not-running   it has no launcher, usually because its account is not signed in
 #
+# The browser is also starting until it has drawn its page, and unhealthy while that has failed.
+#
 # The desktop starts one launcher for each app, with "run". Root never talks to a launcher. It
 # changes these files in /etc/preflight/apps/NAME, which the launcher polls:
 #
@@ -56,6 +58,8 @@ SLOW_START_S=300  # for the probe's first pass, and for the window that follows 
 TRY_S=5           # between two tries of the probe, and the limit of each
 HOLD_S=300
 PATIENCE_S=120    # for a launcher or an app to come up
+PAGE_S=120        # for the browser's first report, and from that to a page
+REPAIR_S=30       # for a failed page to return, before a health check fails
 BOOT_S=600        # up to this uptime, a sign-in may still be on its way
 LOG_BYTES=2000000
 
@@ -644,7 +648,7 @@ run_once() {
   [ -n "$first_start" ] || note_first_start
   reopen_log
   open_terminal
-  rm -f "$PREFLIGHT_WAITING" "$PREFLIGHT_CRASHES"
+  rm -f "$PREFLIGHT_WAITING" "$PREFLIGHT_CRASHES" "$PREFLIGHT_REPORT"
   log "starting $program"
   read_clock
   started=$now awaited=''
@@ -673,6 +677,7 @@ supervise() {
   delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid='' forgiven=0 changed_at=0
   export PREFLIGHT_WAITING="$state/$name.waiting" # browser.sh creates it while it waits for its server
   export PREFLIGHT_CRASHES="$state/$name.crashes" PREFLIGHT_RESTARTED="$state/$name.restarted"
+  export PREFLIGHT_REPORT="$state/$name.page"
   forget_crashes
   remember_session
   is_my_app || exit 0
@@ -737,9 +742,23 @@ END
   [ "$served" = "$boot-$(print_request)" ]
 }
 
+# Judge a running browser by its extension's report: an uptime, a state since then, and any cause.
+# Set $page to "shown", "failed", "unwatched", or "due" while there is reason to wait for it.
+assess_page() {
+  read -r page_since page page_cause 2>/dev/null <"$state/$name.page"
+  case $page in awaited | loading) has_lasted "$page_since" $PAGE_S || page=due ;; esac
+  case $page in
+    shown) ;;
+    due) verdict=starting problem="has not drawn its page yet" ;;
+    loading) verdict=unhealthy problem="has not drawn its page" page=failed ;;
+    failed) verdict=unhealthy problem="shows an error instead of its page ($page_cause)" ;;
+    *) page=unwatched ;;
+  esac
+}
+
 # Set $verdict, $problem if something is amiss, $uptime if the app runs, and the count of crashes.
 assess() {
-  verdict=starting problem='' uptime=''
+  verdict=starting problem='' uptime='' page=''
   has_launcher || verdict=not-running
   if [ $verdict = not-running ] || ! read_report; then
     forget_crashes
@@ -758,6 +777,8 @@ assess() {
     [ "$crashes" != 1 ] || problem="has crashed in its first hour ($last_cause)"
   elif [ "$early_exits" -ge 3 ]; then
     verdict=unhealthy problem="keeps ending: it exited with 0 after $early_after s, $early_exits times in a row"
+  elif [ "$name" = browser ] && [ $verdict = healthy ]; then
+    assess_page
   fi
 }
 
@@ -768,6 +789,7 @@ own_status() {
   echo "$verdict ${uptime:-null} $crashes $forgiven $((now - crashed)) $last_cause"
   case $verdict:$uptime in
     not-running:*) if enter_session; then problem="it has no launcher: run 'preflight-app start $name'"; fi ;;
+    healthy:*) [ "$page" != unwatched ] || problem="page not watched" ;;
     starting:) problem=${problem:-waits for its start} ;;
     starting:*) problem=${problem:-has been up for less than $HEALTHY_S s} ;;
   esac
@@ -806,7 +828,10 @@ own_health() {
       return
     elif [ $verdict = not-running ]; then
       if [ "$now" -ge $BOOT_S ] || has_lasted "$began" $PATIENCE_S; then fail_without_launcher; fi
-    elif [ $verdict = unhealthy ] || has_lasted "$began" $PATIENCE_S; then
+    elif [ "$page" = failed ]; then
+      # An apply may just have brought the server back. The browser's own output would explain nothing.
+      if has_lasted "$began" $REPAIR_S; then die "$name $problem"; fi
+    elif [ $verdict = unhealthy ] || { [ "$page" != due ] && has_lasted "$began" $PATIENCE_S; }; then
       fail_health "${problem:-does not stay up}"
     fi
     sleep 1

@@ -36,12 +36,27 @@ report_crash() {
   [ -z "$PREFLIGHT_CRASHES" ] || echo "$((now - $1)) its page $2" >>"$PREFLIGHT_CRASHES"
 }
 
+# Takes the page's state, for assess_page in preflight-app. Writing in place also works on a full
+# disk, and a reader never finds the file empty.
+report_page() {
+  IFS=. read -r now _ </proc/uptime
+  [ -z "$PREFLIGHT_REPORT" ] || echo "$now $1" 1<>"$PREFLIGHT_REPORT"
+}
+
+# A browser from before an upgrade calls this file too, and lacks the newer variables.
+print_settings() {
+  printf '{"url": "%s", "idle_minutes": %s, ' "$(escape_json "$PREFLIGHT_PAGE")" "$PREFLIGHT_IDLE_MINUTES"
+  printf '"refresh_seconds": %s, ' "${PREFLIGHT_REFRESH_SECONDS:-0}"
+  printf '"next_urls": %s, "tab_urls": %s}' "${PREFLIGHT_NEXT_URLS:-[]}" "${PREFLIGHT_TAB_URLS:-[]}"
+}
+
 length=$(read_bytes 4 | od -An -tu4 | tr -d ' ')
 read -r verb words <<END
 $(read_bytes "$length" | cut -d '"' -f 4)
 END
 case $verb in
-  settings) reply "{\"url\": \"$(escape_json "$PREFLIGHT_PAGE")\", \"idle_minutes\": $PREFLIGHT_IDLE_MINUTES}" ;;
+  settings) reply "$(print_settings)" ;;
+  page) report_page "$words" ;;
   busy) reply "{\"pids\": [$(busy_renderers | paste -sd,)]}" ;;
   kill) kill -KILL "$words" ;;
   crash) report_crash "${words% *}" "${words#* }" ;;

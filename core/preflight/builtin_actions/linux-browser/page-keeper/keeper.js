@@ -1,20 +1,34 @@
-// Brings the kiosk's start page back. docs/guides/browser-kiosk.md has the rule.
+// Keeps the kiosk's page on the screen. docs/guides/browser-kiosk.md has the rules.
 //
-// Every few seconds, it looks at the front tab of each window. It acts only on evidence of a fault,
-// so a page that it cannot inspect is left alone. Its settings come from host.sh, which also writes
+// Every few seconds, it looks at the front tab of each window, repairs it, and reports its health.
+// Then comes the idle return or the refresh, if one is due. A repair needs evidence of a fault, so
+// a page that it cannot inspect is left alone. Its settings come from host.sh, which also writes
 // the log: without that script it does nothing, and so hides nothing.
 //
-// Chromium keeps a copy of this file in the profile. After an edit, raise the manifest's version.
+// Keep the worker in this one file, since name-worker.sh goes by its checksum.
 
 const LOOK_S = 2; // between two looks, and for a page to answer
 const RETRY_S = 10; // between two tries of the start page, and for its server to answer
 const HANG_LOOKS = 10; // without an answer: about 40 seconds
 const BUSY_LOOKS = 7; // of those. Even a hanging process sleeps while its garbage is collected
 const INPUT_S = 15; // the shortest time for which Chromium can tell whether the desktop had input
+const QUIET_S = 180; // after a touch, until the visitor has gone, unless idle_minutes says otherwise
 
-let startPage;
+let startPages; // "url", then "next_urls"
 let idleS;
+let refreshS;
+let usedAt = null; // null while nobody has touched the start page
 const tabs = new Map(); // what we remember of each tab, by its ID
+
+// This part outlives the worker, which Chromium may end at any time.
+const session = {
+  turn: 0, // the index of the current start page
+  tabUrls: null, // the addresses of the tabs that "args" has opened, by their IDs
+  windowState: null, // as it was with the first page
+  health: "awaited", // the last report
+  isTouched: false,
+};
+const save = (changes) => chrome.storage.session.set(Object.assign(session, changes));
 
 const clock = () => performance.now() / 1000; // a kiosk's date may jump
 const sleep = (seconds, value) => new Promise((done) => setTimeout(done, seconds * 1000, value));
@@ -28,28 +42,46 @@ function memoryOf(tabId) {
 
 // --- The start page
 
-// Complete an address as the browser's command line does.
+// Complete an address as the browser's command line does. One that is malformed gives null.
 function toUrl(text) {
   if (text.startsWith("/")) return new URL(`file://${text}`);
-  return new URL(/^[a-z][a-z+-]*:(?!\d)/i.test(text) ? text : `http://${text}`);
-}
-
-// Return the status of the start page, or Infinity if its server does not answer.
-async function fetchStatus() {
-  if (!startPage.protocol.startsWith("http")) return 200;
-  const withoutLogin = startPage.origin + startPage.pathname + startPage.search;
-  const signal = AbortSignal.timeout(RETRY_S * 1000);
   try {
-    const answer = await fetch(withoutLogin, { cache: "no-store", credentials: "include", signal });
-    await answer.body?.cancel(); // it may be a film
-    return answer.status;
+    return new URL(/^[a-z][a-z+-]*:(?!\d)/i.test(text) ? text : `http://${text}`);
   } catch {
-    return Infinity;
+    return null;
   }
 }
 
-// A 404 in the middle of a deploy would stay on the screen, since it is no fault.
-const isStartPageAway = () => fetchStatus().then((status) => status >= 500 || status === 404);
+const startPageOf = (tab) => new URL(session.tabUrls[tab.id] ?? startPages[session.turn]);
+
+// Return an address without its login and its #fragment.
+const plain = (url) => Object.assign(new URL(url), { username: "", password: "", hash: "" }).href;
+
+// Return a page's status, which is Infinity without an answer, and its address after any redirects.
+async function fetchPage(url) {
+  const headers = { Accept: "text/html,*/*" }; // some servers answer a script differently
+  const signal = AbortSignal.timeout(RETRY_S * 1000);
+  try {
+    const answer = await fetch(plain(url), { cache: "no-store", credentials: "include", headers, signal });
+    await answer.body?.cancel(); // it may be a film
+    return answer;
+  } catch {
+    return { status: Infinity };
+  }
+}
+
+const askServer = async (url) => (url.protocol.startsWith("http") ? fetchPage(url) : { status: 200 });
+const isAway = ({ status }) => status >= 500 || status === 404; // as in the middle of a deploy
+const isLogin = ({ status }) => status === 401 || status === 407;
+
+// Go round the start pages from the given index, and return that of the first which passes the test.
+async function findTurn(first, passes) {
+  for (let step = 0; step < startPages.length; step++) {
+    const turn = (first + step) % startPages.length;
+    if (await passes(startPages[turn])) return turn;
+  }
+  return null;
+}
 
 // A discarded tab cannot ask "Leave site?". Discarding may give it a new ID.
 async function closeTab(tab) {
@@ -57,29 +89,57 @@ async function closeTab(tab) {
   await chrome.tabs.remove((discarded ?? tab).id);
 }
 
-const loadStartPage = (tab) => chrome.tabs.update(tab.id, { url: startPage.href });
+const loadStartPage = (tab) => chrome.tabs.update(tab.id, { url: startPageOf(tab).href });
 
 // Use a new tab. A living page could refuse to leave, or only scroll to the start page's #fragment,
 // and a crashed tab would not get the keyboard back.
 async function replaceWithStartPage(tab) {
   const { type } = await chrome.windows.get(tab.windowId);
   if (type !== "normal") return loadStartPage(tab); // such a window cannot have a second tab
-  await chrome.tabs.create({ url: startPage.href, windowId: tab.windowId, index: 0 });
+  const { windowId, index, active } = tab;
+  const { id } = await chrome.tabs.create({ url: startPageOf(tab).href, windowId, index, active });
+  passOnAddress(id, tab.id);
   await closeTab(tab);
 }
 
-// The first tab of the oldest window comes first. It is the kiosk's own.
+function passOnAddress(newId, oldId) {
+  const { [oldId]: url, ...others } = session.tabUrls ?? {};
+  if (url) save({ tabUrls: { ...others, [newId]: url } });
+}
+
 async function listTabs() {
   const all = await chrome.tabs.query({});
   return all.sort((a, b) => a.windowId - b.windowId || a.index - b.index);
 }
 
+// The tab of "url" is the first one in the oldest window, after those of "args".
+async function findOwnTab() {
+  const all = await listTabs();
+  return all.find((tab) => !session.tabUrls[tab.id]) ?? all[0];
+}
+
+// The browser opens its tabs in the order of its command line, where "url" is last.
+async function noteTabsOfArgs(urls) {
+  while ((await listTabs()).length === 0) await sleep(LOOK_S);
+  const opened = (await listTabs()).slice(0, -1).slice(0, urls.length);
+  await save({ tabUrls: Object.fromEntries(opened.map((tab, index) => [tab.id, urls[index].href])) });
+}
+
 // --- Faults
 
-// This runs in the page.
+// This runs in the page, but has globals of its own. A blank page has no paint entry, so there a
+// later look finds out whether the frames that we ask for have come. A hidden page gets no frames.
 function describePage() {
+  const isParsed = document.readyState !== "loading";
+  if (isParsed && !globalThis.preflightFrames) {
+    globalThis.preflightFrames = "requested";
+    const note = () => Object.assign(globalThis, { preflightFrames: "drawn" });
+    requestAnimationFrame(() => requestAnimationFrame(note));
+  }
+  const isPainted = performance.getEntriesByName("first-contentful-paint").length > 0;
   return {
     state: "shown",
+    isDrawn: isPainted || globalThis.preflightFrames === "drawn" || (isParsed && document.hidden),
     status: performance.getEntriesByType("navigation")[0]?.responseStatus,
     offlineOrigin: navigator.serviceWorker?.controller ? location.origin : null,
   };
@@ -110,21 +170,57 @@ async function findHungProcess(memory) {
   return pids.find((pid) => memory.busy.filter((busy) => busy.includes(pid)).length >= BUSY_LOOKS);
 }
 
+// Whether the tab's last load was of its start page, or of the address to which that redirects. We
+// know of no load if it began before this worker had started.
+function isAtStartPage(tab, answer) {
+  const { requested } = memoryOf(tab.id);
+  return !requested || [plain(startPageOf(tab)), answer?.url].includes(plain(requested));
+}
+
+// Each of the next three judges a failed page: its cause, whether it is ill health, and whether to
+// load the start page now.
+
 // The browser also uses its error page behind a login prompt, and for a 404 without a body. The
 // error is missing if the page failed before this worker had started.
-async function isWorthRetrying(error) {
-  if (/INVALID_AUTH_CREDENTIALS|PROXY_AUTH_REQUESTED/.test(error)) return false;
-  if (error && error !== "net::ERR_HTTP_RESPONSE_CODE_FAILURE") return true;
-  const status = await fetchStatus();
-  const hasNewLogin = status === 401 && Boolean(error);
-  return status < 400 || status >= 500 || hasNewLogin;
+async function judgeErrorPage(tab) {
+  const { error } = memoryOf(tab.id);
+  if (/INVALID_AUTH_CREDENTIALS|PROXY_AUTH_REQUESTED/.test(error)) return {};
+  if (error && error !== "net::ERR_HTTP_RESPONSE_CODE_FAILURE") {
+    return { cause: error, isIll: isAtStartPage(tab), shouldLoad: true };
+  }
+  const answer = await askServer(startPageOf(tab));
+  if (isLogin(answer) && !error) return {};
+  const { status } = answer;
+  return {
+    cause: status >= 400 && status < Infinity ? `status ${status}` : (error ?? "an error"),
+    isIll: isAtStartPage(tab, answer),
+    shouldLoad: status < 400 || status >= 500 || isLogin(answer),
+  };
+}
+
+// A 5xx with a body may be a service worker's offline page, so it stays until there is a better one.
+async function judgeServerError(tab, page) {
+  const answer = await askServer(startPageOf(tab));
+  const isIll = !page.offlineOrigin && (isAway(answer) || isAtStartPage(tab, answer));
+  return { cause: `status ${page.status}`, isIll, shouldLoad: !isAway(answer) };
+}
+
+// A 4xx with a body may be a working app, or the answer to a form that a visitor is still filling in.
+async function judgeClientError(tab, page) {
+  const answer = await askServer(startPageOf(tab));
+  if (!isAtStartPage(tab, answer)) return {};
+  const memory = memoryOf(tab.id);
+  memory.wasRefused ||= answer.status >= 400; // then it was no form
+  const shouldLoad = answer.status < 400 && (memory.wasRefused || isQuiet());
+  return { cause: `status ${page.status}`, isIll: false, shouldLoad };
 }
 
 // Close a tab that a page has opened, since a second start page would play behind the first.
 async function repair(tab, showStartPage) {
-  const [own] = await listTabs();
+  const own = await findOwnTab();
   const { type } = await chrome.windows.get(tab.windowId);
-  const wasOpened = tab.id !== own.id && (tab.openerTabId !== undefined || type === "popup");
+  const isOurs = tab.id === own.id || session.tabUrls[tab.id];
+  const wasOpened = !isOurs && (tab.openerTabId !== undefined || type === "popup");
   await (wasOpened ? closeTab(tab) : showStartPage(tab));
 }
 
@@ -139,24 +235,24 @@ async function repairError(tab, page, memory) {
   if (tab.pendingUrl || clock() - memory.triedAt < RETRY_S) return;
   memory.triedAt = clock();
   const isOwnPage = page.state === "shown";
-  if (!isOwnPage && !(await isWorthRetrying(memory.error))) return;
+  const judgeOwnPage = page.status >= 500 ? judgeServerError : judgeClientError;
+  memory.failure = await (isOwnPage ? judgeOwnPage(tab, page) : judgeErrorPage(tab));
+  const { cause, isIll, shouldLoad } = memory.failure;
 
-  const cause = isOwnPage ? `status ${page.status}` : (memory.error ?? "an error");
-  if (cause !== memory.loggedCause) await log(`the page failed with ${cause}: trying the start page`);
-  memory.loggedCause = cause;
-
-  // This may be a service worker's offline page, so it stays until there is a better one.
-  if (isOwnPage && (await isStartPageAway())) return;
+  if ((isIll || shouldLoad) && cause !== memory.loggedCause) {
+    memory.loggedCause = cause;
+    await log(`the page failed with ${cause}: trying the start page`);
+  }
+  if (!shouldLoad) return;
   // While we asked the server, the page or the browser may have tried again.
   const current = await chrome.tabs.get(tab.id);
   if (current.pendingUrl || !hasFailed(await inspect(current))) return;
   await repair(tab, isOwnPage ? replaceWithStartPage : loadStartPage);
 }
 
-const hasFailed = (page) => page.state === "error" || page.status >= 500;
+const hasFailed = (page) => page.state === "error" || (page.status >= 400 && !isLogin(page));
 
-async function keepPage(tab, page) {
-  const memory = memoryOf(tab.id);
+async function keepPage(tab, page, memory) {
   if (page.state === "crashed") return repairCrash(tab, memory);
   if (page.state === "silent") {
     // A new tab could be given the same process. So kill that, and let the next look find a crash.
@@ -167,17 +263,46 @@ async function keepPage(tab, page) {
   }
   Object.assign(memory, { aliveAt: clock(), wasKilled: false });
   if (hasFailed(page)) await repairError(tab, page, memory);
-  else if (page.state === "shown") memory.loggedCause = null;
+  else if (page.state === "shown") Object.assign(memory, { loggedCause: null, failure: null, wasRefused: false });
+}
+
+// --- Health
+
+// Return "shown", "failed CAUSE", or null if this look says nothing new. Before the first of those,
+// it is "loading", or "awaited" for a page that we cannot ask, such as one behind its own dialog.
+function judgeHealth(tab, page, { failure }) {
+  if (hasFailed(page)) {
+    if (failure?.isIll) return `failed ${failure.cause}`;
+    if (!failure || failure.shouldLoad) return null;
+    if (page.state === "error") return "shown"; // a login prompt, or a visitor's dead link
+  }
+  if (tab.url && page.isDrawn) return "shown";
+  if (page.state === "unknown" && tab.status === "complete" && !failure) return "shown";
+  if (session.health !== "awaited" && session.health !== "loading") return null;
+  return tab.url && page.state !== "shown" ? "awaited" : "loading";
+}
+
+async function reportHealth(tab, health) {
+  if (!health || health === session.health) return;
+  await askHost(`page ${health}`);
+  if (health === "shown") session.windowState ??= (await chrome.windows.get(tab.windowId)).state;
+  await save({ health });
 }
 
 // --- Visitors
 
-let usedAt = null; // null while nobody has touched the start page
+const isQuiet = () => usedAt === null || clock() - usedAt >= (idleS || QUIET_S);
 
-// The storage outlives this worker, which Chromium may end at any time.
 function setUsedAt(time) {
   usedAt = time;
-  chrome.storage.session.set({ isTouched: time !== null });
+  session.isTouched = time !== null;
+  chrome.storage.session.set({ isTouched: session.isTouched }); // the rest may not have been read yet
+}
+
+async function askFrames(tab, func) {
+  const script = { target: { tabId: tab.id, allFrames: true }, func, injectImmediately: true };
+  const frames = await Promise.race([chrome.scripting.executeScript(script).catch(() => []), sleep(LOOK_S, [])]);
+  return frames.map((frame) => frame.result);
 }
 
 // The manifest covers only the pages that load after this extension has.
@@ -194,56 +319,176 @@ async function hasUnseenInput(tab, page) {
   const isActive = (await chrome.idle.queryState(INPUT_S)) === "active";
   if (!isActive || clock() < 2 * INPUT_S) return false;
   if (page.state !== "shown") return usedAt !== null;
-  const target = { tabId: tab.id, allFrames: true };
-  const script = { target, func: () => document.contentType, injectImmediately: true };
-  const frames = await Promise.race([chrome.scripting.executeScript(script), sleep(LOOK_S, [])]);
-  return frames.some((frame) => frame.result === "application/pdf");
+  return (await askFrames(tab, () => document.contentType)).includes("application/pdf");
+}
+
+// This runs in the page, and tells for each audible player whether it loops.
+function listLoops() {
+  const players = [...document.querySelectorAll("audio, video")];
+  const isAudible = (player) => !player.paused && !player.muted && player.volume > 0;
+  // A film without a sound track is not what we hear.
+  return players.filter((player) => isAudible(player) && player.webkitAudioDecodedByteCount !== 0).map(({ loop }) => loop);
+}
+
+async function isVisitorListening(tab) {
+  if (usedAt === null || !tab.audible) return false;
+  const loops = (await askFrames(tab, listLoops)).flat();
+  return !loops.includes(true) || loops.includes(false);
+}
+
+// Chromium stores a zoom for each host, and we can set it only while a tab shows that host. So we
+// keep the earlier zoom in the profile, and put it back when the host appears after the visit.
+const zoomedInThisVisit = new Set();
+const zoomKey = ({ url }) => `zoom ${new URL(url).hostname || url}`;
+const readZoom = async (key) => (await chrome.storage.local.get(key))[key];
+
+async function noteZoom({ tabId, oldZoomFactor, newZoomFactor }) {
+  if (!idleS || oldZoomFactor === newZoomFactor) return;
+  const key = zoomKey(await chrome.tabs.get(tabId));
+  const earlier = (await readZoom(key)) ?? oldZoomFactor;
+  if (Math.abs(earlier - newZoomFactor) < 0.001) return chrome.storage.local.remove(key);
+  zoomedInThisVisit.add(key);
+  setUsedAt(clock());
+  await chrome.storage.local.set({ [key]: earlier });
+}
+
+async function restoreZoom(tab) {
+  const key = zoomKey(tab);
+  const earlier = await readZoom(key);
+  if (earlier && !zoomedInThisVisit.has(key)) await chrome.tabs.setZoom(tab.id, earlier);
+}
+
+async function restoreWindow(windowId) {
+  const { state } = await chrome.windows.get(windowId);
+  if (state !== (session.windowState ?? state)) await chrome.windows.update(windowId, { state: session.windowState });
+}
+
+// Leave only the start page, as the next visitor should find it.
+async function endVisit(own) {
+  await log("nobody is using the page: back to the start page");
+  const others = (await listTabs()).filter((tab) => tab.id !== own.id);
+  await replaceWithStartPage(own);
+  setUsedAt(null);
+  zoomedInThisVisit.clear();
+  await Promise.allSettled(others.map(closeTab));
+  await restoreWindow(own.windowId);
 }
 
 async function returnIfIdle() {
-  if (usedAt === null) return;
-  const [own, ...others] = await listTabs();
-  if ([own, ...others].some((tab) => tab.audible)) usedAt = clock();
-  const isIdle = () => clock() - usedAt >= idleS;
-  if (!isIdle()) return;
+  if (usedAt === null || !isQuiet()) return;
+  const own = await findOwnTab();
+  const { offlineOrigin } = await inspect(own);
+  const turn = await findTurn(0, async (url) => url.origin === offlineOrigin || !isAway(await askServer(url)));
+  if (turn === null) return sleep(RETRY_S);
+  if (!isQuiet()) return; // somebody came while we asked
+  await takeTurn(turn);
+  await endVisit(own);
+}
 
-  const worksOffline = (await inspect(own)).offlineOrigin === startPage.origin;
-  if (!worksOffline && (await isStartPageAway())) return sleep(RETRY_S);
-  if (!isIdle()) return; // somebody came while we asked
-  await log("nobody is using the page: back to the start page");
-  await replaceWithStartPage(own);
-  setUsedAt(null);
-  await Promise.allSettled(others.map(closeTab));
+// --- The refresh
+
+let refreshAt = Infinity;
+
+function takeTurn(turn) {
+  if (refreshS) refreshAt = clock() + refreshS;
+  return save({ turn });
+}
+
+// Our request has no login, so a page with one in its address may ask for it.
+async function answers(url) {
+  const answer = await fetchPage(url);
+  return answer.status < 400 || (isLogin(answer) && Boolean(url.username));
+}
+
+// While a refresh loads, the browser asks the server whether its cached copies are current. Unlike
+// an emptied cache, that downloads nothing twice. At other times, the copies serve in an outage.
+function setRevalidation(isOn) {
+  const requestHeaders = [{ header: "Cache-Control", operation: "set", value: "max-age=0" }];
+  const resourceTypes = ["main_frame", "sub_frame", "script", "stylesheet", "image", "xmlhttprequest"];
+  const rule = { id: 1, action: { type: "modifyHeaders", requestHeaders }, condition: { resourceTypes } };
+  return chrome.declarativeNetRequest.updateSessionRules({ removeRuleIds: [1], addRules: isOn ? [rule] : [] });
+}
+
+// In the same tab, the old page stays until the new one comes. Untouched, it cannot refuse to leave.
+function loadAfresh(tab, page) {
+  const url = startPageOf(tab);
+  if (page.state !== "shown" || !tab.url) return replaceWithStartPage(tab);
+  const wouldOnlyScroll = url.href.includes("#") && plain(url) === plain(tab.url);
+  if (!wouldOnlyScroll) return loadStartPage(tab);
+  return url.href === tab.url ? chrome.tabs.reload(tab.id) : replaceWithStartPage(tab);
+}
+
+async function refreshIfDue() {
+  const isUntouched = () => (idleS ? usedAt === null : isQuiet());
+  if (clock() < refreshAt || !isUntouched()) return;
+  const turn = await findTurn(session.turn + 1, answers);
+  if (turn === null) {
+    refreshAt = clock() + Math.min(refreshS, RETRY_S);
+    return;
+  }
+  const own = await findOwnTab();
+  const page = await inspect(own);
+  // A crash or a hang must be counted, so leave it to the next looks.
+  const mayHang = page.state === "silent" && memoryOf(own.id).busy.at(-1)?.length !== 0;
+  if ((own.active && (page.state === "crashed" || mayHang)) || !isUntouched()) return;
+  await takeTurn(turn);
+  await setRevalidation(true);
+  await (usedAt === null ? loadAfresh(own, page) : endVisit(own));
 }
 
 // --- The loop
 
-async function lookAt(tab) {
+// The oldest window answers for the browser's health.
+async function lookAt(tab, windowNumber) {
   const page = await inspect(tab);
-  await keepPage(tab, page);
-  if (idleS && (await hasUnseenInput(tab, page))) setUsedAt(clock());
+  const memory = memoryOf(tab.id);
+  await keepPage(tab, page, memory);
+  if (windowNumber === 0) await reportHealth(tab, judgeHealth(tab, page, memory));
+  if (!idleS && !refreshS) return;
+  if ((await hasUnseenInput(tab, page)) || (await isVisitorListening(tab))) setUsedAt(clock());
+  if (refreshS && tab.status === "complete") await setRevalidation(false);
+  if (idleS) await restoreZoom(tab);
+}
+
+async function start() {
+  const settings = await askHost("settings");
+  const toUrls = (texts) => texts.map(toUrl).filter(Boolean);
+  startPages = [new URL(toUrl(settings.url)), ...toUrls(settings.next_urls)];
+  idleS = settings.idle_minutes * 60;
+  refreshS = settings.refresh_seconds;
+  Object.assign(session, await chrome.storage.session.get());
+  if (session.isTouched) usedAt = clock();
+  if (!session.tabUrls) await noteTabsOfArgs(toUrls(settings.tab_urls));
+  await takeTurn(session.turn);
+  await listenInOpenPages();
+  await log("the page is being watched");
 }
 
 async function run() {
-  const settings = await askHost("settings");
-  startPage = toUrl(settings.url);
-  idleS = settings.idle_minutes * 60;
-  if ((await chrome.storage.session.get()).isTouched) usedAt = clock();
-  if (idleS) await listenInOpenPages();
-  await log("the page is being watched");
+  await start();
   for (;;) {
     // A step fails if its tab closes meanwhile. The next look sees what is there instead.
-    await Promise.allSettled((await chrome.tabs.query({ active: true })).map(lookAt));
+    await Promise.allSettled((await listTabs()).filter((tab) => tab.active).map(lookAt));
     if (idleS) await returnIfIdle().catch(console.warn);
-    await sleep(LOOK_S);
+    await refreshIfDue().catch(console.warn);
+    const untilRefresh = refreshAt - clock();
+    await sleep(untilRefresh > 0 ? Math.min(LOOK_S, untilRefresh) : LOOK_S);
   }
 }
 
+chrome.webNavigation.onBeforeNavigate.addListener(({ tabId, frameId, url }) => {
+  if (frameId === 0) memoryOf(tabId).requested = url;
+});
 chrome.webNavigation.onErrorOccurred.addListener(({ tabId, frameId, error }) => {
   if (frameId === 0 && error !== "net::ERR_ABORTED") memoryOf(tabId).error = error;
 });
 chrome.tabs.onRemoved.addListener((tabId) => tabs.delete(tabId));
-chrome.tabs.onReplaced.addListener((_newId, oldId) => tabs.delete(oldId));
+chrome.tabs.onReplaced.addListener((newId, oldId) => {
+  tabs.delete(oldId);
+  passOnAddress(newId, oldId);
+});
+// Quick steps must be noted in their order, or the second would count as the earlier zoom.
+chrome.tabs.onZoomChange.addListener((change) => navigator.locks.request("zoom", () => noteZoom(change)));
 chrome.runtime.onMessage.addListener(() => setUsedAt(clock()));
 
 // Chromium starts a worker only for an event that it listens to. The alarm revives a crashed one.
