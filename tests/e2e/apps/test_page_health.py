@@ -116,6 +116,7 @@ def test_failed_start_page_is_unhealthy_until_it_returns(kiosk, site):
         ("http://127.0.0.1:{port}/pdf", "shown"),
         ("http://127.0.0.1:{port}/alert", "awaited"),
         ("https://127.0.0.1:{port}/", "failed"),
+        ("htp://127.0.0.1:{port}/", "failed url is no complete address"),
         ("data:text/html,Hello", "shown"),
     ],
 )

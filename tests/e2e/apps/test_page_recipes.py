@@ -23,7 +23,7 @@ $new -subj /CN=cms.test -keyout site.key -out site.pem -CA ca.pem -CAkey ca.key 
 
 def follow_recipe(kiosk, word, url, **variables):
     (text,) = (text for text in blocks("docs/guides/browser-kiosk.md", "yaml") if word in text)
-    playbook = yaml.safe_load(text.replace("https://example.org", url)) | {"vars": variables}
+    playbook = {"vars": variables} | yaml.safe_load(text.replace("https://example.org", url))
     write_program(kiosk.folder / "srv/chromium", BROWSER)
     inputs = {"username": "kiosk", "package": "", "browser": "/srv/chromium"}
     playbook["tasks"][-1]["with"] |= inputs

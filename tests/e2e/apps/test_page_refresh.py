@@ -43,6 +43,7 @@ def test_pages_take_turns_and_those_without_an_answer_are_skipped(kiosk, site):
     wait_until(lambda: len(site.loads) >= 5, lambda: site.loads)
     assert site.loads[:5] == ["/", "/b", "/b", "/count", "/"]
     assert "the page failed" not in kiosk.log()
+    assert "the refresh skips page 2: status 404" in kiosk.log()
 
 
 @pytest.mark.parametrize("fragment", ["", "#/menu"])
@@ -57,6 +58,16 @@ def test_refresh_passes_the_cache_and_waits_for_the_server(kiosk, site, fragment
     site.wait_for_page("new")
     site.routes = {}
     site.wait_for_page()
+
+
+@needs_xdotool
+def test_idle_return_of_a_refreshed_screen_passes_the_cache(kiosk, site):
+    site.caching = "max-age=9999"
+    kiosk.show(f"http://cms.test:{site.port}/", refresh_seconds=999, idle_minutes=1)
+    kiosk.wait_for_report("shown")
+    site.version = "2"
+    kiosk.touch()
+    site.wait_for_page("2/")
 
 
 def test_refresh_hides_no_hang_and_clears_no_crash(kiosk, site):

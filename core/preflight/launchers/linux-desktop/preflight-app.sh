@@ -820,7 +820,7 @@ fail_without_launcher() {
 
 own_health() {
   read_clock
-  began=$now
+  began=$now failed_at=''
   while ! is_blocked; do
     assess
     if [ $verdict = healthy ] && [ -z "$problem" ]; then
@@ -830,7 +830,8 @@ own_health() {
       if [ "$now" -ge $BOOT_S ] || has_lasted "$began" $PATIENCE_S; then fail_without_launcher; fi
     elif [ "$page" = failed ]; then
       # An apply may just have brought the server back. The browser's own output would explain nothing.
-      if has_lasted "$began" $REPAIR_S; then die "$name $problem"; fi
+      failed_at=${failed_at:-$now}
+      if has_lasted "$failed_at" $REPAIR_S; then die "$name $problem"; fi
     elif [ $verdict = unhealthy ] || { [ "$page" != due ] && has_lasted "$began" $PATIENCE_S; }; then
       fail_health "${problem:-does not stay up}"
     fi

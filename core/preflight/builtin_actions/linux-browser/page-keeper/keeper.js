@@ -73,6 +73,7 @@ async function fetchPage(url) {
 const askServer = async (url) => (url.protocol.startsWith("http") ? fetchPage(url) : { status: 200 });
 const isAway = ({ status }) => status >= 500 || status === 404; // as in the middle of a deploy
 const isLogin = ({ status }) => status === 401 || status === 407;
+const describeFailure = ({ status }) => (status === Infinity ? "no answer" : `status ${status}`);
 
 // Go round the start pages from the given index, and return that of the first which passes the test.
 async function findTurn(first, passes) {
@@ -192,7 +193,7 @@ async function judgeErrorPage(tab) {
   if (isLogin(answer) && !error) return {};
   const { status } = answer;
   return {
-    cause: status >= 400 && status < Infinity ? `status ${status}` : (error ?? "an error"),
+    cause: status >= 400 ? describeFailure(answer) : (error ?? "an error"),
     isIll: isAtStartPage(tab, answer),
     shouldLoad: status < 400 || status >= 500 || isLogin(answer),
   };
@@ -276,6 +277,8 @@ function judgeHealth(tab, page, { failure }) {
     if (!failure || failure.shouldLoad) return null;
     if (page.state === "error") return "shown"; // a login prompt, or a visitor's dead link
   }
+  // Chromium opens this page if it rejects the address on its command line.
+  if (tab.url === "chrome://newtab/" && session.health !== "shown") return "failed url is no complete address";
   if (tab.url && page.isDrawn) return "shown";
   if (page.state === "unknown" && tab.status === "complete" && !failure) return "shown";
   if (session.health !== "awaited" && session.health !== "loading") return null;
@@ -382,6 +385,7 @@ async function returnIfIdle() {
   if (turn === null) return sleep(RETRY_S);
   if (!isQuiet()) return; // somebody came while we asked
   await takeTurn(turn);
+  if (refreshS) await setRevalidation(true); // a new tab has a cache entry that no refresh renews
   await endVisit(own);
 }
 
@@ -397,7 +401,9 @@ function takeTurn(turn) {
 // Our request has no login, so a page with one in its address may ask for it.
 async function answers(url) {
   const answer = await fetchPage(url);
-  return answer.status < 400 || (isLogin(answer) && Boolean(url.username));
+  if (answer.status < 400 || (isLogin(answer) && url.username)) return true;
+  await log(`the refresh skips page ${startPages.indexOf(url) + 1}: ${describeFailure(answer)}`);
+  return false;
 }
 
 // While a refresh loads, the browser asks the server whether its cached copies are current. Unlike
