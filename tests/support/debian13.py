@@ -94,6 +94,14 @@ rm -f /usr/share/wayland-sessions/*
 echo Exec=gnome-session >/usr/share/wayland-sessions/gnome.desktop
 """
 
+_PRETEND_TO_BE_BOOTED = """\
+mkdir -p /run/systemd/system
+for package in kbd pipewire-pulse fonts-noto-color-emoji squeekboard; do
+  dpkg -s $package || printf '%s\\n' "Package: $package" 'Status: install ok installed' \\
+    'Version: 1' 'Architecture: all' 'Maintainer: lab' 'Description: none' '' >>/var/lib/dpkg/status
+done
+"""
+
 _START_SESSION = """\
 dbus-daemon --session --fork --address="$DBUS_SESSION_BUS_ADDRESS"
 unset WAYLAND_DISPLAY
@@ -218,6 +226,13 @@ class Debian13:
         )
         if self.desktop == "gnome":
             self.run("install -D -m 644 /dev/null /etc/gdm3/daemon.conf")
+
+    def stand_in_for_systemd(self) -> None:
+        """Let ``linux-kiosk`` start its session, without the packages for consoles and sound."""
+        script = Path(__file__).with_name("kiosk_systemctl.sh")
+        (self.root / "usr/bin/systemctl").write_text(script.read_text())
+        self.run(_PRETEND_TO_BE_BOOTED)
+        self.wait_for("test -S /run/systemd/journal/stdout")
 
     def sign_out(self, user: str = "visitor") -> None:
         """End all processes of an account on this machine."""

@@ -10,7 +10,6 @@ from pathlib import Path
 from tests.support import pages
 from tests.support.on_terminal import on_terminal
 
-GDM_SETTINGS = "/etc/gdm3/daemon.conf"
 _ADDRESS = "192.0.2.10"
 
 
@@ -32,12 +31,12 @@ def assert_all_is_well(folder: Path) -> None:
 
 
 class Tutorial:
-    """A reader's folder, for a machine on 127.0.0.1 that keeps its sign-in in ``login_file``."""
+    """A reader's folder, for a machine on 127.0.0.1."""
 
-    def __init__(self, folder: Path, port: int, key: Path, login_file: str) -> None:
+    def __init__(self, folder: Path, port: int, key: Path) -> None:
         self._folder, self._port = folder, port
         page = (pages.ROOT / "docs/start/tutorial.md").read_text("utf-8")
-        self._sections = page.replace(GDM_SETTINGS, login_file).split("\n## ")
+        self._sections = page.split("\n## ")
         (folder / "home/.ssh").mkdir(parents=True)
         shutil.copy(key, folder / "home/.ssh/id_ed25519")
 
@@ -60,6 +59,5 @@ class Tutorial:
         command, _, shown = block.removeprefix("$ preflight ").partition("\n")
         outcome = on_terminal(self._folder, *shlex.split(command))
         output = outcome.out.replace(f"127.0.0.1:{self._port}", _ADDRESS)
-        output = output.replace("by itself:\n    ", "by itself: ")  # a long login_file is wrapped
         assert re.fullmatch(pages.pattern_of(shown), output), output
         assert outcome.code == (1 if "! Unhealthy" in shown else 0), output

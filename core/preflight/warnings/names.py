@@ -161,6 +161,7 @@ class Warn(StrEnum):
     BROWSER_NOT_CLOSED = auto()
     BROWSER_PAGE_MISSING = auto()
     DESKTOP_MISSING = auto()
+    DESKTOP_WILL_CLOSE = auto()
     POINTER_STAYS_VISIBLE = auto()
 
     # Plugins

@@ -1,4 +1,4 @@
-"""The README's kiosk shows its page, and its health checks stop the rollout of a blank one."""
+"""A kiosk on a desktop shows the README's page, and its health checks stop a blank one."""
 
 import pytest
 import yaml
@@ -17,9 +17,12 @@ GREEN = (0, 128, 0)
 
 def write_playbook(folder, browser):
     playbook = yaml.safe_load(blocks("README.md", "yaml")[1])
-    playbook["vars"]["greeting"] = "<style>html {background: green}</style>Welcome"
-    (task,) = (task for task in playbook["tasks"] if task["name"] == "Browser")
-    task["with"] |= {"browser": browser, "package": browser}
+    playbook["vars"] = {"greeting": "<style>html {background: green}</style>Welcome"}
+    page, kiosk, reload = playbook["tasks"]
+    on_desktop = blocks("docs/reference/linux-actions.md", "yaml")[0].replace("kiosk", "visitor")
+    account, sign_in, show, screen, _updates = yaml.safe_load(on_desktop)["tasks"]
+    show["with"] |= kiosk["with"] | {"browser": browser, "package": browser}
+    playbook["tasks"] = [account, page, sign_in, show, screen, reload]
     (folder / "kiosk.yml").write_text(yaml.safe_dump(playbook))
 
 

@@ -1,4 +1,4 @@
-"""Follow the whole of docs/start/tutorial.md on a real desktop."""
+"""Follow the whole of docs/start/tutorial.md with a real labwc."""
 
 import pytest
 from PIL import Image
@@ -6,13 +6,11 @@ from PIL import Image
 from preflight.modules.capture.measures import content_percent
 from tests.support.command import preflight
 from tests.support.debian13 import TIMEOUT_S, Debian13
-from tests.support.tutorial import GDM_SETTINGS, Tutorial, assert_all_is_well
+from tests.support.tutorial import Tutorial, assert_all_is_well
 from tests.support.waiting import wait_until
 from tests.tui.terminal import PYTHON, tmux
 
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
-
-LOGIN_FILES = {"gnome": GDM_SETTINGS, "labwc": "/etc/lightdm/lightdm.conf"}
 
 
 def shows_the_greeting(picture):
@@ -37,17 +35,14 @@ def look_at_the_wall(folder):
         terminal.sees("exit code 0")
 
 
-@pytest.mark.parametrize("desktop", LOGIN_FILES)
-def test_each_step_prints_what_the_page_shows(tmp_path, desktop):
-    with Debian13(tmp_path / "machine", desktop) as machine:
-        machine.mark_display_manager_as_installed()
-        tutorial = Tutorial(tmp_path, machine.port, machine.key, LOGIN_FILES[desktop])
-        tutorial.follow(1, 2, 3, 4)
-        machine.sign_in()  # in place of the restart
-        tutorial.follow(5)
+def test_each_step_prints_what_the_page_shows(tmp_path):
+    with Debian13(tmp_path / "machine") as machine:
+        machine.stand_in_for_systemd()
+        tutorial = Tutorial(tmp_path, machine.port, machine.key)
+        tutorial.follow(1, 2, 3, 4, 5)
         look_at_the_wall(tmp_path)
         tutorial.follow(6, 7)
         assert_all_is_well(tmp_path)
 
-        machine.sign_out()
+        machine.sign_out("kiosk")
         assert preflight(tmp_path, "health", "site.yml").code == 1

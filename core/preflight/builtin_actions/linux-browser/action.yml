@@ -202,6 +202,7 @@ tasks:
             *chrome*) folders=/etc/opt/chrome ;;
             *) folders='/etc/chromium /etc/chromium-browser' ;; # Ubuntu's snap reads the second
           esac
+          [ ! -e /etc/preflight/kiosk/settings ] || folders= # linux-kiosk has a policy for its account alone
           for folder in $folders; do
             file=$folder/policies/managed/preflight.json
             if missing $file; then write $file '{"TranslateEnabled": false}'; fi

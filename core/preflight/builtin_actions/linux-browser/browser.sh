@@ -44,6 +44,13 @@ case $browser in
     ;;
 esac
 
+# Only the account of linux-kiosk can read this policy.
+if [ -r /etc/chromium/policies/managed/preflight-kiosk.json ]; then
+  . /etc/preflight/kiosk/settings
+  export PREFLIGHT_KIOSK="{\"keyboard\": $keyboard, \"forget_visitors\": $forget_visitors}"
+  if $keyboard; then shift; fi # without --kiosk, since the keyboard would stay behind a full screen
+fi
+
 # Chromium locks its profile with a link to "<host name>-<pid>". It clears a stale lock itself,
 # unless the host name has changed since: then it refuses to start.
 config=${XDG_CONFIG_HOME:-$HOME/.config} cache=${XDG_CACHE_HOME:-$HOME/.cache}

@@ -66,6 +66,7 @@ tasks:
           find_session
           command=$(sed -n 's/^Exec=//p' "${file:-/dev/null}" | head -n 1)
           advice="choose another with session of linux-autologin, or set desktop if the detection is wrong"
+          [ ! -e /etc/preflight/kiosk/settings ] || { echo labwc-kiosk; exit 0; } # it runs session.sh itself
           kind=$DESKTOP
           [ -n "$kind" ] || case $file:$command in
             :) kind=none; ! command -v cage >/dev/null || kind=cage ;;
@@ -113,7 +114,7 @@ tasks:
     read_only: true
     ignore_errors: true
     shell:
-      script: 'echo "preflight-missing: desktop_missing: no desktop is installed, so nothing will appear on the screen" >&2'
+      script: 'echo "preflight-missing: desktop_missing: no desktop is installed, so the screen will show a login or a shell: use preflight/linux-kiosk" >&2'
 
   - name: Look for the chosen desktop
     when: desktop != ''
@@ -129,6 +130,28 @@ tasks:
         - |
           command -v "$PROGRAM" && exit
           echo "preflight-missing: desktop_missing: $PROGRAM is not installed, so nothing will appear on the screen: check desktop: $DESKTOP" >&2
+
+  - name: Look for what starts it
+    when: [found.stdout is defined, "found.stdout not in ['none', 'labwc-kiosk']"]
+    read_only: true
+    ignore_errors: true
+    shell:
+      cmd: sh
+      args:
+        - -c
+        - |
+          [ ! -L /etc/systemd/system/display-manager.service ] || exit 0
+          account=$(sed -n 's/.*--autologin \([^ ]*\).*/\1/p' /etc/systemd/system/getty@tty1.service.d/*.conf 2>/dev/null | tail -n 1)
+          home=$(getent passwd -- "$account" | cut -d: -f6)
+          [ -n "$home" ] || exit 0
+          # Stay quiet if a session runs, or a login script or a service may start one.
+          for socket in /run/user/"$(id -u -- "$account")"/wayland-? /tmp/.X11-unix/X*; do
+            [ ! -S "$socket" ] || [ "$(stat -c %U "$socket")" != "$account" ] || exit 0
+          done
+          grep -rqsE '^[^#]*\b(startx\w*|xinit|labwc|sway|cage|gnome-session|startplasma|preflight/session)\b' \
+            "$home"/.*profile "$home"/.*login "$home"/.*shrc "$home/.config/systemd" /etc/profile.d /etc/rc.local /etc/systemd/system && exit
+          echo "preflight-missing: desktop_missing: no display manager starts the desktop, so the screen will show" \
+            "$account's shell: install one, or use preflight/linux-kiosk" >&2
 
   - name: Install the display tools
     when:

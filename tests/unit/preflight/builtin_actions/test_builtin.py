@@ -61,6 +61,7 @@ LINUX_ACTIONS = (
     "linux-browser",
     "linux-desktop",
     "linux-git-sync",
+    "linux-kiosk",
     "linux-network",
     "linux-screen",
     "linux-updates",

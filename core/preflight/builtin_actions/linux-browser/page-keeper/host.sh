@@ -46,6 +46,7 @@ report_page() {
 # A browser from before an upgrade calls this file too, and lacks the newer variables.
 print_settings() {
   printf '{"url": "%s", "idle_minutes": %s, ' "$(escape_json "$PREFLIGHT_PAGE")" "$PREFLIGHT_IDLE_MINUTES"
+  printf '"kiosk": %s, ' "${PREFLIGHT_KIOSK:-null}"
   printf '"refresh_seconds": %s, ' "${PREFLIGHT_REFRESH_SECONDS:-0}"
   printf '"next_urls": %s, "tab_urls": %s}' "${PREFLIGHT_NEXT_URLS:-[]}" "${PREFLIGHT_TAB_URLS:-[]}"
 }
@@ -59,6 +60,7 @@ case $verb in
   page) report_page "$words" ;;
   busy) reply "{\"pids\": [$(busy_renderers | paste -sd,)]}" ;;
   kill) kill -KILL "$words" ;;
+  reset-keyboard) pkill -x -U "$(id -u)" squeekboard ;; # a visitor may have left it on emoji. linux-kiosk restarts it
   crash) report_crash "${words% *}" "${words#* }" ;;
   log) log "$words" ;;
 esac

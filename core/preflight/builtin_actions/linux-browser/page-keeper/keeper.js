@@ -17,6 +17,7 @@ const QUIET_S = 180; // after a touch, until the visitor has gone, unless idle_m
 let startPages; // "url", then "next_urls"
 let idleS;
 let refreshS;
+let kiosk; // the settings of linux-kiosk, or null on a desktop
 let usedAt = null; // null while nobody has touched the start page
 const tabs = new Map(); // what we remember of each tab, by its ID
 
@@ -94,14 +95,17 @@ const loadStartPage = (tab) => chrome.tabs.update(tab.id, { url: startPageOf(tab
 
 // Use a new tab. A living page could refuse to leave, or only scroll to the start page's #fragment,
 // and a crashed tab would not get the keyboard back.
-async function replaceWithStartPage(tab) {
-  const { type } = await chrome.windows.get(tab.windowId);
-  if (type !== "normal") return loadStartPage(tab); // such a window cannot have a second tab
+async function replaceTab(tab, url) {
   const { windowId, index, active } = tab;
-  const { id } = await chrome.tabs.create({ url: startPageOf(tab).href, windowId, index, active });
-  passOnAddress(id, tab.id);
+  const hasTabs = (await chrome.windows.get(windowId)).type === "normal";
+  if (!hasTabs && !kiosk) return chrome.tabs.update(tab.id, { url });
+  const created = await (hasTabs ? chrome.tabs.create({ url, windowId, index, active }) : openAppWindow(url));
+  passOnAddress(created.id, tab.id);
   await closeTab(tab);
+  return created;
 }
+
+const replaceWithStartPage = (tab) => replaceTab(tab, startPageOf(tab).href);
 
 function passOnAddress(newId, oldId) {
   const { [oldId]: url, ...others } = session.tabUrls ?? {};
@@ -213,7 +217,7 @@ async function judgeClientError(tab, page) {
   const memory = memoryOf(tab.id);
   memory.wasRefused ||= answer.status >= 400; // then it was no form
   const shouldLoad = answer.status < 400 && (memory.wasRefused || isQuiet());
-  return { cause: `status ${page.status}`, isIll: false, shouldLoad };
+  return { cause: `status ${page.status}`, isIll: Boolean(kiosk) && answer.status >= 400, shouldLoad };
 }
 
 // Close a tab that a page has opened, since a second start page would play behind the first.
@@ -263,7 +267,8 @@ async function keepPage(tab, page, memory) {
     return;
   }
   Object.assign(memory, { aliveAt: clock(), wasKilled: false });
-  if (hasFailed(page)) await repairError(tab, page, memory);
+  if (kiosk && isBlockedLink(tab, page, memory)) await leaveBlockedLink(tab);
+  else if (hasFailed(page)) await repairError(tab, page, memory);
   else if (page.state === "shown") Object.assign(memory, { loggedCause: null, failure: null, wasRefused: false });
 }
 
@@ -300,6 +305,7 @@ function setUsedAt(time) {
   usedAt = time;
   session.isTouched = time !== null;
   chrome.storage.session.set({ isTouched: session.isTouched }); // the rest may not have been read yet
+  if (kiosk?.forget_visitors) chrome.storage.local.set({ mustForget: session.isTouched }); // even after a power cut
 }
 
 async function askFrames(tab, func) {
@@ -370,23 +376,64 @@ async function restoreWindow(windowId) {
 async function endVisit(own) {
   await log("nobody is using the page: back to the start page");
   const others = (await listTabs()).filter((tab) => tab.id !== own.id);
-  await replaceWithStartPage(own);
+  await replaceWithStartPage(kiosk?.forget_visitors ? await forgetVisitor(own, others) : own);
   setUsedAt(null);
   zoomedInThisVisit.clear();
   await Promise.allSettled(others.map(closeTab));
-  await restoreWindow(own.windowId);
+  await (kiosk?.keyboard ? askHost("reset-keyboard") : restoreWindow(own.windowId));
 }
 
 async function returnIfIdle() {
   if (usedAt === null || !isQuiet()) return;
   const own = await findOwnTab();
-  const { offlineOrigin } = await inspect(own);
+  const { offlineOrigin } = kiosk?.forget_visitors ? {} : await inspect(own); // its offline copy would be cleared
   const turn = await findTurn(0, async (url) => url.origin === offlineOrigin || !isAway(await askServer(url)));
   if (turn === null) return sleep(RETRY_S);
   if (!isQuiet()) return; // somebody came while we asked
   await takeTurn(turn);
   if (refreshS) await setRevalidation(true); // a new tab has a cache entry that no refresh renews
   await endVisit(own);
+}
+
+// --- Only for linux-kiosk. docs/guides/public-kiosk.md has the rules
+
+// Like the window of --app, an extension's pop-up has no address bar.
+const openAppWindow = async (url) => (await chrome.windows.create({ url, type: "popup" })).tabs[0];
+
+// A page's pop-up has one, unless it comes from an app window.
+async function hideAddressBar(windowId) {
+  if (kiosk.keyboard || (await chrome.windows.get(windowId)).state === "fullscreen") return;
+  await chrome.windows.update(windowId, { state: "fullscreen" });
+}
+
+// From an app window, a new tab opens a whole browser, which labwc closes at once.
+async function openInSameWindow({ sourceTabId, tabId, url }) {
+  const opened = await chrome.tabs.get(tabId).catch(() => null);
+  const itsWindow = opened && (await chrome.windows.get(opened.windowId).catch(() => null));
+  if (itsWindow && itsWindow.type !== "normal") return;
+  chrome.tabs.remove(tabId).catch(() => {});
+  if (/^(https?|file|blob):/.test(url)) await chrome.tabs.update(sourceTabId, { url });
+}
+
+// For a scheme such as mailto:, Chromium tells us of no error, and lets us inspect nothing.
+function isBlockedLink(tab, page, { error }) {
+  if (tab.pendingUrl || !tab.url) return false;
+  if (page.state === "unknown") return !/^(https?|file|blob|data|about|chrome-extension):/.test(tab.url);
+  return page.state === "error" && error === "net::ERR_BLOCKED_BY_ADMINISTRATOR" && !isAtStartPage(tab);
+}
+
+async function leaveBlockedLink(tab) {
+  await log("a link is blocked: going back");
+  await chrome.tabs.goBack(tab.id).catch(() => repair(tab, replaceWithStartPage));
+}
+
+// Close all pages first, or they could store their data again. Return the blank tab that is left.
+async function forgetVisitor(own, others) {
+  const blank = await replaceTab(own, "about:blank");
+  await Promise.allSettled(others.map(closeTab));
+  const kinds = ["cacheStorage", "cookies", "fileSystems", "history", "indexedDB", "localStorage", "serviceWorkers"];
+  await chrome.browsingData.remove({}, Object.fromEntries(kinds.map((kind) => [kind, true])));
+  return blank;
 }
 
 // --- The refresh
@@ -450,6 +497,7 @@ async function lookAt(tab, windowNumber) {
   const memory = memoryOf(tab.id);
   await keepPage(tab, page, memory);
   if (windowNumber === 0) await reportHealth(tab, judgeHealth(tab, page, memory));
+  if (kiosk) await hideAddressBar(tab.windowId);
   if (!idleS && !refreshS) return;
   if ((await hasUnseenInput(tab, page)) || (await isVisitorListening(tab))) setUsedAt(clock());
   if (refreshS && tab.status === "complete") await setRevalidation(false);
@@ -462,8 +510,11 @@ async function start() {
   startPages = [new URL(toUrl(settings.url)), ...toUrls(settings.next_urls)];
   idleS = settings.idle_minutes * 60;
   refreshS = settings.refresh_seconds;
+  kiosk = settings.kiosk;
+  if (kiosk) chrome.downloads.setUiOptions({ enabled: false }); // a blocked download would open a menu
   Object.assign(session, await chrome.storage.session.get());
   if (session.isTouched) usedAt = clock();
+  if (kiosk?.forget_visitors && (await chrome.storage.local.get()).mustForget) usedAt ??= -Infinity;
   if (!session.tabUrls) await noteTabsOfArgs(toUrls(settings.tab_urls));
   await takeTurn(session.turn);
   await listenInOpenPages();
@@ -488,6 +539,8 @@ chrome.webNavigation.onBeforeNavigate.addListener(({ tabId, frameId, url }) => {
 chrome.webNavigation.onErrorOccurred.addListener(({ tabId, frameId, error }) => {
   if (frameId === 0 && error !== "net::ERR_ABORTED") memoryOf(tabId).error = error;
 });
+chrome.webNavigation.onCreatedNavigationTarget.addListener((link) => kiosk?.keyboard && openInSameWindow(link));
+chrome.windows.onCreated.addListener(({ id }) => kiosk && hideAddressBar(id));
 chrome.tabs.onRemoved.addListener((tabId) => tabs.delete(tabId));
 chrome.tabs.onReplaced.addListener((newId, oldId) => {
   tabs.delete(oldId);

@@ -1,7 +1,8 @@
 // Tells keeper.js of a visitor's input. It runs in every frame, out of reach of the page's scripts.
 // It may run twice in one frame, so it declares nothing at the top level.
 
-for (const type of ["pointerdown", "keydown", "wheel"]) {
+// A keyboard on the screen sends text, but no keys.
+for (const type of ["pointerdown", "keydown", "beforeinput", "wheel"]) {
   const PAUSE_MS = 1000;
   let reportedAt = -Infinity;
   const report = (event) => {

@@ -1,0 +1,28 @@
+#!/bin/sh
+# Stands in for systemctl in the "debian13" lab, which cannot boot. It knows only the service of
+# linux-kiosk, and runs its real command on a virtual monitor. vm/test_kiosk.py has the real systemd.
+
+unit=/etc/systemd/system/preflight-kiosk.service
+link=/etc/systemd/system/multi-user.target.wants/preflight-kiosk.service
+account=$(sed -n 's/^User=//p' $unit 2>/dev/null)
+
+stop() { while pkill -KILL -U "$account"; do sleep 0.1; done; }
+
+start() {
+  runtime=/run/user/$(id -u "$account")
+  install -d -m 700 -o "$account" "$runtime"
+  setsid -f systemd-cat -t preflight-kiosk setpriv --reuid="$account" --regid="$(id -g "$account")" --init-groups \
+    --reset-env env -C / XDG_RUNTIME_DIR="$runtime" XDG_SESSION_TYPE=wayland WLR_BACKENDS=headless WLR_RENDERER=pixman \
+    "$(sed -n 's/^ExecStart=//p' $unit)" </dev/null >/dev/null 2>&1
+}
+
+case $* in
+  daemon-reload) ;;
+  *is-active\ preflight-kiosk*) pgrep -x labwc >/dev/null ;;
+  *MainPID*) pgrep -ox labwc ;;
+  *NRestarts*) echo 0 ;;
+  restart*) stop && start ;;
+  *enable*) ln -sf $unit $link ;;
+  *disable*) stop && rm -f $link ;;
+  *) exit 1 ;;
+esac

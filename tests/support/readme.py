@@ -1,0 +1,45 @@
+"""Follow the README's section "Your first kiosks"."""
+
+import shlex
+
+from tests.support.command import RunningCommand, preflight
+from tests.support.pages import blocks
+from tests.support.tutorial import assert_all_is_well, write_block
+
+
+def run(folder, line, code=0):
+    with RunningCommand(folder, shlex.split(line, comments=True)[1:]) as command:
+        outcome = command.end()
+    assert outcome.code == code, outcome.out + outcome.err
+    return outcome.out
+
+
+def write_project(folder, machines):
+    """Write the README's files, with as many of its hosts as there are machines."""
+    hosts, playbook = blocks("README.md", "yaml")
+    hosts = "".join(hosts.splitlines(keepends=True)[: 1 + len(machines)])
+    for number, machine in enumerate(machines, 10):
+        login = f"127.0.0.1, port: {machine.port}, private_key: {machine.key}, timeout: 5m"
+        hosts = hosts.replace(f"192.0.2.{number}", login)
+    assert preflight(folder, "init").code == 0
+    write_block(folder, hosts)
+    write_block(folder, playbook)
+
+
+def follow_commands(folder, machines):
+    def greetings():
+        pages = [machine.run("cat /srv/kiosk/index.html") for machine in machines]
+        return [page.removeprefix("<h1>").split()[0] for page in pages]
+
+    set_up, check, break_page, repair = blocks("README.md", "sh")[1].splitlines()
+    run(folder, set_up)
+    assert greetings() == ["Welcome"] * len(machines)
+    assert_all_is_well(folder)
+    assert "changed" not in run(folder, set_up).splitlines()[-1]
+    assert "Hello to the" in run(folder, check)
+
+    assert "the screen stayed blank" in run(folder, break_page, code=1)
+    assert greetings() == ["<!--"] + ["Welcome"] * (len(machines) - 1)
+
+    run(folder, repair)
+    assert_all_is_well(folder)
