@@ -283,7 +283,7 @@ function judgeHealth(tab, page, { failure }) {
     if (page.state === "error") return "shown"; // a login prompt, or a visitor's dead link
   }
   // Chromium opens this page if it rejects the address on its command line.
-  if (tab.url === "chrome://newtab/" && session.health !== "shown") return "failed url is no complete address";
+  if (/^chrome:..new-?tab/.test(tab.url) && session.health !== "shown") return "failed url is no complete address";
   if (tab.url && page.isDrawn) return "shown";
   if (page.state === "unknown" && tab.status === "complete" && !failure) return "shown";
   if (session.health !== "awaited" && session.health !== "loading") return null;
