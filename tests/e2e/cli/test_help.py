@@ -75,6 +75,24 @@ def test_best_section_comes_first(query: str) -> None:
 
 
 @pytest.mark.parametrize(
+    ("phrase", "title"),
+    [
+        ("how do I undo a change?", "Go back after a bad change"),
+        ("hide the mouse cursor", "preflight/linux-screen"),
+        ("I forgot my key", "If you lose your key"),
+        ("get an email when a kiosk is down", "Watch the fleet and get alerts"),
+        ('"static" AND (ip NEAR addresses*', "Static address"),
+    ],
+)
+def test_everyday_phrase_finds_its_section_among_the_first_three(phrase: str, title: str) -> None:
+    assert title in "".join(re.findall(r"(?m)^## .*", look_up(phrase))[:3])
+
+
+def test_phrase_without_a_known_subject_finds_nothing() -> None:
+    assert look_up("how do I xyzzy") == ""
+
+
+@pytest.mark.parametrize(
     ("argv", "expected"),
     [
         (

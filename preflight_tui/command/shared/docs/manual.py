@@ -10,6 +10,11 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 from typing import NamedTuple
 
+from preflight_tui.command.shared.docs.ranking import rank
+
+_BEST_PAGES = 4
+_SHORT_SECTION = 1500
+"""Up to this many characters, a section that answers a phrase is shown whole."""
 _UPGRADES = {"upgrading", "older-upgrades"}
 _RELEASE = re.compile(r"\d+\.\d+(\.\d+)?")
 _KEYWORDS = re.compile(r"<!-- help: (.+) -->")
@@ -108,7 +113,7 @@ def look_up(terms: str) -> str:
 
     A page or section of that name is the whole answer. Otherwise the matches in the pages for users
     come before those in the pages for maintainers. Upgrade steps come last, unless the query is
-    the number of a release.
+    the number of a release. A phrase begins with the best sections, which need not have every word.
     """
     query = terms.strip("` ").lower()
     named = sorted(_sections_named(query), key=lambda section: section.page != query)
@@ -121,7 +126,47 @@ def look_up(terms: str) -> str:
     groups = (for_users, for_maintainers, upgrades)
     if _RELEASE.fullmatch(query):
         groups = (upgrades, for_users, for_maintainers)
-    return _format_sections(match for group in groups for match in _search(group, query))
+    matches = [match for group in groups for match in _search(group, query)]
+    if " " not in query:
+        return _format_sections(matches)
+    # A heading or keyword that consists of the phrase's words is a surer sign than any score.
+    sure = [match for match in matches[:1] if match[0].relevance(query) == 1]
+    answers: dict[Section, str] = {}
+    for section, text in (*sure, *_best_answers(for_users, query), *matches):
+        answers.setdefault(section, text)
+    return _format_sections(answers.items())
+
+
+def _best_answers(sections: list[Section], phrase: str) -> Iterator[tuple[Section, str]]:
+    """Yield the best section of each of the best pages. Of a long one, take its best parts."""
+    summaries = dict(pages())
+    sections = [section for section in sections if section.text]
+    texts = [
+        (
+            " ".join((section.heading, *section.keywords)),
+            " ".join((*section.titles, summaries.get(section.page, ""))),
+            section.text,
+        )
+        for section in sections
+    ]
+    scores = rank(phrase, texts, weights=(8, 3, 1))
+    # A phrase usually asks how to do something. The many short warnings touch on every subject.
+    favour = {_name(path): 1.2 for path, _ in _contents() if path.startswith("guides/")}
+    favour["warnings"] = 0.7
+    best: dict[str, Section] = {}
+    for index in sorted(
+        scores, key=lambda index: -scores[index] * favour.get(sections[index].page, 1)
+    ):
+        best.setdefault(sections[index].page, sections[index])
+    for section in list(best.values())[:_BEST_PAGES]:
+        is_long = len(section.text) > _SHORT_SECTION
+        yield section, (is_long and _best_parts(section, phrase)) or section.text
+
+
+def _best_parts(section: Section, phrase: str) -> str:
+    parts = [part for _, part in section.parts()]
+    best = [parts[index] for index in rank(phrase, [(part,) for part in parts], weights=(1,))][:3]
+    return section.select(lambda _, part: part in best)
 
 
 def _search(sections: list[Section], query: str) -> list[tuple[Section, str]]:
