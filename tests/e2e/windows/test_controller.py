@@ -268,3 +268,17 @@ def test_private_directory_never_shuts_out_its_own_account(wine):
     assert result.returncode == 0, result.stderr
     grant = r"c:\windows\system32\icacls.exe c:\private /grant me:(oi)(ci)f"
     assert json.loads(result.stdout) == [["0o777"], ["0o700", grant], []]
+
+
+FIND_WRITERS = """
+from preflight.system.writers import OPEN_FILES
+for mode in "wb", "ab", "r+b", "rb":
+    with open("film-\\u0142.mp4", mode) as film:
+        print(OPEN_FILES.has_writer(film.name, 0))
+print(OPEN_FILES.has_writer(film.name, 0), OPEN_FILES.has_writer("missing", 0))
+"""
+
+
+def test_sharing_mode_tells_a_writer_from_a_reader(wine):
+    result = wine.python("-c", FIND_WRITERS)
+    assert result.stdout.split() == ["True"] * 3 + ["False"] * 3, result.stderr
