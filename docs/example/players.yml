@@ -10,7 +10,7 @@ tasks:
   # The player goes on while they arrive: a film gets its name only when it is complete.
   - name: Films
     tags: films
-    sync: {src: films, dest: /srv/films, delete: true, backup: true, exclude: [Thumbs.db, .DS_Store, .gitkeep, "*.swp"]}
+    sync: {src: films, dest: /srv/films, delete: true, backup: true, exclude: [Thumbs.db, .gitkeep, "*.swp"]}
 
   - name: Player
     uses: museum/player

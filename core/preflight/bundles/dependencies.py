@@ -43,6 +43,7 @@ from preflight.project.playbook.plugin_sources import (
 from preflight.project.playbook.source_hints import missing_source_hint
 from preflight.project.playbook.used_vars import Text, referenced_strings
 from preflight.sources.digests import ListFolder
+from preflight.sources.finder import is_finder_file
 from preflight.system import packed
 from preflight.templating.scope import Scope, has_template
 from preflight.templating.secret_names import secret_names
@@ -275,7 +276,11 @@ class Dependencies:
         patterns = [] if exclude.depends_on_target else texts_in(exclude.value)
         self.selections.add((folder, frozenset(patterns)))
         try:
-            names = list_folder(folder, patterns, task.params)
+            names = {
+                name: link
+                for name, link in list_folder(folder, patterns, task.params).items()
+                if not is_finder_file(f"{folder}/{name}")
+            }
         except (OSError, PreflightError) as exc:
             # With part of a folder missing, the task could delete those files on the target.
             raise ConfigError([task.problem(f"cannot add {folder} to the bundle: {exc}")]) from exc

@@ -57,7 +57,7 @@ class HaltedChanges:
         self._bases = bases  # with this checkout's key, as in its records
         self._plans = {plan.host.name: plan for plan in prepared.plans}
         self._keyless = Digests(b"")
-        self._digests: dict[tuple[str, frozenset[str]], str] = {}
+        self._digests: dict[tuple[str, frozenset[str], bool], str] = {}
         self._notes: Mapping[str, EarlierRollouts] = {}  # as a rollout's first check found them
         self._held: list[Halt] = []  # the entries among those that still hold a change
 
@@ -200,6 +200,8 @@ class HaltedChanges:
             suspects = halt.suspects.difference(outcome.applied.get(name, ()))
             if suspects and halt.key not in known:
                 own = halt.digest and await self._digest(name, halt.tasks)
+                if own and await self._matches(halt.digest, name, halt.tasks):
+                    own = halt.digest  # an older release's may differ from ours for the same values
                 entries.append(replace(halt, suspects=suspects, own_digest=own, has_gone_on=False))
         return entries
 
@@ -238,22 +240,31 @@ class HaltedChanges:
 
         To repair only the broken machine, with a variable of its own, then releases no other.
         """
-        if halt.own_digest and halt.own_digest != await self._digest(name, halt.tasks):
+        if halt.own_digest and not await self._matches(halt.own_digest, name, halt.tasks):
             return True
         if halt.own_digest and (halt.own_digest == halt.digest or not self._plan(halt.target)):
             return False
         machine = halt.target if self._plan(halt.target) else name
-        return halt.digest != await self._digest(machine, halt.tasks)
+        return not await self._matches(halt.digest, machine, halt.tasks)
 
-    async def _digest(self, name: str, tasks: frozenset[str]) -> str:
+    async def _matches(self, digest: str, name: str, tasks: frozenset[str]) -> bool:
+        """An entry does not say which release wrote it, and older ones hashed Finder's files."""
+        if digest == await self._digest(name, tasks):
+            return True
+        return digest == await self._digest(name, tasks, finder_files=True)
+
+    async def _digest(self, name: str, tasks: frozenset[str], *, finder_files: bool = False) -> str:
         """Return a digest of tasks that is the same in any checkout, whatever its key or folder."""
-        if (name, tasks) not in self._digests:
+        key = name, tasks, finder_files
+        if key not in self._digests:
             plan, parts = self._plans[name], list[str]()
             for _, inputs in _offline_inputs(self._prepared, plan, tasks):
                 basis = await self._keyless_bases.of(inputs, plan.host, inputs.source_names())
+                if finder_files:
+                    basis = await self._keyless_bases.with_finder_files(inputs, basis)
                 parts += [basis.task, basis.variables, basis.sources]
-            self._digests[name, tasks] = self._keyless.of_value([parts, self._plugins])
-        return self._digests[name, tasks]
+            self._digests[key] = self._keyless.of_value([parts, self._plugins])
+        return self._digests[key]
 
     @cached_property
     def _keyless_bases(self) -> BasisDigests:
@@ -308,7 +319,7 @@ async def is_edited(
     """Return whether a task, or what it reads, differs from when a recorded run ``applied`` it."""
     today: dict[str, Basis] = {}
     for key, inputs in _offline_inputs(prepared, plan, applied):
-        basis = await bases.of(inputs, plan.host, applied[key].files)
+        basis = await bases.to_compare(inputs, plan.host, applied[key])
         today[key] = replace(basis, login=applied[key].login)  # a new address fixes nothing
     return today != applied
 

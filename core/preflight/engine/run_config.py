@@ -116,6 +116,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
                 estimates=self.estimates_uploads,
                 memory=SyncMemory(self.checkout_folder),
                 has_old_review=not (self.review is None or self.review.oldest_format.new_programs),
+                copies_finder_files=bool(self.review and self.review.oldest_format.finder_files),
             ),
             make_target=lambda host: sudo.attach(make_target(host), host),
             sudo=sudo,

@@ -97,6 +97,7 @@ class Transfers:
 
     ``bytes_per_s`` is 0 for no limit. With ``checksum``, no digest of an earlier run is trusted.
     With ``has_old_review``, copies plan the changes that a review from before 0.6.0 has shown.
+    ``copies_finder_files`` does the same for a review from before 0.11.0.
     ``estimates`` is on in a check that an operator reads, which then works out :class:`Savings`.
     """
 
@@ -106,12 +107,14 @@ class Transfers:
         *,
         checksum: bool = False,
         has_old_review: bool = False,
+        copies_finder_files: bool = False,
         estimates: bool = False,
         memory: SyncMemory | None = None,
     ) -> None:
         self.memory = memory or SyncMemory()
         self.pending_notes: dict[str, PendingNotes] = {}  # by target
         self.has_old_review = has_old_review
+        self.copies_finder_files = copies_finder_files
         self.checksum = checksum
         self.estimates = estimates
         self._bytes_per_s = bytes_per_s

@@ -75,6 +75,7 @@ from preflight.modules.folders.lfs import lacking_error
 from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
 from preflight.modules.folders.update import Updated, update_folder
 from preflight.parsing.modes import RelativeMode, parse_mode
+from preflight.sources.finder import FINDER_NAMES, has_finder_name, is_finder_file
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.deletion import (
@@ -182,6 +183,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
     async def _inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
         reading = asyncio.create_task(_read_source(params, ctx))
         goal = _goal(params, lambda dest: _select(params, reading.result(), dest))
+        goal = goal._replace(skips_finder_files=not ctx.transfers.copies_finder_files)
 
         async def list_dest() -> Tree:
             # Windows lists one folder at a time anyway, and a share's failed login is not repeated.
@@ -194,6 +196,9 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         await asyncio.gather(reading, listing, return_exceptions=True)
         source, dest = reading.result(), listing.result()
         _refuse_dangerous(params, source, dest, ctx)
+        if params.src and (names := list(filter(has_finder_name, dest.entries))):
+            in_source = (name for name in names if is_finder_file(f"{source.root}/{name}"))
+            goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
         ignored = None
         if params.src and not params.build:
             ignored = IgnoredFiles(goal, source, dest, ctx)
@@ -352,7 +357,10 @@ async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
     if params.src is not None:
         try:
             return await scan_source(
-                ctx.source_path(params.src), params.exclude, is_build=params.build
+                ctx.source_path(params.src),
+                params.exclude,
+                is_build=params.build,
+                finder_files=ctx.transfers.copies_finder_files,
             )
         except OSError as exc:
             reason = f"{exc.filename}: {exc.strerror}"
@@ -362,6 +370,12 @@ async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
         hint = "check the path, and that this account may read it"
         raise ModuleError(f"remote_src {params.remote_src} was not found on the target: {hint}")
     source.entries = without_excluded(source.entries, excludes)
+    if not ctx.transfers.copies_finder_files:
+        source.entries = {
+            name: entry
+            for name, entry in source.entries.items()
+            if entry.kind != "file" or posixpath.basename(name) not in FINDER_NAMES
+        }
     source.expect_readable(source.entries)
     for name, entry in source.entries.items():
         if entry.kind not in ("file", "directory"):

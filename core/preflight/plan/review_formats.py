@@ -14,7 +14,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
-VERSION = 8
+VERSION = 9
 
 # An approval binds every field of a task, of its actions and of its host, except these.
 EXEMPT_IN_TASK = frozenset(
@@ -50,6 +50,7 @@ class Format(NamedTuple):
     excluded_sources: bool  # the files of a source folder that the task leaves out
     new_programs: bool  # the existing files of a folder that become executable
     lfs_content: bool  # the content that a Git LFS pointer stands for, and not its own text
+    finder_files: bool  # such as .DS_Store in a source folder, which the apply then copies
 
     @classmethod
     def of(cls, version: int) -> Format:
@@ -63,6 +64,7 @@ class Format(NamedTuple):
             excluded_sources=version <= 6,
             new_programs=version >= 7,
             lfs_content=version >= 8,
+            finder_files=version <= 8,
         )
 
     def warnings(self) -> list[NamedWarning]:

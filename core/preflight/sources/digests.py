@@ -25,6 +25,7 @@ from preflight.sources.digest_cache import (
     load_digests,
     save_digests,
 )
+from preflight.sources.finder import is_finder_file
 from preflight.sources.lfs import Identity, read_pointer
 from preflight.system import packed
 from preflight.system.threads import run_in_thread, stop_if_cancelled
@@ -55,6 +56,7 @@ class Coverage(NamedTuple):
     links: bool = False  # the content of linked folders
     select: Callable[[Path], Collection[str] | None] | None = None  # the only names that count
     pointers: bool = False  # a Git LFS pointer counts as the content that it stands for
+    finder_files: bool = False  # as in the digests that releases before 0.11.0 have stored
 
 
 NAMES_AND_CONTENT = Coverage(pointers=True)
@@ -286,6 +288,8 @@ def _folder_digest(
     digest, outer = hashlib.sha256(), (*outer, os.path.realpath(folder))
     for entry in sorted(packed.scandir(folder), key=lambda entry: entry.name):
         if entry.name in IGNORED_FOLDERS or (only is not None and Path(entry.path) not in only):
+            continue
+        if not coverage.finder_files and is_finder_file(entry.path):
             continue
         is_folder_link = entry.is_symlink() and entry.is_dir()
         if is_folder_link and (not coverage.links or os.path.realpath(entry.path) in outer):

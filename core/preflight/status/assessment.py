@@ -502,7 +502,7 @@ class _Assessor:
         definition = playbook.bases.definition(inputs)
         outdated: Uncertainty | None = None
         for basis, entry in self._by_definition.get(definition, ()):
-            today = await playbook.bases.of(inputs, plan.host, basis.files)
+            today = await playbook.bases.to_compare(inputs, plan.host, basis)
             today = with_plugin(today, playbook.plugin_digests.get(inputs.spec.module, ""))
             if today == basis:
                 return _as_recorded(entry)

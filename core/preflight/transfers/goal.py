@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight.sources.finder import described_by, has_finder_name
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.tree import Entry, Tree
 
@@ -45,6 +46,18 @@ class Goal(NamedTuple):
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
     postponed: frozenset[str] = frozenset()  # staged files that stay for a later update
     checkout: str = ""  # the ID of the one that the source comes from, if it comes from Git
+    skips_finder_files: bool = False
+    finder_files: frozenset[str] = frozenset()  # those that the source and the folder both have
+
+    def is_litter(self, name: str, listed: Container[str]) -> bool:
+        """Return whether one of a target's ``listed`` files counts as left by Finder.
+
+        Its content is not read, so ``._NAME`` needs evidence: ``NAME``, or the source's copy.
+        """
+        if not (self.skips_finder_files and has_finder_name(name)):
+            return False
+        subject = described_by(name)
+        return not subject or subject in listed or name in self.finder_files
 
     def select(self, dest: Tree) -> Items:
         """A build brings the folder of a Git placeholder, but not the file: a mirror deletes it."""

@@ -18,6 +18,7 @@ from preflight.module_support.paths.homes import shown_owner
 from preflight.module_support.paths.permissions import Permissions, executable_mode
 from preflight.redaction import hidden, is_private_mode
 from preflight.scripting.posix import owner_warning
+from preflight.sources.finder import described_by
 from preflight.text import format_bytes
 from preflight.transfers.content import ABSENT, Side, content_change
 from preflight.transfers.delta.bases import SMALL_BYTES, OldFiles
@@ -64,6 +65,7 @@ class SyncPlan:
         self._conflicts: set[str] = set()
         self._leftovers: set[str] = set()
         self._spared: set[str] = set()
+        self._litter: set[str] = set()
         self._link_changes: list[Change] = []
         self._owned: Collection[str] | None = None
         self._setuid_helpers: set[str] = set()
@@ -168,6 +170,21 @@ class SyncPlan:
         """Delete these entries only if they are in the way. Call before :meth:`finish`."""
         self._spared.update(names)
 
+    def tolerate(self, litter: Collection[str]) -> None:
+        """Delete these Finder files only with their folder or file. Call before :meth:`finish`."""
+        self._litter.update(litter)
+
+    def _staying_litter(self, candidates: set[str], removable: set[str]) -> set[str]:
+        if not self._litter:
+            return set()
+        going = removable - self._litter
+        for name in sorted(candidates - (removable & self._litter), reverse=True):
+            if name not in going:  # children come first, and one that stays keeps its folder
+                going.discard(parent_of(name))
+        return {
+            name for name in self._litter if going.isdisjoint((parent_of(name), described_by(name)))
+        }
+
     def finish(self, excludes: Excludes, *, delete: bool, postponed: Collection[str]) -> None:
         """Plan the removals. Raises :class:`ModuleError` if something in the way has to stay."""
         entries = self._dest.entries
@@ -189,7 +206,8 @@ class SyncPlan:
             if self._owned is not None:
                 going = {*self.steps.moves, *removable.intersection(self._owned)}
                 journals = (name + suffix for name in going for suffix in SQLITE_JOURNALS)
-                removable &= {*self._owned, *in_the_way, *journals}
+                removable &= {*self._owned, *in_the_way, *journals, *self._litter}
+            removable -= self._staying_litter(candidates, removable)
             self._dest.expect_readable(removable)
         for name in sorted(candidates, reverse=True):  # children first
             if name in removable:

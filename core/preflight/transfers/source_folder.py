@@ -19,6 +19,7 @@ import msgspec
 
 from preflight.errors import ModuleError
 from preflight.sources.digests import BUNDLED_LINKS, DIGESTS
+from preflight.sources.finder import is_finder_file
 from preflight.sources.lfs import Identity
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
@@ -94,29 +95,34 @@ _latest_scans: dict[tuple[object, ...], tuple[int, Tree]] = {}
 _tickets = itertools.count()
 
 
-async def scan_source(path: Path, exclude: Sequence[str], *, is_build: bool) -> Tree:
+async def scan_source(
+    path: Path, exclude: Sequence[str], *, is_build: bool, finder_files: bool = False
+) -> Tree:
     """List and hash a source on the controller. Raises ``OSError``; do not modify the result.
 
     Callers share any scan that started after their call, so a fleet needs only a few.
     """
-    key, ticket = (path, is_build, *exclude), next(_tickets)
+    key, ticket = (path, is_build, finder_files, *exclude), next(_tickets)
 
     def scan() -> Tree:
         with _scan_lock:
             if key not in _latest_scans or _latest_scans[key][0] < ticket:
                 started = next(_tickets)
-                _latest_scans[key] = started, _scan(path, Excludes(exclude), is_build=is_build)
+                tree = _scan(path, Excludes(exclude), is_build=is_build, finder_files=finder_files)
+                _latest_scans[key] = started, tree
             return _latest_scans[key][1]
 
     return await run_in_thread(scan)
 
 
-def _scan(path: Path, excludes: Excludes, *, is_build: bool) -> Tree:
+def _scan(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bool) -> Tree:
     if is_build and packed.isfile(path):
         folder, found = path.parent, [Found(path.name, packed.stat(path))]
     else:
         links = _bundled_links(path, excludes) if is_build else []
         entries = walk_source(str(path), excludes, is_build=is_build)
+        if not finder_files:
+            entries = (each for each in entries if not is_finder_file(f"{path}/{each.name}"))
         folder, found = path, itertools.chain(entries, links)
     tree = Tree(root=os.path.realpath(folder), origin=os.path.realpath(path))
     for name, status, link in found:

@@ -87,6 +87,7 @@ class Warn(StrEnum):
     AMBIGUOUS_LINE = auto()
     ARCHIVE_ENCODING_GUESSED = auto()
     CHECKOUT_OWNED_BY_ROOT = auto()
+    DECOMPOSED_NAME = auto()
     DOWNLOAD_IS_WEB_PAGE = auto()
     FILE_HAS_MOVED = auto()
     FILES_STRIPPED = auto()

@@ -218,3 +218,55 @@ def test_the_note_of_a_killed_rollout_is_read_by_0_9(computer, player):
     assert done.returncode == -9
     assert "Restart" in old.run("check", "site.yml", "--exit-code", code=4), "only the note has it"
     assert "begins there" in colleague.apply()
+
+
+FINDER_FILES = {".DS_Store": b"1", "._page": b"\x00\x05\x16\x07"}
+
+
+def with_page(laptop, dest, **keys):
+    write_tree(laptop.folder / "page", {"page": b"bad", **FINDER_FILES})
+    sync = {"src": "page", "dest": str(dest), "delete": True, "exclude": ["*.psd"]}
+    laptop.playbook({"name": "Page", "sync": sync}, **keys)
+    return laptop
+
+
+@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+def test_review_with_finder_files_applies_as_shown(computer, player, version):
+    laptop = with_page(computer(version), player)
+    laptop.run("check", "site.yml", "--save", "review.json")
+    if version == TODAY:
+        laptop.write("page/.DS_Store", "looked at")
+    outcome = preflight(laptop.folder, "apply", "--reviewed", "review.json")
+    assert outcome.code == 0, outcome
+    assert read_tree(player) == {"page": b"bad"} | ({} if version == TODAY else FINDER_FILES)
+
+
+@pytest.mark.parametrize(("stages", "applies"), list(permutations(["0.10.0", TODAY])))
+def test_bundle_applies_without_finder_files(computer, player, stages, applies):
+    computer(applies).apply_bundle(with_page(computer(stages), player).stage())
+    assert read_tree(player) == {"page": b"bad"}
+
+
+@pytest.mark.parametrize(
+    ("version", "lost"), [("0.10.0", "record"), ("0.10.0", "notes"), (TODAY, "record")]
+)
+def test_finder_files_release_no_held_change(computer, player, tmp_path, version, lost):
+    dest = f"{player}/{{{{ target.name }}}}"
+    health = [{"name": "Look", **sh(f"! grep -qs bad {dest}/page")}]
+    laptop = with_page(
+        computer(version), dest, targets=["all"], rollout={"waves": 1}, health=health
+    )
+    laptop.targets("a", "b")
+    laptop.apply(code=1)
+    shutil.rmtree(laptop.folder / ".preflight" if lost == "record" else tmp_path / "home")
+    (tmp_path / "home").mkdir(exist_ok=True)
+    if version == TODAY:
+        laptop.write("page/.DS_Store", "looked at")
+    laptop.set_error("rollout_stopped")
+    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")  # a rollout may give a held change
+    outcome = preflight(laptop.folder, "apply", "site.yml")
+    assert "rollout_stopped" in outcome.out + outcome.err
+    assert not (player / "b").exists(), outcome
+    laptop.write("page/page", "good")
+    assert preflight(laptop.folder, "apply", "site.yml", "-t", "b").code == 0
+    assert read_tree(player / "b") == {"page": b"good"}

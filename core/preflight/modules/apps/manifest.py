@@ -65,6 +65,15 @@ class Manifest(NamedTuple):
         """Whether no build has been deployed to the folder yet."""
         return not (self.entries or self.label)
 
+    def records(self, wanted: Manifest, goal: Goal) -> bool:
+        """Return whether this is ``wanted``, but for Finder files that an older release listed."""
+        dropped = self.entries.keys() - wanted.entries.keys()
+        litter = {name for name in dropped if goal.is_litter(name, self.entries)}
+        if not litter:
+            return self == wanted
+        # The label's digest covers those files too, so it cannot be compared.
+        return wanted.entries == {name: self.entries[name] for name in self.entries.keys() - litter}
+
     def together_with(self, other: Manifest) -> Versions:
         return {
             name: sorted({*self.entries.get(name, ()), *other.entries.get(name, ())})

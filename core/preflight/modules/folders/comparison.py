@@ -36,6 +36,7 @@ from preflight.transfers.folders import Commit
 from preflight.transfers.goal import Goal, Items
 from preflight.transfers.hashing import fill_digests
 from preflight.transfers.links import fill_links
+from preflight.transfers.names import is_decomposed
 from preflight.transfers.other_tasks import (
     managed_by_others,
     overwrite_warnings,
@@ -119,6 +120,11 @@ class Comparison(NamedTuple):
     async def edits_at_risk(self, steps: Commit, ctx: TaskContext) -> list[str]:
         """Return what was written on the target, among all that ``steps`` replace or delete."""
         dest, names = self.dest, files_at_risk(self.dest, steps)
+        names = [
+            name
+            for name in names
+            if name in steps.moves or not self.goal.is_litter(name, dest.entries)
+        ]
         if self.build is None:
             return sorted(set(names) - await stamped_files(dest, ctx)) if names else []
         if dest.has_links:
@@ -187,6 +193,8 @@ async def inspect_folder(
             goal.path, dest.root
         ):
             ctx.warn(warning)
+    if decomposed := sorted(filter(is_decomposed, [*written, *found.plan.steps.directories])):
+        ctx.warn(_decomposed_warning(goal.origin, decomposed))
     if found.not_executable:
         ctx.warn(not_executable_warning(goal.path, found.not_executable))
     if names := _exposed(found):
@@ -224,6 +232,13 @@ def not_executable_warning(path: str, names: list[str]) -> NamedWarning:
     return Warn.NOT_EXECUTABLE.saying(
         f"executable in the source, but this task cannot make it so in {path}: "
         f"{first_few(names)}; run chmod +x there, or chmod -x in the source"
+    )
+
+
+def _decomposed_warning(source: str, names: list[str]) -> NamedWarning:
+    return Warn.DECOMPOSED_NAME.saying(
+        f"{source} has names with decomposed accents, which a page or playlist may not find on "
+        f"Linux or Windows: {first_few(names)}; rename them without accents"
     )
 
 
@@ -289,7 +304,7 @@ async def compare(
         build = BuildState(installed, Manifest.of(goal, all_items), unedited)
         taken_over = _taken_over(owned.keys() - all_items.keys(), goal, ctx)
         plan.treat_as_build(
-            owned.keys() - taken_over, unedited, is_recorded=installed == build.wanted
+            owned.keys() - taken_over, unedited, is_recorded=installed.records(build.wanted, goal)
         )
     overridden = set_by_others(goal, items, dest, permissions, ctx)
     for name, item in items.items():
@@ -306,6 +321,10 @@ async def compare(
             plan.correct_access(name, dest.entries[name])
     if goal.delete:
         plan.spare(managed_by_others(goal, all_items, dest, ctx) | goal.kept)
+    surplus = (
+        name for name in dest.entries.keys() - all_items if dest.entries[name].kind == "file"
+    )
+    plan.tolerate([name for name in surplus if goal.is_litter(name, dest.entries)])
     plan.finish(goal.spared, delete=goal.delete or bool(build), postponed=goal.postponed)
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     cannot_copy = is_short(dest, plan) or lacking_content(items, plan.steps)

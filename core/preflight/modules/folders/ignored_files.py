@@ -321,7 +321,7 @@ class IgnoredFiles:
         names = {
             name
             for name in self._not_in_source()
-            if is_content(name, "file")
+            if is_content(name, "file") and not goal.is_litter(name, dest.entries)
             if not spared.covers(name)
         }
         return names and names - managed_by_others(goal, goal.select(dest), dest, ctx)

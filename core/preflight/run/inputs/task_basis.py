@@ -40,6 +40,7 @@ from preflight.run.inputs.path_marks import (
 )
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, significant_fields
+from preflight.sources.digests import NAMES_AND_CONTENT
 from preflight.templating import ansible_names
 from preflight.templating.secret_names import secret_names
 
@@ -66,6 +67,7 @@ class BasisDigests:
         self._secret_files = secret_files
         self._custom_facts = custom_facts
         self._definitions: dict[str, tuple[str, list[Text]]] = {}
+        self._old_digests: dict[tuple[Path, str], str] = {}  # by source and today's digest
         self._copies: dict[tuple[Path, Touch], frozenset[str]] = {}
 
     def definition(self, inputs: TaskInputs) -> str:
@@ -87,6 +89,26 @@ class BasisDigests:
             sources=self._digests.of_value(sources) if sources else "",
             files={param: list(names) for param, names in files.items()},
         )
+
+    async def to_compare(self, inputs: TaskInputs, host: Host, recorded: Basis) -> Basis:
+        """Return today's basis, in the form of the release that has ``recorded`` one."""
+        today = await self.of(inputs, host, recorded.files)
+        if today.sources == recorded.sources:
+            return today
+        old_form = await self.with_finder_files(inputs, today)
+        return old_form if old_form.sources == recorded.sources else today
+
+    async def with_finder_files(self, inputs: TaskInputs, basis: Basis) -> Basis:
+        """Return ``basis`` as releases before 0.11.0 computed it."""
+        coverage = NAMES_AND_CONTENT._replace(finder_files=True)
+        names = [name for param in sorted(basis.files) for name in basis.files[param]]
+        sources: list[str] = []
+        for name in names:
+            key = inputs.resolve(name), await inputs.snapshot(name, self._digests.folders)
+            if key not in self._old_digests:
+                self._old_digests[key] = await inputs.digest(name, coverage)
+            sources.append(self._old_digests[key])
+        return replace(basis, sources=self._digests.of_value(sources)) if sources else basis
 
     def claims(self, inputs: TaskInputs, basis: Basis) -> dict[str, str]:
         """Map each aspect of an object that a task sets to its value, both as digests.

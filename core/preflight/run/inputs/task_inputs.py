@@ -38,6 +38,7 @@ from preflight.sources.digests import (
     folder_snapshot,
     hash_source,
 )
+from preflight.sources.finder import is_finder_file
 from preflight.system import packed
 from preflight.templating.scope import Scope, has_template
 
@@ -182,6 +183,8 @@ class TaskInputs:
             return source.is_relative_to(path)
         if not path.is_file():
             return True
+        if is_finder_file(str(path)):
+            return False
         names = self.names_read(source)
         return names is None or path.relative_to(source).as_posix() in names
 

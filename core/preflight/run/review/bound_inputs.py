@@ -55,6 +55,7 @@ class BoundInputs:
         self.coverage = (
             Coverage(modes=True, links=inputs.is_plugin) if binds.whole_task else Coverage()
         )
+        self.coverage = self.coverage._replace(finder_files=binds.finder_files)
         if binds.lfs_content and not inputs.is_plugin:  # a plugin reads the pointer itself
             self.coverage = self.coverage._replace(pointers=True)
         if inputs.module.list_folder and not binds.excluded_sources:

@@ -120,7 +120,8 @@ class EnforcingReview(TaskReview):
 
     async def bind_source(self, index: int, dest: str, source: Path) -> None:
         """Hold a plugin's check to the sources of the rehearsal, and its apply to its check."""
-        copied, digest = self._findings.copied, await hash_source(source, Coverage(modes=True))
+        coverage = Coverage(modes=True, finder_files=self._bound.coverage.finder_files)
+        copied, digest = self._findings.copied, await hash_source(source, coverage)
         if not self._is_applying:
             copied.setdefault(index, {})[dest] = digest
             copied = self._rehearsed.findings.copied if self._rehearsed else copied

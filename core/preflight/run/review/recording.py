@@ -65,7 +65,8 @@ class RecordingReview(TaskReview):
         self._findings.unchecked = set(self._bound.items)
 
     async def bind_source(self, index: int, dest: str, source: Path) -> None:
-        digest = await hash_source(source, Coverage(modes=True))
+        coverage = Coverage(modes=True, finder_files=self._binds.finder_files)
+        digest = await hash_source(source, coverage)
         self._findings.copied.setdefault(index, {})[dest] = digest
         self._findings.parts[f"the source of {dest}"] = digest
         if await asyncio.to_thread(has_private_file, source):

@@ -83,7 +83,7 @@ async def _newer_change(plan: TargetPlan, context: TargetContext) -> str:
         if inputs.module.is_command or context.bases is None or context.dry_run:
             continue
         then = context.notes.retried_bases.get(spec.key) if context.notes else None
-        is_edited = then and _differs(then, await context.bases.of(inputs, plan.host, then.files))
+        is_edited = then and _differs(then, await context.bases.to_compare(inputs, plan.host, then))
         if not is_edited and await _replaces_a_file(spec, plan, context):
             problem = f"a retry would undo what run {runs[spec.key]} has set with {spec.key}"
             return f"{problem}: update this checkout, then use apply"
@@ -143,7 +143,7 @@ async def _edit_since(
     if task.basis is None or bases is None:
         return ""
     before = task.basis
-    now = await bases.of(resolve(task.spec), plan.host, before.files)
+    now = await bases.to_compare(resolve(task.spec), plan.host, before)
     if now.task != before.task:
         return "it has been edited since"
     if now.variables != before.variables:

@@ -154,11 +154,11 @@ async def test_partly_finished_sync_is_explained(site):
     assert "only some of the approved changes" in (await site.run(review=review)).refusals["films"]
 
 
-@pytest.mark.parametrize("name", [".DS_Store", "new"])
+@pytest.mark.parametrize("name", ["Thumbs.db", "new"])
 async def test_changed_file_of_a_source_folder_is_named(site, name):
     (site.folder / "films/new").chmod(0o644)
     (site.folder / "films/same").touch()
-    review = await approved(site, {"films": sync("films", exclude=["*.psd", "{{ '.DS_Store' }}"])})
+    review = await approved(site, {"films": sync("films", exclude=["*.psd", "{{ 'Thumbs.db' }}"])})
     (site.folder / "films" / name).write_text("other")
     refusal = (await site.run(review=review)).refusals["films"]
     assert refusal.startswith(f"the source films, its file films/{name} changed")
@@ -166,14 +166,14 @@ async def test_changed_file_of_a_source_folder_is_named(site, name):
 
 @pytest.mark.parametrize("reader", [None, "link", "task"])
 async def test_excluded_file_voids_a_review_only_if_something_reads_it(site, reader):
-    tasks = {"films": sync("films", exclude=[".DS_Store", "*.psd"])}
+    tasks = {"films": sync("films", exclude=["Thumbs.db", "*.psd"])}
     (site.folder / "films/a.psd").write_text("old")
     if reader == "link":
         (site.folder / "films/link").symlink_to("a.psd")
     if reader == "task":
         tasks["all"] = sync("all")
     review = await approved(site, tasks)
-    for name in (".DS_Store", "a.psd"):
+    for name in ("Thumbs.db", "a.psd"):
         (site.folder / "films" / name).write_text("other")
     assert (await site.run(review=review)).code == (3 if reader else 0)
     assert (site.root / "films/new").exists() == (reader is None)
