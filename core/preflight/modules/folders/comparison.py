@@ -193,7 +193,8 @@ async def inspect_folder(
             goal.path, dest.root
         ):
             ctx.warn(warning)
-    if decomposed := sorted(filter(is_decomposed, [*written, *found.plan.steps.directories])):
+    decomposed = sorted(filter(is_decomposed, [*written, *found.plan.steps.directories]))
+    if decomposed and not goal.is_archive:
         ctx.warn(_decomposed_warning(goal.origin, decomposed))
     if found.not_executable:
         ctx.warn(not_executable_warning(goal.path, found.not_executable))
