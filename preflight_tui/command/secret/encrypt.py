@@ -12,10 +12,11 @@ from preflight.parsing.text_file import read_limited, read_stream_limited
 from preflight.secrets.identities import DEFAULT_IDENTITY
 from preflight.secrets.store import SecretStore
 from preflight.system.paths import expand_user
+from preflight.system.terminal import stdin_is_terminal
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
 from preflight_tui.command.secret.new_key import create_key
-from preflight_tui.command.shared.credentials.prompts import prompt_hidden
-from preflight_tui.command.shared.terminal.printing import print_line
+from preflight_tui.command.shared.credentials.prompts import can_prompt, prompt_hidden
+from preflight_tui.command.shared.terminal.printing import print_error, print_line
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -62,6 +63,8 @@ def _value(args: Namespace) -> bytes:
     if args.from_stdin:
         data = read_stream_limited(sys.stdin.buffer, "standard input")
         return data.removesuffix(b"\n").removesuffix(b"\r")
+    if can_prompt() and not stdin_is_terminal():  # stdin may belong to a loop around this command
+        print_error("piped input is not read: to use it, press Ctrl-C and add --from-stdin")
     try:
         first = prompt_hidden(f"Value of {args.name}: ")
     except ConfigError as exc:

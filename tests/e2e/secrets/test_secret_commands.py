@@ -246,7 +246,19 @@ def test_prompt_asks_twice_without_echo(db: Path) -> None:
         terminal.type(f"{second}\n")
         assert terminal.end() == code, terminal.shown
         assert "horse" not in terminal.shown
+        assert "--from-stdin" not in terminal.shown
     assert decrypt(db / "secrets/new.age", db / "own.txt") == b"correct horse"
+
+
+def test_prompt_says_that_a_pipe_is_not_read(db: Path) -> None:
+    argv = ["/bin/sh", "-c", 'echo piped | "$0" secret encrypt new', HEADLESS]
+    terminal = PtyCommand(db, argv, environment(db))
+    for question in ("Value of new: ", "Enter it again: "):
+        terminal.until(question)
+        terminal.type("typed\n")
+    assert terminal.end() == 0, terminal.shown
+    assert "add --from-stdin" in terminal.shown
+    assert decrypt(db / "secrets/new.age", db / "own.txt") == b"typed"
 
 
 def test_a_colleague_uses_their_own_key_at_their_own_path(tmp_path: Path) -> None:

@@ -34,11 +34,18 @@ def make_prompter(args: Namespace) -> Ask:
     return ask
 
 
-def prompt_hidden(question: str) -> str:
-    """Prompt on the terminal, even if stdin is redirected. Raises :class:`ConfigError`."""
+def can_prompt() -> bool:
+    """Return whether this process has a terminal, even if stdin is redirected."""
     try:
         Path(TERMINAL).open("rb").close()
     except OSError:
+        return False
+    return True
+
+
+def prompt_hidden(question: str) -> str:
+    """Prompt on the terminal, even if stdin is redirected. Raises :class:`ConfigError`."""
+    if not can_prompt():
         return no_prompt(question)
     from preflight_tui.command.shared.terminal.live_lines import (
         without_live_lines,  # imports asyncio
