@@ -31,6 +31,7 @@ _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instea
 _HELD = "Fix or revert the held change first, unless the halt had another cause."
 _UNTRIED = "If the change is still bad, that breaks another machine."
 _UNKNOWN_SOAK = "If the halted rollout had a soak, add --soak: its flags are not known here."
+_SAME_VARIABLES = "If a value of -e caused the halt, correct it or leave it out."
 _MIN_NEXT_TIMEOUT_S = 60
 
 
@@ -112,6 +113,12 @@ class _Run:
         if self.invocation and self.invocation.request.rollout is ONE_FIRST:
             caveats.append(_UNKNOWN_SOAK)
         return " ".join(caveats)
+
+    @property
+    def halted_with_variables(self) -> bool:
+        """Whether a ``-e`` may be the fault. It may as well be needed, so the command keeps it."""
+        has_halted = self.results.waves.outcome.halt is not None and self.needs_fix
+        return has_halted and bool(self.invocation and self.invocation.request.overrides)
 
     @property
     def has_no_unfinished_task(self) -> bool:
@@ -276,7 +283,10 @@ _AFTER_AN_APPLY: Sequence[_Rule] = (
 def next_step(results: Results, end: RunFinished, invocation: Invocation | None) -> Step | None:
     """Return what to do after a run, if anything. A replay has no ``invocation``."""
     run = _Run(results, end, invocation)
-    return next((offer(run) for applies, offer in _rules_for(results) if applies(run)), None)
+    step = next((offer(run) for applies, offer in _rules_for(results) if applies(run)), None)
+    if step and run.halted_with_variables:
+        return step._replace(caveat=f"{step.caveat} {_SAME_VARIABLES}".lstrip())
+    return step
 
 
 def _rules_for(results: Results) -> Sequence[_Rule]:
