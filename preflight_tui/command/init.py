@@ -28,6 +28,7 @@ _CONFIG = """\
 project: {name}
 
 # Variables for every machine. A group or a host can override them.
+# A playbook's vars win over all of these.
 vars:
   greeting: Welcome
   home: "{{{{ env.USERPROFILE if facts.os.family == 'windows' else env.HOME }}}}"
@@ -82,15 +83,15 @@ rollout:
   waves: [1, 25%, rest]
   # soak: 2m  # each wave must stay healthy for this long
 
-# These checks run after the tasks. Replace them along with the tasks: see `preflight help health`.
+# These checks run after the tasks. Add one for your exhibit: see `preflight help health`.
+# To see this sample fail, create the file out-of-order in the home folder of the machine's login.
 health:
-  - name: Look for the welcome text
-    tags: [content]
-    stat: {path: "{{ vars.content_folder }}/welcome.txt"}
-    register: welcome
-  - name: The welcome text is there
-    tags: [content]
-    assert: {that: welcome.exists}
+  - name: The machine answers
+    stat:
+      path: "{{ env.USERPROFILE if facts.os.family == 'windows' else env.HOME }}/out-of-order"
+    register: marker
+  - name: The home folder has no file out-of-order
+    assert: {that: not marker.exists}
 
 tasks:
   - name: Create the content folder

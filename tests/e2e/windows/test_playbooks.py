@@ -99,6 +99,8 @@ def test_the_playbook_of_init_works_on_a_machine_without_variables(server, tmp_p
     written = server.folder / "C/Users/operator/example-kiosk/welcome.txt"
     assert written.read_text() == "Welcome to lobby\n"
     written.unlink()
+    assert preflight(tmp_path, "health", "site.yml").code == 0
+    (server.folder / "C/Users/operator/out-of-order").touch()
     assert preflight(tmp_path, "health", "site.yml").code == 1
 
 
