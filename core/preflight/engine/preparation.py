@@ -80,6 +80,7 @@ from preflight.validation.ansible_vault import encrypted_variables
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
 from preflight.validation.false_words import false_words
+from preflight.validation.host_variables import overridden_host_vars
 from preflight.validation.letter_case import miscased_vars
 from preflight.validation.lint import lint_playbook
 from preflight.validation.readable_secrets import world_readable_warnings
@@ -268,6 +269,9 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += silent_mistakes(self.playbook, self.plans, self.templates)
         warnings += false_words(self.plans, self.templates)
         warnings += miscased_vars(self.playbook, self.project, self.plans, self.templates)
+        warnings += overridden_host_vars(
+            self.playbook, self.project, self.plans, self.templates, overrides
+        )
         warnings += lost_overrides(self.playbook, self.project, self.plans, overrides)
         warnings += shadowed_vars(self.playbook, self.plans, self.templates)
         if not self.request.bundle:  # a bundle knows only its own host

@@ -16,6 +16,7 @@ from preflight.errors import ConfigError, Problem
 from preflight.parsing.booleans import parse_boolean
 from preflight.parsing.source import read_text, scalar
 from preflight.parsing.text_file import paste_error_hint
+from preflight.project.inventory.ansible_connection import field_of
 from preflight.project.inventory.hosts import MAC_NAME, HostEntry
 from preflight.project.schema import Violation, convert, violations
 from preflight.warnings import NamedWarning, Warn
@@ -145,6 +146,10 @@ class HostTable:
                 if column not in _FIELDS or column in _BOOLEAN_FIELDS:
                     columns.setdefault(column, []).append(row)
         for column, rows in columns.items():
+            field = field_of(column.lower(), "ssh")
+            if field in _FIELDS and (unset := [row for row in rows if field not in row.cells]):
+                message = f"{column} has no effect on the login: name the column {field!r}"
+                self._warn(Warn.ANSIBLE_SETTING_LOST.saying(message), unset[0].line)
             cells = [row.cells[column] for row in rows]
             if all(parse_boolean(cell) is not None for cell in cells):
                 for row, cell in zip(rows, cells, strict=True):

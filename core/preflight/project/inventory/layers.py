@@ -78,6 +78,10 @@ class InventoryVariables(msgspec.Struct, frozen=True, kw_only=True):
         own = Layer(f"target {host.name}", host.vars, locations)
         return self.layers(host.name, host.groups, own, like_ansible=self._is_ansible(host))
 
+    def own_layers(self, host: Host) -> list[Layer]:
+        """Return the layers that are written for this host alone."""
+        return [Layer(f"target {host.name}", host.vars), *_in_files(self.host_files, host.name)]
+
     def _is_ansible(self, host: Host) -> bool:
         return host.name in self.ansible_hosts and host is not LOCALHOST
 
