@@ -14,12 +14,13 @@ find_heir() {
   heir=
   # Root owns /, so other accounts are spared a process.
   [ ! -O . ] && [ -w . ] && [ -O / ] && [ "$(id -u)" = 0 ] || return 0
+  # In a substitution, bash 3.2 needs both parentheses around each pattern.
   heir=$(ls -ldn . | {
     read -r _ _ uid gid _
-    case $PWD in */home/* | /Users/*) ;; *)
+    case $PWD in (*/home/* | /Users/*) ;; (*)
       home=$(getent passwd "$uid" | cut -d: -f6) here=$PWD
       cd -P "${home:-/}" && [ ! -O . ] || exit 0
-      case $here/ in "$PWD"/*) ;; *) exit 0 ;; esac ;;
+      case $here/ in ("$PWD"/*) ;; (*) exit 0 ;; esac ;;
     esac
     echo "$uid:$gid"
   } 2>/dev/null)
