@@ -921,7 +921,7 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
 
 
 @pytest.mark.parametrize(
-    ("release", "separators"), [("0c8820c", 4), ("76811d0", 5), ("0e942b5", 5)]
+    ("release", "separators"), [("0c8820c", 4), ("76811d0", 5), ("0e942b5", 5), ("0bde79c", 5)]
 )
 def test_launcher_since_0_7_keeps_its_app_and_is_replaced_at_a_restart(
     exhibit, release, separators
