@@ -12,6 +12,7 @@ import json
 import os
 import socket
 import subprocess
+import sys
 import threading
 from collections.abc import Sequence
 from contextlib import suppress
@@ -29,6 +30,8 @@ _lock = threading.Lock()
 
 def fork_scripts(monkeypatch: pytest.MonkeyPatch, shebang: str, module: str) -> None:
     """Fork all scripts with this shebang from a server that has imported the sibling ``module``."""
+    if sys.platform != "linux":  # only Linux lets us adopt the server's child
+        return
     server, fork_exec = _server(shebang, module), subprocess._fork_exec
 
     def start(

@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import functools
 import gc
+import sys
 from collections.abc import Callable, Coroutine
+from contextlib import contextmanager, nullcontext
 from typing import ParamSpec
 
 from preflight.targets.local import guard
@@ -30,11 +32,17 @@ def in_loop(test: Callable[P, Coroutine[object, object, None]]) -> Callable[P, N
         guard.unregister(0)  # starts the guard, which lives as long as this process
         gc.collect()
         gc.freeze()  # so that collections examine only the objects of this test
-        before_fds, before_children = open_fds(), children()
-        asyncio.run(watched())
-        leaked = {fd: path for fd, path in open_fds().items() if fd not in before_fds}
-        assert not leaked, f"left open: {leaked}"
-        assert children() <= before_children, "a child is left, or a zombie"
+        with _no_leaks() if sys.platform == "linux" else nullcontext():  # it reads /proc
+            asyncio.run(watched())
         assert not errors, "\n".join(errors)
 
     return run
+
+
+@contextmanager
+def _no_leaks():
+    before_fds, before_children = open_fds(), children()
+    yield
+    leaked = {fd: path for fd, path in open_fds().items() if fd not in before_fds}
+    assert not leaked, f"left open: {leaked}"
+    assert children() <= before_children, "a child is left, or a zombie"

@@ -13,6 +13,7 @@ import psutil
 import pytest
 
 from tests.support.command import HOLD_SHUTDOWN, HOLD_TIMEOUTS, PLUGINS, RunningCommand, gone
+from tests.support.platforms import needs_linux
 from tests.support.waiting import wait_until
 
 PLAYBOOK = """\
@@ -140,6 +141,7 @@ def test_sigterm_and_sighup_cancel_gracefully(tmp_path: Path, number: int) -> No
     assert command.types()[-1] == "run_finished"
 
 
+@needs_linux("it finds the target's command in /proc")
 def test_plugin_process_is_reused_after_a_cancel(tmp_path: Path) -> None:
     limited = "- name: Probe\n    timeout: 100ms\n    ignore_errors: true"
     playbook = PLAYBOOK.format(mode="polite").replace("- name: Probe", limited)

@@ -9,6 +9,7 @@ import pytest
 from preflight.run.target.ansible_facts import hardware, posix, windows
 from preflight.run.target.ansible_facts.report import Report
 from preflight.templating.results import Unavailable
+from tests.support.platforms import needs_linux
 
 
 def system(os_release, lsb="", **files):
@@ -147,6 +148,7 @@ INTEL = (
         ("x86_64", INTEL),
     ],
 )
+@needs_linux("Ansible looks for /proc/cpuinfo")
 def test_processors_are_counted_as_in_ansible(machine, entry, monkeypatch):
     linux = pytest.importorskip("ansible.module_utils.facts.hardware.linux")
     entries = (entry.format(n=n, socket=n // 4, core=n % 2) for n in range(8))

@@ -23,6 +23,7 @@ from preflight.run.link.protocol import SOCKET_NAME, exited_cleanly, is_listenin
 from preflight.run.link.server import LinkServer
 from preflight.system import loopback, sockets
 from tests.support.events import Recorder
+from tests.support.platforms import needs_linux
 from tests.support.waiting import TIMEOUT_S, default_timeout, eventually, yield_to_loop
 
 
@@ -152,6 +153,7 @@ async def test_cancelled_shutdown_does_not_wait_for_clients(tmp_path: Path, monk
     await client.close()
 
 
+@needs_linux("the full disk is /dev/full")
 async def test_events_reach_clients_when_the_disk_is_full(
     tmp_path: Path,
 ) -> None:

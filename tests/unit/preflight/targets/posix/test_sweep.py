@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from preflight.targets.posix.files import SWEEP, temporary_name
+from tests.support.platforms import needs_linux
 from tests.support.proc_tree import SHELLS
 
 DEAD_PID = 2**22 + 1  # above Linux's pid_max
@@ -37,6 +38,7 @@ def test_only_abandoned_files_are_removed(tmp_path, shell):
     assert set(os.listdir(tmp_path)) == kept
 
 
+@needs_linux("only /proc shows a zombie")
 def test_file_of_an_unreaped_process_is_removed(tmp_path):
     with subprocess.Popen(["true"]) as zombie:
         os.waitid(os.P_PID, zombie.pid, os.WEXITED | os.WNOWAIT)
