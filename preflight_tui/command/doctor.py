@@ -18,6 +18,7 @@ from preflight.errors import EXIT_CANCELLED, ConfigError
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight_tui.command.shared.credentials.prompts import make_prompter
+from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
 from preflight_tui.command.shared.flags import add_output_flags, add_targets_argument, duration
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_warning
@@ -68,7 +69,7 @@ def run(args: Namespace) -> int:
     if as_text:
         print(f"preflight {__version__}, {controller}")
     try:
-        run_until_signal(diagnose_all())
+        run_until_signal(with_sudo_questions(args, diagnose_all()))
         code = 0 if all(report.passed for report in reports) else 1
     except KeyboardInterrupt:
         code = EXIT_CANCELLED

@@ -90,7 +90,7 @@ def run(args: Namespace) -> int:
         project=project.folder if project.has_inventory or args.engine_ready_fd >= 0 else None,
     )
     with announce_new_keys(args):
-        results = run_until_signal(gathering)
+        results = run_until_signal(with_sudo_questions(args, gathering))
     failed = [(host.name, result) for host, result in results if isinstance(result, PreflightError)]
     facts = {
         host.name: _mask_environment(result) for host, result in results if isinstance(result, dict)

@@ -10,6 +10,7 @@ from itertools import pairwise
 from preflight.doctor.modules import try_modules
 from preflight.doctor.operations import PAUSE_S, Operations
 from preflight.doctor.report import Report, Status
+from preflight.engine.queries import ask_for_login
 from preflight.errors import PreflightError
 from preflight.interfaces.target import Target
 from preflight.module_support.by_runtime import WINDOWS
@@ -58,6 +59,11 @@ class _Timeline:
 
     def begin(self, step: str, server: str = "") -> None:
         """Start a step, or return to an earlier one."""
+        last = next(reversed(self._started), ("", ""))
+        if last[0] == "login" and step in ("name", "port") and (step, server) in self._started:
+            # A new attempt after a refusal. The wait for a password belongs to no step.
+            waited = time.monotonic() - self._started[step, server]
+            self._started = {key: start + waited for key, start in self._started.items()}
         self._started.setdefault((step, server), time.monotonic())
         while next(reversed(self._started)) != (step, server):
             self._started.popitem()
@@ -79,6 +85,7 @@ async def connect(report: Report, stack: AsyncExitStack) -> Target | None:
     target: Target | None = None
     try:
         target = make_target(report.host)
+        ask_for_login(target, report.host)
         with observe_steps(timeline.begin):
             async with _probe(report.host):
                 await stack.enter_async_context(target)

@@ -67,7 +67,8 @@ class Operations:
             self.privileged = True
             return "logged in as root"
         if not self.target.account.sudo:
-            raise LimitationError("the account is not root, and sudo is not installed")
+            message = "the account is not root, and sudo is not installed"
+            raise LimitationError(message) from TargetError(message, Reason.SUDO_MISSING)
         become = Become(password=sudo_password)
         try:
             uid = _output(await self.target.exec("id -u", become=become))

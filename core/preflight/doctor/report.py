@@ -13,6 +13,7 @@ from preflight.advice import Advice
 from preflight.errors import PreflightError, Reason, TargetError
 from preflight.events import TargetInfo
 from preflight.events.masking import Secrets
+from preflight.interfaces.sudo import INSTALL_SUDO
 from preflight.interfaces.target import STOP_TIMEOUT_S
 from preflight.plan.secrets import host_secrets
 from preflight.project.inventory.hosts import Host
@@ -40,7 +41,7 @@ _GENERAL = {
     "shell": "The account must be able to start sh, or PowerShell on Windows. Check its login "
     "shell, its startup files, and ForceCommand in sshd_config. On Windows, antivirus software "
     "may block PowerShell.",
-    "elevation": "For tasks that need root, log in as root or allow the account to use sudo. "
+    "elevation": "For tasks that need root, allow the account to use sudo. "
     f"If sudo needs a password, set the variable become_password{Advice.ASK_SUDO_PASSWORD}.",
     "stdin pause": "Look for a proxy, firewall or shell wrapper that ends idle sessions or alters "
     f"their input. If there is none, {_REPORT_BUG}",
@@ -134,15 +135,17 @@ class Report:
         error: Exception | None = None,
     ) -> None:
         """Record the result of a step, which ``error`` may have ended."""
+        reason = next((cause.reason for cause in _causes(error)), None)
         remedy = ""
         if status in ("failed", "warning"):
             remedy = remedy_for(step, self.host.transport, windows=self.windows)
             if step == "login" and self.host.transport == "ssh" and _only_password(self.host):
                 remedy = _PASSWORD_LOGIN
+            if reason is Reason.SUDO_MISSING:
+                remedy = INSTALL_SUDO
             if any(isinstance(cause, BlockedError) for cause in _causes(error)):
                 remedy = _ANTIVIRUS
         detail = self.secrets.mask(detail)
-        reason = next((cause.reason for cause in _causes(error)), None)
         self.results.append(
             StepResult(step, status, round(elapsed_s * 1000), detail, remedy, reason)
         )

@@ -122,6 +122,12 @@ def asking_for_sudo(operator: Operator) -> Generator[None]:
         _sudo_asker.reset(token)
 
 
+def ask_for_login(target: Target, host: Host) -> None:
+    """Inside :func:`asking_for_sudo`, let a new target ask for its login password only."""
+    if asker := _sudo_asker.get():
+        asker.attach(target, host, only_login=True)
+
+
 @asynccontextmanager
 async def connect(
     host: Host, last_seen: LastSeenRecorder, limit: asyncio.Timeout

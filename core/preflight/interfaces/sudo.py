@@ -7,6 +7,13 @@ from typing import Protocol, runtime_checkable
 
 from preflight.errors import TargetError, TargetUnreachable
 
+# Debian installs no sudo if root has a password, and refuses that password over SSH.
+# Its su keeps the caller's PATH, which lacks /usr/sbin. The caller's shell expands $USER.
+_ON_DEBIAN = "On Debian, log in there with the same account, and run this with root's password:"
+_JOIN_GROUP = "/usr/sbin/usermod -aG sudo $USER"
+INSTALL_SUDO = f'{_ON_DEBIAN} `su -c "apt-get install -y sudo && {_JOIN_GROUP}"`'
+ALLOW_SUDO = f'{_ON_DEBIAN} `su -c "{_JOIN_GROUP}"`'
+
 
 class LoginRefusedError(TargetUnreachable):
     """An SSH server that takes passwords has refused ``account``, which is ``user@address``."""

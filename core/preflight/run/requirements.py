@@ -7,6 +7,7 @@ from collections.abc import Callable
 from preflight.errors import PreflightError, Reason
 from preflight.events import Violation
 from preflight.interfaces.module import Requirements
+from preflight.interfaces.sudo import INSTALL_SUDO
 from preflight.interfaces.target import Target
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
@@ -80,7 +81,7 @@ class RequirementChecker:
         if spec.become is None:
             if not requirements.root or account.uid == 0:
                 return None
-            message = f"{spec.module} needs root: log in as root, or set become"
+            message = f"{spec.module} needs root: set become: true"
             return PreflightError(Reason.REQUIRES_ROOT, message)
         user = self._become_user(spec)
         if requirements.root and user is not None and user not in _ROOT:
@@ -88,7 +89,9 @@ class RequirementChecker:
             return PreflightError(Reason.REQUIRES_ROOT, message)
         if account.sudo or (account.uid == 0 and user in _ROOT):
             return None
-        message = "become needs sudo, which the target does not have: install it, or log in as root"
+        message = "become needs sudo, which the target does not have: install it"
+        if account.uid != 0:
+            message += f". {INSTALL_SUDO}"
         return PreflightError(Reason.SUDO_MISSING, message)
 
     def _needs_elevation(self, spec: TaskSpec, requirements: Requirements) -> bool:

@@ -131,7 +131,7 @@ class Live:
         home, commands = self._home, _Commands(self._home)
         self._job_blocks_rounds = True
         commands.sudo.outdated.difference_update(names)
-        result = await commands.run_command(["facts", *home.target_args(names)])
+        result = await commands.run_command(["facts", *home.target_args(names)], asks_for_sudo=True)
         await home.reload(force=False)
         if result.code <= EXIT_FAILED:  # a target that is down shows in its row
             home.jobs.describe(_JOB, "checking apps and health")

@@ -48,7 +48,9 @@ def run_doctor(home: Session, names: Sequence[str]) -> None:
     subject = describe_targets(names)
 
     async def diagnose() -> None:
-        result = await home.jobs.run_command(["doctor", *home.target_args(names)])
+        result = await home.jobs.run_command(
+            ["doctor", *home.target_args(names)], asks_for_sudo=True
+        )
         if result.code != EXIT_CANCELLED:
             text = result.output.strip().splitlines()
             lines: list[Parts] = [[(plain_output(line), "")] for line in text]

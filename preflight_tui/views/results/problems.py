@@ -221,6 +221,8 @@ class Problems:
                     kind = Kind.NOT_AS_REVIEWED if is_review else Kind.REFUSED
                     is_retry = each.reason in (Reason.NOT_RESUMABLE, Reason.STALE_RETRY)
                     task = ("", "The retry") if is_retry else self._differences.user_task(each.task)
+                    if each.reason == Reason.SUDO_MISSING:  # one remedy serves all of the tasks
+                        task = "", ""
                     self._add(kind, event, each.message, task)
             case Diagnostic(is_own_commit=True):
                 self.lacks_own_commit = True

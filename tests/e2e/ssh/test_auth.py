@@ -344,3 +344,21 @@ async def test_user_certificate_authentication(
             host = host_of(server, **fields)
         async with SshTarget(host) as target:
             assert (await target.exec("echo in")).text == "in\n"
+
+
+@needs_program("ssh-agent", "ssh-add", "ssh-keygen")
+async def test_a_refusal_names_the_keys_that_could_not_be_used(servers, folder, agent, monkeypatch):
+    server = servers.get()
+    monkeypatch.setenv("HOME", str(folder))
+    (folder / ".ssh").mkdir()
+    (folder / ".ssh/id_rsa").touch(mode=0o600)
+    (folder / ".ssh/id_rsa").write_text("PuTTY-User-Key-File-3: ssh-rsa\n")
+    new_key(folder / "unknown")
+    key = encrypt(folder / "unknown", folder / ".ssh/id_ed25519")
+    message = await connect_error(ssh_target(server, private_key=""))
+    assert "id_ed25519 is encrypted: load it with ssh-add" in message
+    assert "id_rsa can't be read" in message
+    assert "id_ecdsa" not in message
+    add_key(agent, key, "right")
+    assert "encrypted" not in await connect_error(ssh_target(server, private_key=""))
+    assert "PuTTYgen" in await connect_error(ssh_target(server, private_key="~/.ssh/id_rsa"))

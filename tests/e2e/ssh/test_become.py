@@ -98,7 +98,7 @@ async def assert_wrong_password_is_refused(server: Sshd) -> None:
 
 async def test_policy_refusal_quotes_sudo(servers: Servers) -> None:
     async with default_timeout(), ssh_target(servers.isolated(), "plain") as target:
-        with pytest.raises(TargetError, match="plain is not in the sudoers file"):
+        with pytest.raises(TargetError, match=r"plain is not in the sudoers file.*su -c.*usermod"):
             await target.exec("true", become=Become(password=PASSWORD))
 
 

@@ -1,6 +1,9 @@
 """On a terminal, a run asks for the password that a real OpenSSH server wants."""
 
 import json
+import os
+import signal
+from pathlib import Path
 
 import pytest
 import yaml
@@ -91,6 +94,7 @@ def test_a_server_that_takes_no_password_causes_no_question(project):
     done = finish(start(project, "facts", "-t", "one"))
     assert "refused by" in done.out
     assert "store a password" not in done.out
+    assert "authorized_keys" in done.out
 
 
 def test_the_question_stays_in_view_when_another_machine_prints(project):
@@ -155,3 +159,51 @@ def test_other_machines_go_on_and_typing_is_no_timeout(project, server):
     wait_until(mark.exists)
     command.type(f"{PASSWORD}\r")
     assert finish(command).code == 0
+
+
+@pytest.mark.parametrize("name", ["facts", "doctor"])
+def test_a_query_asks_for_the_login_but_not_for_sudo(project, name):
+    command = start(project, name, "-t", "one")
+    answer(command, "45 seconds counts as Esc", f"{PASSWORD}\r")
+    done = finish(command)
+    assert (done.code, done.out.count(PROMPT)) == (0, 1), done
+    assert files_with_password(project) == []
+
+
+@pytest.mark.parametrize("args", [["facts"], ["exec", "-t", "all", "--", "touch", "done"]])
+def test_a_new_host_key_is_announced_after_the_question(project, server, args):
+    with sshd() as late:
+        settings = yaml.safe_load((project / "preflight.yml").read_text())
+        known = project / "known"
+        login = {"port": late.port, "private_key": str(late.key_file)}
+        settings["inventory"]["hosts"][1] |= {**login, "known_hosts_file": str(known)}
+        (project / "preflight.yml").write_text(json.dumps(settings))
+        parent = late.process.pid  # unshare, whose only child is sshd
+        listener = int(Path(f"/proc/{parent}/task/{parent}/children").read_text())
+        os.kill(listener, signal.SIGSTOP)
+        try:
+            command = start(project, *args)
+            command.until(PROMPT)
+        finally:
+            os.kill(listener, signal.SIGCONT)
+        wait_until(known.exists if args == ["facts"] else (late.home("asks") / "done").exists)
+        command.type("\t\x1b")
+        during, after = finish(command).out.split(PROMPT)[1].split("Password for all machines")
+    assert during.strip() == ""
+    assert "host key of" in after
+
+
+@pytest.mark.parametrize("args", [["check", "site.yml"], ["check", "site.yml", "-q"], ["doctor"]])
+def test_a_machine_without_sudo_gets_one_remedy(project, server, args):
+    (tools := server.folder / "bin").mkdir()
+    for tool in Path("/usr/bin").iterdir():
+        if tool.name != "sudo":
+            (tools / tool.name).symlink_to(tool)
+    with sshd(f"SetEnv PATH={tools}") as bare:
+        write_project(project, bare, one="plain")
+        tasks = [{"name": f"Task {n}", "shell": {"script": f"echo {n}"}} for n in range(6)]
+        (project / "site.yml").write_text(json.dumps({"become": True, "tasks": tasks}))
+        remedy = 'su -c "apt-get install -y sudo && /usr/sbin/usermod -aG sudo $USER"'
+        for done in preflight(project, *args), finish(start(project, *args)):
+            assert done.out.count(remedy) == 1, done.out
+            assert "log in as root" not in done.out

@@ -40,10 +40,11 @@ class SudoAsker:
         self.deadlines: dict[Postpone, str] = {}  # with the name of the target
         self._sources: dict[str, _Source] = {}
 
-    def attach(self, target: Target, host: Host) -> Target:
+    def attach(self, target: Target, host: Host, *, only_login: bool = False) -> Target:
         """Let a new target ask for its password, and return it."""
         if isinstance(target, UsesSudo):
-            target.ask_for_sudo_with(self._sources.setdefault(host.name, _Source(self, host)))
+            source = _Source(self, host, only_login=only_login)
+            target.ask_for_sudo_with(self._sources.setdefault(host.name, source))
         return target
 
     @contextmanager
@@ -59,12 +60,13 @@ class SudoAsker:
 class _Source:
     """The ``PasswordSource`` of one target."""
 
-    def __init__(self, asker: SudoAsker, host: Host) -> None:
+    def __init__(self, asker: SudoAsker, host: Host, *, only_login: bool) -> None:
         self.login_password = ""
         self._password = ""
         self._outdated: set[str] = set()  # the stored passwords that sudo has refused
         self._asker = asker
         self._host = host
+        self._only_login = only_login
         self._lock = asyncio.Lock()
 
     def password_for(self, stored: str) -> str:
@@ -75,6 +77,8 @@ class _Source:
     async def obtain(
         self, attempt: Callable[[str], Awaitable[None]], refusal: TargetError, stored: str
     ) -> str:
+        if self._only_login:
+            raise refusal
         if stored:
             self._outdated.add(stored)
         async with self._lock:

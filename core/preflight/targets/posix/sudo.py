@@ -7,7 +7,7 @@ import re
 from collections.abc import Awaitable, Callable
 
 from preflight.errors import PreflightError, Reason, TargetError
-from preflight.interfaces.sudo import PasswordSource
+from preflight.interfaces.sudo import ALLOW_SUDO, INSTALL_SUDO, PasswordSource
 from preflight.interfaces.target import Become
 from preflight.targets.posix.shell import new_token
 
@@ -68,6 +68,8 @@ def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetEr
     errors = [line.removeprefix("sudo: ") for line in lines if line.startswith("sudo: ")]
     reason = (errors[:1] or lines[-1:] or ["it exited without a message"])[0]
     hint = ": add 'Defaults !requiretty' to sudoers" if "must have a tty" in reason else ""
+    if "is not in the sudoers file" in reason:
+        hint = f" {ALLOW_SUDO}"
     return TargetError(f"sudo refused to run as {user}: {reason}{hint}")
 
 
@@ -80,7 +82,8 @@ def wrong_password(user: str) -> TargetError:
 
 
 def sudo_missing(user: str) -> TargetError:
-    return TargetError(f"sudo not found: install it to become {user}", Reason.SUDO_MISSING)
+    message = f"sudo not found: install it to become {user}. {INSTALL_SUDO}"
+    return TargetError(message, Reason.SUDO_MISSING)
 
 
 def effective_become(become: Become | None, password: str, *, is_root: bool) -> Become | None:

@@ -26,6 +26,9 @@ DEFAULT_KEYS = ("id_rsa", "id_ecdsa", "id_ecdsa_sk", "id_ed25519", "id_ed25519_s
 
 _AGENT_S = 5.0  # an agent forwarded over a dead connection never answers
 _AGENT_WAITS = 20
+_FORMAT_ADVICE = (
+    "; use a private key in OpenSSH's format, not its .pub file (PuTTYgen can convert a .ppk file)"
+)
 
 Identity = asyncssh.SSHKey | bytes
 """A private key, or the public data of a key that only an agent can use."""
@@ -35,12 +38,13 @@ class Credentials(msgspec.Struct, frozen=True, kw_only=True):
     """The loaded keys, certificates and password of a login.
 
     ``agent`` is a socket path. ``encrypted_key`` is the path of a configured key that only the
-    agent can use.
+    agent can use. ``optional_files`` are the default keys, or those of ``IdentityFile``.
     """
 
     identities: list[Identity] = []
     certificates: list[asyncssh.SSHCertificate] = []
     encrypted_key: str = ""
+    optional_files: tuple[str, ...] = ()
     agent: str = ""
     all_agent_keys: bool = True
     password: str = ""
@@ -84,6 +88,7 @@ def load_credentials(config: AuthConfig) -> Credentials:
             [*config.certificate_files, *(f"{path}-cert.pub" for path in files)]
         ),
         encrypted_key=config.private_key if config.private_key and agent_path else "",
+        optional_files=() if config.private_key else files,
         agent=agent_path if all_agent_keys or identities else "",
         all_agent_keys=all_agent_keys,
         password=config.password,
@@ -109,6 +114,27 @@ def _identities(paths: Iterable[str], passphrase: str) -> list[Identity]:
     return loaded
 
 
+def unusable_keys(credentials: Credentials, passphrase: str, offered: Sequence[bytes]) -> list[str]:
+    """Give the cause and remedy for each skipped key file, unless the agent has ``offered`` it."""
+    problems: list[str] = []
+    for path in credentials.optional_files:
+        if any(public in offered for public in _public_data(path)):
+            continue
+        try:
+            _parse_key(expand_user(path).read_bytes(), passphrase)
+        except (FileNotFoundError, NotADirectoryError):
+            continue
+        except OSError as exc:
+            problems.append(f"{path} can't be read: {exc.strerror or exc}")
+        except (asyncssh.KeyImportError, asyncssh.KeyEncryptionError) as exc:
+            if "passphrase" in str(exc).lower():
+                remedy = "load it with ssh-add, or set private_key and private_key_passphrase"
+                problems.append(f"{path} is encrypted: {remedy}")
+            else:
+                problems.append(f"{path} can't be read: {exc}{_FORMAT_ADVICE}")
+    return problems
+
+
 def _public_data(path: str) -> list[bytes]:
     """Return the public data of a private key that is encrypted or held by an agent."""
     name = os.path.expanduser(path)
@@ -130,7 +156,7 @@ def _configured_key(config: AuthConfig, *, has_agent: bool) -> asyncssh.SSHKey |
         raise TargetUnreachable(f"{label}: the passphrase is wrong") from exc
     except asyncssh.KeyImportError as exc:
         if config.passphrase or "passphrase" not in str(exc).lower():
-            raise TargetUnreachable(f"{label} can't be read: {exc}") from exc
+            raise TargetUnreachable(f"{label} can't be read: {exc}{_FORMAT_ADVICE}") from exc
         if path and has_agent:
             return None
         hint = "set private_key_passphrase" + (", or use an agent" if path else "")

@@ -24,7 +24,13 @@ from preflight.system.asyncssh_adapter import (
 )
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.ssh.algorithms import algorithm_options
-from preflight.targets.ssh.auth import Credentials, LastKeyCache, key_digest, ordered_keys
+from preflight.targets.ssh.auth import (
+    Credentials,
+    LastKeyCache,
+    key_digest,
+    ordered_keys,
+    unusable_keys,
+)
 from preflight.targets.ssh.config_commands import ProxyProcess
 from preflight.targets.ssh.hostkeys import HostKeyResult
 from preflight.targets.ssh.route import Endpoint
@@ -122,6 +128,7 @@ class Client(asyncssh.SSHClient):
         self._takes_password = False
         self._host_key: HostKeyResult | None = None
         self._keys: Iterator[asyncssh.SSHKeyPair] = iter(())
+        self._public_keys: list[bytes] = []
         self._last_key: asyncssh.SSHKeyPair | None = None
 
     @property
@@ -182,7 +189,8 @@ class Client(asyncssh.SSHClient):
                 _log.debug(
                     "connecting to %s as %s with %d keys", endpoint, endpoint.username, len(keys)
                 )
-                cached = LastKeyCache(endpoint, [key.public_data for key in keys])
+                self._public_keys = [key.public_data for key in keys]
+                cached = LastKeyCache(endpoint, self._public_keys)
                 keys.sort(key=lambda key: key_digest(key.public_data) != cached.key)
                 self._keys = iter(asyncssh.load_keypairs(keys, certlist=credentials.certificates))
                 await self._handshake(slot, tunnel)
@@ -323,7 +331,7 @@ class Client(asyncssh.SSHClient):
                     )
                 return error
             case asyncssh.PermissionDenied():
-                return self._refusal(_denied_message(login))
+                return self._refusal(_denied_message(login) + self._key_advice())
             case asyncssh.DisconnectError() if "authentication failures" in exc.reason:
                 error = self._refusal(f"{_denied_message(login)}: too many attempts")
                 if login.typed_password:  # a retry would send it again
@@ -348,6 +356,15 @@ class Client(asyncssh.SSHClient):
                 return TargetUnreachable(
                     f"{self.step} with {endpoint} failed: {describe_error(exc)}"
                 )
+
+    def _key_advice(self) -> str:
+        """Return a message suffix that says how a login by key could succeed."""
+        login, passphrase = self._login, self.endpoint.auth.passphrase
+        if problems := unusable_keys(login.credentials, passphrase, self._public_keys):
+            return "".join(f"; {problem}" for problem in problems)
+        if self._takes_password or login.credentials.password or login.typed_password:
+            return ""
+        return "; check username, and add your public key to that account's authorized_keys"
 
     def _refusal(self, message: str) -> TargetUnreachable:
         login = self._login

@@ -9,6 +9,7 @@ import asyncio
 import os
 import re
 import sys
+import time
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -19,6 +20,7 @@ from preflight_tui.command.shared.terminal.live_lines import paused_live_lines
 from preflight_tui.views.run_screens.sudo_question import STORE_LOGIN, QuestionText, describe
 
 _POLL_S = 0.03
+_FIRST_KEY_S = 45  # a scheduled job may have a terminal, and one refused key must not stall it
 _ESCAPE_SEQUENCE = re.compile(rb"\x1b(\[[0-9;]*[@-~]|O.)")  # such as an arrow key
 _LAST_CHARACTER = re.compile(rb"[^\x80-\xbf]?[\x80-\xbf]*\Z")
 _ENTER, _ERASE, _ERASE_ALL, _TAB = b"\r\n", b"\x7f\x08", b"\x15", b"\t"
@@ -43,7 +45,8 @@ class TerminalPrompt:
         login = "Tab uses the login password, " if asked.offers_login else ""
         share = "Tab before typing: for all machines, " if asked.is_login else ""
         store = STORE_LOGIN if asked.is_login else ""
-        lines = asked.refusal, asked.need, store, f"Password ({login}{share}Esc declines): "
+        limit = f"No key within {_FIRST_KEY_S} seconds counts as Esc." if asked.is_login else ""
+        lines = asked.refusal, asked.need, store, limit, f"Password ({login}{share}Esc declines): "
         with paused_live_lines("Still waiting for the password: "), suppress(EOFError, OSError):
             try:
                 self.is_open = True
@@ -68,8 +71,14 @@ class TerminalPrompt:
 
 async def _read_answer(asked: QuestionText) -> SudoAnswer | None:
     typed, is_shared = b"", False
+    deadline = time.monotonic() + _FIRST_KEY_S if asked.is_login else None
     while terminal.owns_input():
-        for key in _ESCAPE_SEQUENCE.sub(b"", terminal.read_hidden()):
+        if keys := terminal.read_hidden():
+            deadline = None
+        elif deadline is not None and time.monotonic() >= deadline:
+            _write("\nNo answer: going on without the machines that need a login password.")
+            return None
+        for key in _ESCAPE_SEQUENCE.sub(b"", keys):
             if key in _DECLINE:
                 return None
             if key in _ENTER and typed:

@@ -75,6 +75,7 @@ from preflight_tui.views.rollout.waves import is_not_set_up, list_names
 from preflight_tui.views.text.clock import format_duration, time_of_day
 from preflight_tui.views.text.command_line import Invocation
 from preflight_tui.views.text.parts import Parts
+from preflight_tui.views.text.reasons import explain
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.text.wording import pluralize
 
@@ -222,17 +223,7 @@ class TextView:
                 self._write_event(event, ("UNREACHABLE", "failed"), " ", reason)
                 self._failures.append(("unreachable", f"{event.target}: ", reason))
             case PlanRefused():
-                self._explained.add(event.target)
-                for violation in event.violations:
-                    self._write_event(
-                        event,
-                        f"REFUSED {violation.task}: ",
-                        violation.message,
-                        f" ({violation.reason})",
-                    )
-                    self._failures.append(
-                        ("refused", f"{event.target}: {violation.task}: ", violation.message)
-                    )
+                self._plan_refused(event)
             case RolloutPlanned():
                 self._write_event(event, self._waves.describe())
             case WaveChanged() | TargetJudged() | RolloutChanged():
@@ -303,6 +294,16 @@ class TextView:
                 self._failures.append(failure)
             if event.verdict == "unhealthy":
                 self._unhealthy[failure] = event.target, event.reason
+
+    def _plan_refused(self, event: PlanRefused) -> None:
+        """Name each task. The remedy for a missing sudo comes once, at the end of the run."""
+        self._explained.add(event.target)
+        without_sudo = [each for each in event.violations if each.reason == Reason.SUDO_MISSING]
+        for each in event.violations:
+            brief = explain(each.reason) if each in without_sudo else each.message
+            self._write_event(event, f"REFUSED {each.task}: ", brief, f" ({each.reason})")
+            at_end = each.message if each in without_sudo[-1:] else brief
+            self._failures.append(("refused", f"{event.target}: {each.task}: ", at_end))
 
     def _task_output(self, event: TaskOutput) -> None:
         for line in event.lines:

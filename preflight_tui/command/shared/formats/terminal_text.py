@@ -15,7 +15,7 @@ from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import problem_lines, report_lines, warning_lines
-from preflight_tui.command.shared.terminal.live_lines import LiveLines, terminal_size
+from preflight_tui.command.shared.terminal.live_lines import LiveLines, after_prompt, terminal_size
 from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.results.problems import NOTICES
 from preflight_tui.views.results.script_run import OneTask, is_script
@@ -83,7 +83,11 @@ class TerminalView:
             case Diagnostic():
                 label = [("error: ", "failed")] if event.level == "error" else []
                 first = [*self._prefix(event), *label, (plain(event.summary), "")]
-                self._print([first, *([(INDENT + line, "")] for line in plain_lines(event.detail))])
+                lines = [first, *([(INDENT + line, "")] for line in plain_lines(event.detail))]
+                if event.level == "info":  # such as another machine's new host key
+                    after_prompt(lambda: self._print(lines))
+                else:
+                    self._print(lines)
             case RunFinished():
                 self.live.stop()
                 report = report_lines(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 import textwrap
 from collections.abc import Sequence
 
@@ -13,6 +14,7 @@ from preflight_tui.views.text.wording import Most, first_few, most_of
 
 INDENT = "    "
 _PIPE_WIDTH = 100  # for lists of names only
+_FINAL_COMMAND = re.compile(r"(?<=: )`[^`]+`$")
 
 
 class _Omission(str):
@@ -43,12 +45,13 @@ class Layout:
         """Whether something has been left out."""
 
     def wrap(self, text: str, style: str = "", indent: str = INDENT) -> list[Parts]:
-        """Break sanitized text between words."""
+        """Break sanitized text between words. A command at its end stays whole, for copying."""
         if not self._width or cell_width(indent + text) <= self._width:
             return [[(indent + text, style)]]
         room = max(20, self._width - len(indent))
+        text = _FINAL_COMMAND.sub(lambda command: command[0].replace(" ", "\0"), text)
         lines = textwrap.wrap(text, room, break_long_words=False, break_on_hyphens=False)
-        return [[(indent + line, style)] for line in lines]
+        return [[(indent + line.replace("\0", " "), style)] for line in lines]
 
     def rows(self, lines: Sequence[Parts]) -> int:
         """Count the rows that lines take on the terminal, which breaks the long ones."""

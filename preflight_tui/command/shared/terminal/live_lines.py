@@ -34,6 +34,7 @@ _STDOUT = 1
 
 _shown: set[LiveLines] = set()
 _screen = threading.Lock()  # held while a frame is drawn, or a prompt waits
+_held_notices: list[list[Callable[[], None]]] = []  # a list for each open prompt
 
 
 @contextmanager
@@ -56,11 +57,23 @@ def paused_live_lines(reminder: str) -> Generator[None]:
     for lines in paused:
         lines.reminder = reminder
         lines.erase()
+    _held_notices.append([])
     try:
         yield
     finally:
         for lines in paused:
             lines.reminder = ""
+        for show in _held_notices.pop():
+            with suppress(OSError):  # the terminal may have hung up
+                show()
+
+
+def after_prompt(show: Callable[[], None]) -> None:
+    """Show a notice now or, if a prompt waits, as soon as that has ended."""
+    if _held_notices:
+        _held_notices[-1].append(show)
+    else:
+        show()
 
 
 def terminal_size() -> tuple[int, int]:
