@@ -69,7 +69,9 @@ def test_the_wording_does_not_decide_what_is_a_script(facts, expected):
 
 def test_an_installed_script_shows_only_the_users_values():
     source = Path(builtin_actions.__file__).with_name("linux-browser") / "browser.sh"
-    template = jinja2.Template(source.read_text(), comment_start_string="{##")
+    environment = jinja2.Environment(comment_start_string="{##")
+    environment.filters |= {"quote": str, "to_json": str}
+    template = environment.from_string(source.read_text())
     old, new = (template.render(url=url) for url in ("old", "new"))
     path = "/etc/preflight/browser.sh"
     change = describe_file(Change(path=path, before=old, after=new))
