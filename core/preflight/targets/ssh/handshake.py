@@ -445,7 +445,7 @@ def _denied_message(login: Login) -> str:
     tried = [f"{count} key{'' if count == 1 else 's'}"] if count else []
     tried += ["the agent"] if credentials.agent else []
     tried += ["the password"] if credentials.password or login.typed_password else []
-    offered = ", ".join(tried) or "nothing: no private_key, password, agent or default key"
+    offered = ", ".join(tried) or "nothing: no private_key, password, agent or usable default key"
     offered += password_hint(credentials.password)
     return f"authentication as {endpoint.username} refused by {endpoint}; offered: {offered}"
 

@@ -45,7 +45,9 @@ class TerminalPrompt:
         login = "Tab uses the login password, " if asked.offers_login else ""
         share = "Tab before typing: for all machines, " if asked.is_login else ""
         store = STORE_LOGIN if asked.is_login else ""
-        limit = f"No key within {_FIRST_KEY_S} seconds counts as Esc." if asked.is_login else ""
+        limit = (
+            f"Typing nothing for {_FIRST_KEY_S} seconds counts as Esc." if asked.is_login else ""
+        )
         lines = asked.refusal, asked.need, store, limit, f"Password ({login}{share}Esc declines): "
         with paused_live_lines("Still waiting for the password: "), suppress(EOFError, OSError):
             try:
