@@ -43,6 +43,7 @@ EXCLUDED = {
     r"preflight (\w+ exhibits.yml.*|\w+ -t minerals .*)": "see vm/test_app.py",
     r"preflight fetch -t all 'C:.*": "needs a Windows PC; see fetch/test_fetch.py",
     r"preflight exec .* journalctl .*": "needs systemd",
+    r"PYTHONPATH=.* uv run .*": "needs a package registry; see plugins/test_testing_recipe.py",
     r"uv run pytest": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
     r"uv tool install --python .*": "is for a Mac, and downloads a Python",

@@ -25,14 +25,32 @@ FAULTS = {
 }
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_films_stay_until_the_cms_recovers(tmp_path, fault):
-    path, answer, error = FAULTS[fault]
+def project_with_plugin(tmp_path):
     site = Site(tmp_path)
     install_plugin(tmp_path)
     # Take urllib3 from the tests' Python, which saves the installation.
     site.write(PLUGIN, re.sub(r"(?s)# /// script.*?# ///\n", "", site.read(PLUGIN)))
     site.edit(PLUGIN, "/usr/bin/env python3", sys.executable)
+    return site
+
+
+def test_svg_is_no_error_page(tmp_path):
+    site = project_with_plugin(tmp_path)
+    with serve_cms(tmp_path / "cms") as cms:
+        cms.answers[LIST] = ("application/json", b'{"version": 42, "films": ["logo.svg"]}')
+        cms.answers["/42/logo.svg"] = ("image/svg+xml", b"<svg/>")
+        site.playbook(
+            {"module": "cms", "params": {"dest": str(tmp_path / "player")}},
+            plugins={"cms": {"config": {"url": cms.url, "token": TOKEN}}},
+        )
+        site.apply()
+    assert site.read("player/logo.svg") == "<svg/>"
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_films_stay_until_the_cms_recovers(tmp_path, fault):
+    path, answer, error = FAULTS[fault]
+    site = project_with_plugin(tmp_path)
     films = read_tree(publish(tmp_path / "cms", films=2, megabytes=1))
     player = write_tree(tmp_path / "player", {"old.mp4": b"old"})
     with serve_cms(tmp_path / "cms") as cms:
