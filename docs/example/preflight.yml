@@ -14,6 +14,7 @@ warnings:
   private_source: error
   rollout_stopped: error
   secret_as_text: error
+  unquoted_secret: error
   vars_file_ignored: error
   # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.
   older_version: error

@@ -105,8 +105,9 @@ async def test_reason_is_the_message_of_the_last_classic_error_record(bench):
         ({"script": "1\nwhile [ x"}, r"^Missing .*; see line 2$"),
         ({"script": "try { throw 'handled' } catch {}; exit 3"}, r"^the script .* code 3$"),
         ({"script": "1/0; [Console]::Error.Write('later'); exit 3"}, r"^later \(.* code 3\)$"),
+        ({"script": "1\n1/0\nexit 67"}, r"67\); it continued after that error in line 2$"),
     ],
-    ids=["throw", "args", "check", "syntax", "handled", "superseded"],
+    ids=["throw", "args", "check", "syntax", "handled", "superseded", "harmless"],
 )
 async def test_message_and_line_come_from_the_record(bench, params, error):
     run = bench.check if "check_script" in params else bench.apply

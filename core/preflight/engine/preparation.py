@@ -88,6 +88,7 @@ from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
 from preflight.validation.template_files import TemplateFiles, template_files
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
+from preflight.validation.unquoted_secrets import unquoted_secrets
 from preflight.validation.variables import (
     ansible_vars_in_roles,
     guarded_ansible_vars,
@@ -278,6 +279,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             warnings += unknown_groups(self.playbook, self.project, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
+        warnings += unquoted_secrets(self.plans, self.vault.names, self.playbook)
         warnings += copied_templates(self.playbook, self.plans)
         warnings += unexpanded_paths(self.plans)
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit

@@ -89,6 +89,8 @@ class Builtin(NamedTuple):
     """Picks the unrendered params that such a review may show in place of the diff."""
     commands: tuple[str, ...] = ()
     """The params that hold a command which it runs beside its change, for a review to show."""
+    scripts: tuple[str, ...] = ()
+    """The params that a shell reads as code, for the warning about unquoted secrets."""
     ansible: Mapping[str, str] = {}
     """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
     param_hints: Mapping[str, str] = {}

@@ -10,8 +10,8 @@
 
 The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
 not needed. If the script runs programs, such as an `.exe`, the task fails if the last of them
-fails. To ignore that program's exit code, end the script with `exit 0`. If it fails with a
-PowerShell error, the task reports its message and line.
+fails. To ignore that program's exit code, end the script with `exit 0`. A failed task
+reports the last PowerShell error and its line, even a harmless one.
 
 PowerShell treats whatever `{{ value }}` inserts as code. To keep the value as plain text, write
 `{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
@@ -325,6 +325,8 @@ def _expect_success(
         cause, line = last_error(result, ctx.mask)
         ended = f"{name} ended with exit code {result.exit_code}"
         hint = f"see line {line}" if line and not is_builtin_action(ctx.folder) else ""
+        if hint and result.exit_code != 1:  # an error that stops a script always gives 1
+            hint = f"it continued after that error in line {line}"
         raise command_error(ended, result, excerpt(cause, MAX_MESSAGE_CHARS), hint)
 
 
@@ -376,6 +378,7 @@ BUILTIN = Builtin(
         lambda args: bool(_REQUIRES_ADMINISTRATOR.search(str(args.get("script")))),
     ),
     lint=partial(lint_command, guard="check_script"),
+    scripts=("script", "check_script"),
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",

@@ -492,6 +492,7 @@ BUILTIN = Builtin(
     effects=_effects,
     intent=_intent,
     lint=_lint,
+    scripts=("script",),
     ansible={
         "command": "{cmd: ldconfig, args: [-v]}",
         "shell raw script": "{script: 'ls /srv | wc -l'}",

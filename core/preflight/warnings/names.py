@@ -54,6 +54,7 @@ class Warn(StrEnum):
     READABLE_SECRET = auto()
     SECRET_AS_TEXT = auto()
     SECRET_UNREADABLE = auto()
+    UNQUOTED_SECRET = auto()
     WRONG_RECIPIENTS = auto()
 
     # Runs

@@ -1,0 +1,106 @@
+"""Warn about a secret that a template puts into a script without ``quote``.
+
+Nothing is decrypted, and no script is parsed. Templates are rendered with a stand-in for every
+secret, which so passes through variables, inputs and loops as in a run. The stand-in has an
+apostrophe, which ``quote`` escapes for either shell. If it comes out intact, it was not quoted.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from itertools import islice
+
+from preflight.modules import BUILTINS
+from preflight.parsing.nested import TextJoiner, texts_in
+from preflight.plan.offline import OfflineRenderer
+from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import Playbook, TaskSpec
+from preflight.project.playbook.task_texts import TaskTexts
+from preflight.secrets.usage import UsageScanner
+from preflight.templating.scope import Scope
+from preflight.warnings import NamedWarning, Warn
+
+_STAND_IN = "zq'xj"
+_MAX_ITEMS = 1000
+_PLACEHOLDER = re.compile(r"""\{\{(?:'[^']*'|"[^"]*"|[^'"])*?\}\}""")
+_MESSAGE = (
+    "gets a secret without quote, so the shell may cut it or print a part: "
+    'pass it under env:, and read it as "$NAME", or $env:NAME in PowerShell'
+)
+
+
+def unquoted_secrets(
+    plans: Iterable[TargetPlan], entries: Collection[str], playbook: Playbook
+) -> Iterator[NamedWarning]:
+    """Yield one warning for each script that gets an unquoted secret on any target."""
+    remaining = [
+        (task, param)
+        for task in playbook.tasks
+        if task.module in BUILTINS
+        for param in BUILTINS[task.module].scripts
+        if "{{" in str(task.params.get(param))
+    ]
+    if not entries or not remaining:
+        return
+    texts, joiner = TaskTexts(playbook), TextJoiner()
+    for plan in plans:
+        scanner = UsageScanner(plan, entries, texts, joiner)
+        finder = _Finder(plan, texts)
+        for task, param in list(remaining):
+            if task.key in plan.skipped_by_tag or not scanner.may_use_secret(task):
+                continue
+            if finder.has_unquoted_secret(task, str(task.params[param])):
+                remaining.remove((task, param))
+                yield task.warning(Warn.UNQUOTED_SECRET.saying(f"the {param} {_MESSAGE}"))
+
+
+class _Finder:
+    """Renders one target's scripts with the stand-in."""
+
+    def __init__(self, plan: TargetPlan, texts: TaskTexts) -> None:
+        self._variables = texts.with_role_values(plan.vars)
+        self._renderer = OfflineRenderer(
+            plan.vars, plan.host.names(), find_secret=lambda _name: _STAND_IN
+        )
+
+    def has_unquoted_secret(self, task: TaskSpec, script: str) -> bool:
+        items = self._renderer.for_each(task).value
+        for scope in islice(self._renderer.item_scopes(task, items), _MAX_ITEMS):
+            runs = self._renderer.runs(task, scope)
+            if (runs.value or not runs.is_known) and self._in_script(task, script, scope):
+                return True
+        return False
+
+    def _in_script(self, task: TaskSpec, script: str, scope: Scope) -> bool:
+        whole = self._renderer.value(script, scope)
+        if whole.error:  # one placeholder, such as a registered result, must not hide the others
+            parts = _PLACEHOLDER.findall(script)
+            return any(self._in_placeholder(task, part, scope) for part in parts)
+        is_secret_script = str(whole.value).strip() == _STAND_IN  # which is meant as code
+        return _has_stand_in(whole.value) and not is_secret_script
+
+    def _in_placeholder(self, task: TaskSpec, placeholder: str, scope: Scope) -> bool:
+        rendered = self._renderer.value(placeholder, scope)
+        if not (rendered.error and rendered.secrets):
+            return _has_stand_in(rendered.value)
+        # A filter such as from_json rejects the stand-in, so any quote on the way has to count.
+        definitions: list[Mapping[str, object]] = [self._variables]
+        for action in task.actions:
+            definitions += [action.inputs.given, action.inputs.defaults]
+        return "quote" not in _reachable_words(placeholder, definitions)
+
+
+def _has_stand_in(value: object) -> bool:
+    return any(_STAND_IN in text.lower() for text in texts_in(value))
+
+
+def _reachable_words(template: str, definitions: list[Mapping[str, object]]) -> set[str]:
+    """Return the words in a template, and in the variables that it names at any depth."""
+    words: set[str] = set()
+    pending = [template]
+    while pending:
+        for word in set(re.findall(r"\w+", pending.pop())) - words:
+            words.add(word)
+            pending += texts_in([variables.get(word) for variables in definitions])
+    return words
