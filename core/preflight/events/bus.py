@@ -5,8 +5,7 @@ from __future__ import annotations
 import time
 from collections import deque
 from collections.abc import Callable, Hashable, Sequence
-from functools import cache
-from typing import Literal, TypeAlias, TypeVar, cast, get_origin
+from typing import Literal, TypeAlias, TypeVar, cast
 
 import msgspec
 
@@ -25,13 +24,11 @@ from preflight.events.masking import MASK, Secrets, StreamMasker
 from preflight.events.masking.anchors import ANCHOR_CHARS
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.events.masking.wrapping import PADDING
-from preflight.events.types import EventWithFacts, SideKind, timestamp
+from preflight.events.own_facts import free_text_fields
+from preflight.events.types import EventWithFacts, RolloutChanged, timestamp
 from preflight.events.warning_gate import WarningGate
 from preflight.system.clocks import monotonic_s
-
-_IDENTIFIERS = frozenset(
-    {"seq", "code", "ts", "run_id", "target", "targets", "task", "key", "verdict", "lost_commands"}
-)
+from preflight.warnings import Warn
 
 Sink = Callable[[Event], None]
 MoreOutput: TypeAlias = Literal["soon", "later", "no"]
@@ -171,6 +168,11 @@ class Bus:
             return msgspec.structs.replace(
                 event, lines=list(self._streams.mask(event.lines, *stream_key))
             )
+        if isinstance(event, RolloutChanged) and event.advice:
+            cause = self.mask(event.reason.removesuffix(event.advice))
+            return msgspec.structs.replace(self._mask_struct(event), reason=cause + event.advice)
+        if isinstance(event, Diagnostic) and event.code == Warn.BROKEN_TARGET_ABSENT:
+            return event  # it quotes only names of machines, and offers a flag with them
         if isinstance(event, TaskFinished):
             self._streams.forget((event.target, event.task))
         return self._mask_struct(event)
@@ -189,7 +191,7 @@ class Bus:
 
     def _mask_struct(self, struct: S) -> S:
         changed: dict[str, object] = {}
-        for name in _maskable_fields(type(struct)):
+        for name in free_text_fields(type(struct)):
             value = getattr(struct, name)
             if value:
                 changed[name] = self._mask_value(value)
@@ -226,19 +228,3 @@ def _with_texts(lines: Sequence[Line], stream: Stream, texts: Sequence[str]) -> 
 
 def _streams(lines: Sequence[Line]) -> set[Stream]:
     return {line.stream for line in lines}
-
-
-@cache
-def _maskable_fields(kind: type[msgspec.Struct]) -> tuple[str, ...]:
-    """Return the names of the fields that may contain free text.
-
-    Literals and identifiers are never masked. Otherwise, a password equal to a target's name would
-    detach that target's events from it.
-    """
-    return tuple(
-        field.name
-        for field in msgspec.structs.fields(kind)
-        if get_origin(field.type) is not Literal
-        and field.type not in (int, float, bool, SideKind)
-        and field.name not in _IDENTIFIERS
-    )

@@ -701,6 +701,7 @@ class RolloutChanged(Event, frozen=True, kw_only=True, tag="rollout_changed"):
 
     ``needs_apply`` means that a retry would leave finished targets with outdated content.
     ``waits_for`` names the absent machines that should have gone first.
+    ``advice`` repeats the end of ``reason`` if that offers a flag. It is not masked.
     """
 
     state: RolloutState
@@ -709,6 +710,7 @@ class RolloutChanged(Event, frozen=True, kw_only=True, tag="rollout_changed"):
     by_operator: bool = False
     needs_apply: bool = False
     waits_for: list[str] = []
+    advice: str = ""
 
 
 class RunStarted(Event, frozen=True, kw_only=True, tag="run_started"):

@@ -414,6 +414,7 @@ class Rollout:
             by_operator=by_operator,
             needs_apply=needs_apply,
             waits_for=sorted(waits_for),
+            advice=self._judge.advice_in(reason),
         )
         self._emit(self.halt)
         for member in self._members.having(State.OFFLINE):

@@ -34,6 +34,7 @@ class Judge:
         self._members = members
         self._announce = announce
         self._leave_out = Advice.LEAVE_OUT_OF_REVIEW if is_reviewed else Advice.LEAVE_OUT_OF_APPLY
+        self._last_advice = ""
         self._accepted: set[Member] = set()  # the operator has vouched for their unknown health
         self._unfinished: set[Member] = set()  # leaving them out would leave them half changed
 
@@ -126,9 +127,14 @@ class Judge:
         remedy = f"bring {names} online" if len(statuses) == len(absent) else f"select {names} too"
         return f"{remedy}, or {self._leaving_out(absent)}"
 
+    def advice_in(self, reason: str) -> str:
+        """Return the end of a ``reason`` just given, if it says how to leave machines out."""
+        return self._last_advice if reason.endswith(self._last_advice) else ""
+
     def _leaving_out(self, names: Iterable[str]) -> str:
         selector = shlex.quote(",".join(sorted(f"!{name}" for name in names)))
-        return self._leave_out.format(selector=selector)
+        self._last_advice = self._leave_out.format(selector=selector)
+        return self._last_advice
 
     def _way_around(self, members: Collection[Member]) -> str:
         if self._unfinished.intersection(members) or not self._members.count(*WAITING, *IN_ROUND):

@@ -21,6 +21,7 @@ from preflight.events import (
     TargetReady,
     TaskFinished,
     TaskOutput,
+    TaskStarted,
     decode,
     encode,
 )
@@ -194,17 +195,9 @@ def test_values_of_maps_are_masked() -> None:
     bus = Bus()
     bus.hide("hunter2")
     events = collecting(bus)
-    bus.emit(
-        RunStarted(
-            mode="apply",
-            playbook="",
-            path="",
-            targets=[],
-            version="",
-            plugin_digests={"name": "x hunter2"},
-        )
-    )
-    assert events[0].plugin_digests == {"name": f"x {MASK}"}
+    params = {"name": "x hunter2"}
+    bus.emit(TaskStarted(name="", module="", index=0, phase="check", params=params))
+    assert events[0].params == {"name": f"x {MASK}"}
 
 
 def test_a_secret_that_continues_in_the_same_stream_is_masked() -> None:
