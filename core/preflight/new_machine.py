@@ -119,19 +119,22 @@ def _unused_name(project: Project, wanted: str) -> str:
     return name
 
 
-def add(folder: Path, machine: NewMachine, ask: Ask, *, identity: str = "") -> None:
+def add(folder: Path, machine: NewMachine, ask: Ask, *, identity: str = "") -> str:
     """Add the machine and any new groups. A plain password goes into a new secret.
 
-    ``identity`` becomes the key of a project that has none. Raises :class:`PreflightError` or
-    ``OSError``.
+    ``identity`` becomes the key of a project that has none. Returns a warning about the secret,
+    which may be empty. Raises :class:`PreflightError` or ``OSError``.
     """
+    warning = ""
     if machine.has_plain_password:
         name = secret_name(find_project(folder), preview(folder, machine))
         store = SecretStore(folder, ask, _given_identity())
         store.add(name, machine.password.encode(), identity=identity)
+        warning = store.lockout_warning(name)
         machine = msgspec.structs.replace(machine, password=REFERENCE + name)
     with file_lock(folder):
         replace_file(folder / CONFIG_NAME, _edited(folder, machine)[0], mode=0o644)
+    return warning
 
 
 def login_passwords(folder: Path) -> dict[str, str]:
@@ -139,11 +142,14 @@ def login_passwords(folder: Path) -> dict[str, str]:
     return {host.name: host.password for host in find_project(folder).hosts}
 
 
-def encrypt_sudo_password(folder: Path, password: str, ask: Ask, *, identity: str = "") -> str:
-    """Put a password into a new secret, and return ``secret:NAME``. Raises as :func:`add` does."""
+def encrypt_sudo_password(
+    folder: Path, password: str, ask: Ask, *, identity: str = ""
+) -> tuple[str, str]:
+    """Put a password into a new secret. Return ``secret:NAME``, and a warning like :func:`add`."""
     name = _unused_name(find_project(folder), "sudo")
-    SecretStore(folder, ask, _given_identity()).add(name, password.encode(), identity=identity)
-    return REFERENCE + name
+    store = SecretStore(folder, ask, _given_identity())
+    store.add(name, password.encode(), identity=identity)
+    return REFERENCE + name, store.lockout_warning(name)
 
 
 def set_sudo_password(folder: Path, names: Sequence[str], reference: str) -> list[str]:

@@ -17,7 +17,7 @@ from typing import TypeAlias
 import pyrage
 from msgspec.structs import replace
 
-from preflight.errors import ConfigError, Problem
+from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.parsing.text_file import decode, encode_as
 from preflight.project.inventory.loader import find_project
 from preflight.project.root import CONFIG_NAME
@@ -26,12 +26,15 @@ from preflight.secrets import former
 from preflight.secrets.config_editor import set_value
 from preflight.secrets.identities import is_key, public_keys
 from preflight.secrets.prompts import Ask
+from preflight.secrets.recipient_lists import format_list, list_path
 from preflight.secrets.vault import MAX_BYTES, Vault, pop_identity_variable
 from preflight.system.atomic import atomic_write
+from preflight.system.listing import first_few
 from preflight.system.locks import file_lock
 from preflight.system.paths import resolve_path
 
 _FOLDER = "secrets"
+_MAX_NAMES = 5
 
 _Recipient: TypeAlias = (
     pyrage.x25519.Recipient | pyrage.ssh.Recipient | pyrage.tag.Recipient | pyrage.tagpq.Recipient
@@ -86,7 +89,7 @@ class SecretStore:
                 _check_not_empty(name, data)
             file = entry.file if entry is not None else self._unused_file(name)
             path = resolve_path(self.folder, file)
-            self._replace_value(path, data, encrypt(data, new_recipients))
+            self._replace_value(path, data, encrypt(data, new_recipients), new_recipients)
             changes: dict[tuple[str, ...], object] = {("recipients",): new_recipients}
             if default_identity:
                 changes = {("identity",): default_identity, **changes}
@@ -94,6 +97,33 @@ class SecretStore:
                 changes["entries", name] = {"file": file}
             self._update_config(changes)
         return path
+
+    def lockout_warning(self, name: str, identity: str = "") -> str:
+        """Return a warning if the caller cannot read the secret just added, or the other ones.
+
+        Encrypting needs no passphrase, so a key that has one is not tried.
+        """
+        config = find_project(self.folder).secrets
+        vault = self._vault(replace(config, identity=identity or config.identity)).without_prompts()
+        try:
+            keys = vault.keys()
+        except ConfigError:  # it asked for the passphrase
+            return ""
+        except PreflightError as exc:
+            return f"you cannot decrypt {name!r} on this computer: {exc}"
+        stored = [each for each in vault.entries if os.path.isfile(vault.path(each))]
+        closed = [each for each in stored if vault.try_read(vault.path(each)) is None]
+        if not closed:
+            return ""
+        if name in closed:
+            own = ", ".join(public_keys(keys, vault.keys_text))
+            remedy = f"add {own} to secrets.recipients in {CONFIG_NAME}, and encrypt it again"
+            return f"your key cannot decrypt {name!r}: {remedy}"
+        others = first_few([repr(each) for each in closed], _MAX_NAMES)
+        return (
+            f"your key decrypts {name!r}, but not {others}: list everyone's key in "
+            "secrets.recipients, then run preflight secret rekey NAME with a key that decrypts NAME"
+        )
 
     def change(self, name: str, data: bytes, original: bytes) -> str:
         """Replace a secret's value, and return the name under which it was saved.
@@ -104,36 +134,40 @@ class SecretStore:
         _check_size(name, data)
         _check_not_empty(name, data)
         with self._locked() as config:
-            encrypted = self._encrypt_for_project(name, data, config)
+            encrypted, recipients = self._encrypt_for_project(name, data, config)
             entries = config.entries or {}
             if (
                 entries.get(name) == self.vault.entries[name]
                 and self.vault.try_read(self.vault.path(name)) == original
             ):
-                self._replace_value(self.vault.path(name), data, encrypted)
+                self._replace_value(self.vault.path(name), data, encrypted, recipients)
                 return name
             number = 2
             while f"{name}-{number}" in entries:
                 number += 1
             new_name = f"{name}-{number}"
             file = self._unused_file(new_name)
-            replace_file(self.folder / file, encrypted)
+            _write_secret(self.folder / file, encrypted, recipients)
             self._update_config({("entries", new_name): {"file": file}})
             return new_name
 
-    def _replace_value(self, path: Path, value: bytes, encrypted: bytes) -> None:
+    def _replace_value(
+        self, path: Path, value: bytes, encrypted: bytes, recipients: Sequence[str]
+    ) -> None:
         """Write a secret's file. If it held another value, keep that for masking."""
         if path.is_file() and self.vault.without_prompts().try_read(path) != value:
             former.keep_copy(path, self.folder / former.SHARED)
-        replace_file(path, encrypted)
+        _write_secret(path, encrypted, recipients)
 
     def check_writable(self, name: str) -> None:
         """Raise now if :meth:`change` would fail, so that no edit is lost."""
         self._encrypt_for_project(name, b"", find_project(self.folder).secrets)
 
-    def _encrypt_for_project(self, name: str, data: bytes, config: SecretsConfig) -> bytes:
+    def _encrypt_for_project(
+        self, name: str, data: bytes, config: SecretsConfig
+    ) -> tuple[bytes, list[str]]:
         recipients = config.recipients or self._own_recipients(config)
-        return _encrypt_readable({name: data}, recipients, self.vault)[name]
+        return _encrypt_readable({name: data}, recipients, self.vault)[name], recipients
 
     def rekey(
         self, names: Sequence[str], *, recipients: Sequence[str] = (), identity: str = ""
@@ -163,10 +197,10 @@ class SecretStore:
             if identity:  # the old key must work until preflight.yml names the new one
                 both = [*new_recipients, *public_keys(old_keys, self.vault.keys_text)]
                 for name, data in _encrypt_readable(plaintexts, both, self.vault).items():
-                    replace_file(self.vault.path(name), data)
+                    _write_secret(self.vault.path(name), data, both)
                 self._update_config({("identity",): identity, ("recipients",): new_recipients})
             for name, data in encrypted.items():
-                replace_file(self.vault.path(name), data)
+                _write_secret(self.vault.path(name), data, new_recipients)
             if not identity:
                 self._update_config({("recipients",): new_recipients})
             self._rekey_local_copies(new_vault)
@@ -240,6 +274,12 @@ def _encrypt_readable(
             own = ", ".join(public_keys(vault.keys(), vault.keys_text))
             raise ConfigError(f"you would lose access to {name!r}: add {own} to the recipients")
     return encrypted
+
+
+def _write_secret(path: Path, encrypted: bytes, recipients: Sequence[str]) -> None:
+    # The list goes last: after an interrupted rekey, an old secret must still have its own list.
+    replace_file(path, encrypted)
+    replace_file(list_path(path), format_list(encrypted, recipients), mode=0o644)
 
 
 def replace_file(path: Path, data: bytes, *, mode: int = 0o600) -> None:

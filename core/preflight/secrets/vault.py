@@ -227,6 +227,19 @@ class Vault:
             return bool(self._identity)
         return is_key(own) or os.path.lexists(resolve_path(self.folder, own))
 
+    def reread_key(self) -> str:
+        """Return the text of the key file, or nothing if it is missing, damaged or locked."""
+        if self._identity:
+            path = expand_user(self._identity)
+        else:
+            path = resolve_path(self.folder, self._config.identity or DEFAULT_IDENTITY)
+        if not os.path.isfile(path):  # a pipe can be read only once
+            return ""
+        try:
+            return read_keys(path, no_prompt)[1]
+        except (ConfigError, PreflightError):
+            return ""
+
     def keys(self) -> list[Key]:
         """Return the user's private keys, prompting for a passphrase only the first time."""
         if self._keys is None:

@@ -14,6 +14,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, Playbook, TaskSpec
 from preflight.project.root import CONFIG_NAME
 from preflight.secrets.identities import normalize_age
+from preflight.secrets.recipient_lists import has_other_recipients
 from preflight.secrets.usage import used_names
 from preflight.secrets.vault import Vault
 from preflight.templating.scope import REFERENCE
@@ -144,9 +145,9 @@ def invalid_recipients(vault: Vault) -> list[NamedWarning]:
 
 
 def recipient_mismatches(vault: Vault) -> Iterator[NamedWarning]:
-    """Report secrets whose number of recipients differs from the project's.
+    """Report secrets whose recipients differ from the project's.
 
-    This happens after a Git merge: a secret created on a branch has that branch's recipients.
+    If a secret has no current list of its recipients, only their number is known.
     """
     expected = len(set(vault.recipients))
     if not expected:
@@ -158,11 +159,16 @@ def recipient_mismatches(vault: Vault) -> Iterator[NamedWarning]:
             continue  # reported when it is decrypted
         if count != expected:
             keys = "1 key" if count == 1 else f"{count} keys"
-            message = f"the secret {name!r} is encrypted for {keys}, but the project lists"
-            hint = f"{expected}: run preflight secret rekey {name}"
-            yield Warn.WRONG_RECIPIENTS.about(
-                Problem(f"{message} {hint}", file=str(vault.folder / CONFIG_NAME))
-            )
+            audience = f"{keys}, but the project lists {expected}"
+        elif has_other_recipients(vault.path(name), vault.recipients):
+            audience = "other keys than the project lists"
+        else:
+            continue
+        message = f"the secret {name!r} is encrypted for {audience}"
+        hint = f"run preflight secret rekey {name}"
+        yield Warn.WRONG_RECIPIENTS.about(
+            Problem(f"{message}: {hint}", file=str(vault.folder / CONFIG_NAME))
+        )
 
 
 def _count_recipients(data: bytes) -> int:

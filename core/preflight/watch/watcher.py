@@ -166,6 +166,7 @@ class Watcher:
             if project_folder(path.absolute()) != self._folder:
                 raise ConfigError(f"{path} is in another project: give each its own watcher")
         self._identity = pop_identity_variable()
+        self._last_key = ""
         self._ask = ask
         self._setup = self._load()
         self._is_fresh = True
@@ -187,6 +188,9 @@ class Watcher:
             for name, destination in project.watch.alerts.items()
         }
         vault = Vault(project.secrets, project.folder, ask=self._ask, identity=self._identity)
+        if self._last_key:  # nobody may be there to enter a passphrase again
+            key = vault.reread_key() or self._last_key
+            vault = Vault(project.secrets, project.folder, ask=self._ask, identity=key)
         secrets = Secrets()
         vault.mask_with(secrets.add)
         config, destinations = project.watch, dict[str, Destination]()
@@ -324,7 +328,7 @@ class Watcher:
         if self._is_fresh:
             self._is_fresh = False
             return
-        self._identity = self._setup.vault.keys_text or self._identity  # ask for a passphrase once
+        self._last_key = self._setup.vault.keys_text or self._last_key
         try:
             self._setup = self._load()
         except ConfigError as exc:

@@ -54,6 +54,8 @@ def run(args: Namespace) -> int:
         args.name, value, recipients=public_keys, identity=own_key, allow_empty=args.allow_empty
     )
     print_line(f"{args.name} is in {path}; reference it in playbooks as secret:{args.name}")
+    if warning := store.lockout_warning(args.name, own_key):
+        print_error(f"warning: {warning}")
     return 0
 
 

@@ -129,7 +129,9 @@ class SudoStore:
             identity = "" if new_machine.can_encrypt(find_project(folder)) else DEFAULT_IDENTITY
             if identity and (created := await ensure_identity(self._run_command)):
                 self._news.append(created)
-            self._references[folder, password] = await asyncio.to_thread(
+            self._references[folder, password], warning = await asyncio.to_thread(
                 new_machine.encrypt_sudo_password, folder, password, no_prompt, identity=identity
             )
+            if warning:
+                self._news.append(f"Warning: {one_line(warning)}")
         return self._references[folder, password]

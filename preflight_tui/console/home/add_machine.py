@@ -188,7 +188,9 @@ class _Dialogs:
             machine, needs_key = structs.replace(machine, password=""), False
         created = await ensure_identity(home.jobs.run_command) if needs_key else ""
         identity = DEFAULT_IDENTITY if needs_key else ""
-        await asyncio.to_thread(new_machine.add, home.folder, machine, self._ask, identity=identity)
+        warning = await asyncio.to_thread(
+            new_machine.add, home.folder, machine, self._ask, identity=identity
+        )
         if report.info is not None:
             contacts = LastSeenRecorder(home.folder, {host.name: host.endpoint})
             contacts.record_success(host.name, report.info, report.mac)
@@ -199,6 +201,8 @@ class _Dialogs:
         home.go("targets", host.name)
         check = key_hint(self._app, "home.check", "to see what would change.")
         notes: list[Parts] = [[(line, "")] for line in plain_lines(created.strip())]
+        if warning:
+            notes += [[(line, "warning")] for line in plain_lines(f"Warning: {warning}")]
         self._app.toast([(f"Added {name}. Press ", ""), check], *notes)
 
 
