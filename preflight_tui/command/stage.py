@@ -26,6 +26,7 @@ from preflight.bundles.windows_runtime import (
 )
 from preflight.bundles.zipapp import ENGINE_NAME, PYTHON_VERSION, Libraries, write_engine
 from preflight.engine.bundle_preparation import source_params
+from preflight.engine.config_paths import with_config_paths
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import gather_facts
 from preflight.errors import ConfigError, PreflightError, Problem
@@ -242,11 +243,17 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
             interrupt_on_termination()  # the event loop has reset the signal handlers
         return staged[key]
 
+    def warn_of_config(name: str) -> None:
+        problem = f"plugin {name} does not start here, so files in its config may not be bundled"
+        warn(Warn.BUNDLE_INCOMPLETE.saying(f"{problem}: name them in its params"))
+
+    asked = with_config_paths(prepared, warn_of_config).discovery.plugins
     return StageConfig(
         playbook=prepared.playbook,
         project=replace(prepared.project, warning_levels=dict(prepared.warning_policy.levels)),
         sources=source_params(modules, prepared.discovery.names),
         plugins={plugin.name: partial(stage_once, plugin) for plugin in plugins},
+        config_paths={plugin.name: plugin.config_paths for plugin in asked},
         vault=prepared.vault,
         plaintext_secrets=args.plaintext_secrets,
         sign=partial(sign, key=args.sign) if args.sign else None,

@@ -87,9 +87,11 @@ class Dependencies:
         start: Path,
         plugin_folder: Path,
         configs: Mapping[str, Mapping[str, object]] | None = None,
+        config_paths: Mapping[str, Collection[str]] | None = None,
     ) -> None:
         self._sources = sources
         self._configs = configs or {}
+        self._config_paths = config_paths or {}  # the declared keys, by plugin
         self.files: set[Path] = set()
         self.external: dict[str, Path] = {}
         self.folders: dict[Path, set[str]] = {}  # the names to bundle, if not the whole folder
@@ -176,7 +178,8 @@ class Dependencies:
     def _add_plugin_files(self, task: TaskSpec, scope: Scope) -> None:
         """Add what the task's params name, and the sources in the plugin's config."""
         folders, config_folders = task.folders(self._playbook), playbook_folders(self._playbook)
-        config = self._named_texts(task, self._configs.get(task.module, {}), scope, config_folders)
+        written = self._configs.get(task.module, {})
+        config = self._named_texts(task, written, scope, config_folders)
         call = PluginCall(
             params=list(self._named_texts(task, task.params, scope, folders)),
             config=[text for text in config if any(map(SOURCE_PARAM.search, text.keys))],
@@ -185,6 +188,9 @@ class Dependencies:
         self.plugin_calls.setdefault(task.module, []).append(call)
         for text in call.texts:
             self._add_plugin_file(task, text)
+        declared = {key: written.get(key) for key in self._config_paths.get(task.module, ())}
+        for text in self._named_texts(task, declared, scope.root, config_folders):
+            self._add_plugin_file(task, text, is_declared=True)
 
     def _named_texts(
         self, task: TaskSpec, params: Mapping[str, object], scope: Scope, folders: Sequence[Path]
@@ -198,12 +204,15 @@ class Dependencies:
                 if name.strip(".") and may_be_path(name) and UNKNOWN not in name:
                     yield PluginText([key for key in keys if isinstance(key, str)], name, lookup)
 
-    def _add_plugin_file(self, task: TaskSpec, text: PluginText) -> None:
-        """Add what exists. A bare word means a folder only in a param named like a source."""
+    def _add_plugin_file(
+        self, task: TaskSpec, text: PluginText, *, is_declared: bool = False
+    ) -> None:
+        """Add what exists. A bare word means a folder only if declared, or named like a source."""
         keys, name, lookup = text
+        is_source = is_declared or text.is_source
 
         def warn(message: str) -> None:
-            if text.is_source:
+            if is_source:
                 self._warn(task, message)
 
         paths = {lookup.find(name, lambda warning: warn(warning.text))}
@@ -213,9 +222,9 @@ class Dependencies:
             return
         if not any(map(packed.exists, paths)) and ":" not in name:  # as in a URL
             warn(f"{keys[0]} {name} was not found: if the plugin reads it, the bundle will fail")
-        if not (text.is_source or lookup.is_diverted(name)):  # the plugin may open it as written
+        if not (is_source or lookup.is_diverted(name)):  # the plugin may open it as written
             paths.add(_absolute(name, [self._plugin_folder]))
-        is_path = "/" in name or any(map(SOURCE_PARAM.search, keys))
+        is_path = is_declared or "/" in name or any(map(SOURCE_PARAM.search, keys))
         if is_path or not DESTINATION_PARAM.search(keys[-1]):
             for path in filter(packed.exists if is_path else packed.isfile, paths):
                 self._add_whole(path)

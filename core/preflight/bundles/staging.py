@@ -64,6 +64,7 @@ class StageConfig(msgspec.Struct, frozen=True, kw_only=True):
     plaintext_secrets: bool
     sign: Sign | None
     warn: Callable[[NamedWarning], None]
+    config_paths: Mapping[str, tuple[str, ...]] = {}  # the declared keys, by plugin
 
 
 def bundle_name(playbook: str, machine: Machine) -> str:
@@ -96,6 +97,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
         start,
         plugin_folder,
         config.playbook.plugins,
+        config.config_paths,
     )
     directories = [playbook.parent, start, plugin_folder]
     directories += (file.parent for file in dependencies.files)

@@ -248,19 +248,20 @@ class HaltedChanges:
         return not await self._matches(halt.digest, machine, halt.tasks)
 
     async def _matches(self, digest: str, name: str, tasks: frozenset[str]) -> bool:
-        """An entry does not say which release wrote it, and older ones hashed Finder's files."""
+        """An entry does not say which release wrote it, so both forms of the digest count."""
         if digest == await self._digest(name, tasks):
             return True
-        return digest == await self._digest(name, tasks, finder_files=True)
+        return digest == await self._digest(name, tasks, before_0_11=True)
 
-    async def _digest(self, name: str, tasks: frozenset[str], *, finder_files: bool = False) -> str:
+    async def _digest(self, name: str, tasks: frozenset[str], *, before_0_11: bool = False) -> str:
         """Return a digest of tasks that is the same in any checkout, whatever its key or folder."""
-        key = name, tasks, finder_files
+        key = name, tasks, before_0_11
         if key not in self._digests:
             plan, parts = self._plans[name], list[str]()
             for _, inputs in _offline_inputs(self._prepared, plan, tasks):
-                basis = await self._keyless_bases.of(inputs, plan.host, inputs.source_names())
-                if finder_files:
+                files = inputs.param_sources() if before_0_11 else inputs.source_names()
+                basis = await self._keyless_bases.of(inputs, plan.host, files)
+                if before_0_11:
                     basis = await self._keyless_bases.with_finder_files(inputs, basis)
                 parts += [basis.task, basis.variables, basis.sources]
             self._digests[key] = self._keyless.of_value([parts, self._plugins])

@@ -25,6 +25,7 @@ from preflight.engine.concurrent_runs import (
     wait_for_runs,
     without_released,
 )
+from preflight.engine.config_paths import with_config_paths
 from preflight.engine.halted_changes import HaltedChanges, is_edited
 from preflight.engine.note_settings import change_settings, note_settings
 from preflight.engine.preparation import Prepared
@@ -122,6 +123,8 @@ class Engine:
         request, vault, project = prepared.request, prepared.vault, prepared.project.folder
         if request.trace_wire is not None and request.cluster:
             raise ConfigError("--trace-wire needs a single process: omit --cluster")
+        if not request.bundle:
+            prepared = with_config_paths(prepared)
         self._prepared = prepared
         self._request = request
         self._owns_process = owns_process

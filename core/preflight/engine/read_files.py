@@ -60,7 +60,8 @@ class ReadFiles:
             for each in scopes:
                 inputs = TaskInputs(task, each.of(task), module, playbook.path)
                 yield inputs
-                if not any(map(has_template, _written_names(inputs))):
+                in_config = texts_in([module.config.get(key) for key in module.config_paths])
+                if not any(map(has_template, [*_written_names(inputs), *in_config])):
                     break
 
 

@@ -221,6 +221,7 @@ def module_inputs(
         working_dir=plugin.folder,
         start=Path(plugin.start or "").absolute(),
         config=configs.get(name, {}),
+        config_paths=plugin.config_paths,
         own_digests=partial(own_digests, plugin.path),
         effects=plugin_effects,
     )

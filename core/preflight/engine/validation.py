@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from typing import TYPE_CHECKING
 
 from preflight.advice import Advice
 from preflight.engine.preparation import Prepared
@@ -32,6 +33,9 @@ from preflight.validation.tasks import (
 from preflight.validation.template_files import selected_files, template_problems
 from preflight.validation.variables import items_in_names, undefined_vars
 from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.plugins.inspection import Inspection
 
 _TASK_POINTER = re.compile(r"/(tasks|health)/(\d+)/")
 
@@ -70,7 +74,12 @@ def _ask_about_become(prepared: Prepared) -> None:
 
 
 def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin) -> str:
-    """Start plugins to cache what they declare today. Return the first error, or ""."""
+    """Return the first error of :func:`refresh_descriptors`, or ""."""
+    return next((each.error for each in refresh_descriptors(prepared, *plugins) if each.error), "")
+
+
+def refresh_descriptors(prepared: Prepared, *plugins: DiscoveredPlugin) -> list[Inspection]:
+    """Start plugins to cache what they declare today."""
     import asyncio
     from concurrent.futures import ThreadPoolExecutor
 
@@ -80,8 +89,7 @@ def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin) -> str:
         plugins, emit=lambda _: None, settings=prepared.settings, descriptors=DescriptorCache()
     )
     with ThreadPoolExecutor(1) as thread:  # the caller may be running a loop
-        inspections = thread.submit(asyncio.run, asking).result()
-    return next((inspection.error for inspection in inspections if inspection.error), "")
+        return thread.submit(asyncio.run, asking).result()
 
 
 def all_errors(prepared: Prepared) -> list[Problem]:

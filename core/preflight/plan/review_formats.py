@@ -50,6 +50,7 @@ class Format(NamedTuple):
     excluded_sources: bool  # the files of a source folder that the task leaves out
     new_programs: bool  # the existing files of a folder that become executable
     lfs_content: bool  # the content that a Git LFS pointer stands for, and not its own text
+    config_files: bool  # those that a plugin declares in its config
     finder_files: bool  # such as .DS_Store in a source folder, which the apply then copies
 
     @classmethod
@@ -64,6 +65,7 @@ class Format(NamedTuple):
             excluded_sources=version <= 6,
             new_programs=version >= 7,
             lfs_content=version >= 8,
+            config_files=version >= 9,
             finder_files=version <= 8,
         )
 

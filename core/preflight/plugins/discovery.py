@@ -66,6 +66,8 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     ref: str = ""
     builds: tuple[DiscoveredPlugin, ...] = ()
     launcher: tuple[str, ...] = ()
+    config_paths: tuple[str, ...] = ()
+    """The keys of its config that are declared as paths. Set only for a run and for ``stage``."""
     is_unfetched: bool = False
     """Whether it comes from Git, and only needs ``plugin fetch``."""
 

@@ -6,6 +6,7 @@ Each has a checkout of its own, so they learn of each other only through the tar
 import shutil
 import subprocess
 import sys
+import zipfile
 from functools import partial
 from itertools import permutations
 from pathlib import Path
@@ -270,3 +271,103 @@ def test_finder_files_release_no_held_change(computer, player, tmp_path, version
     laptop.write("page/page", "good")
     assert preflight(laptop.folder, "apply", "site.yml", "-t", "b").code == 0
     assert read_tree(player / "b") == {"page": b"good"}
+
+
+TRUST = """\
+#!/usr/bin/env python3
+from pathlib import Path
+from preflight_sdk import ApplyResult, CheckResult, serve
+class Trust:
+    name, version = "trust", "1"
+    config_schema = {"properties": {"ca": {"format": "controller-path"}}}
+    def check(self, ctx, args, handle):
+        wanted = Path(ctx.config["ca"]).read_bytes()
+        return CheckResult(handle.get_optional_file(args["dest"]) != wanted)
+    def apply(self, ctx, args, handle):
+        handle.put_file(args["dest"], Path(ctx.config["ca"]).read_bytes())
+        return ApplyResult()
+serve(Trust)
+"""
+
+
+def with_config_file(laptop, player, **keys):
+    files = {"plugins/preflight-plugin-trust": TRUST.encode(), "ca.pem": b"bad", "token": b"1"}
+    write_tree(laptop.folder, files)
+    (laptop.folder / "plugins/preflight-plugin-trust").chmod(0o755)
+    params = {"dest": f"{player}/{{{{ target.name }}}}"}
+    plugins = {"trust": {"config": {"ca": "{{ 'ca' }}.pem", "login": "token"}}}
+    laptop.playbook({"name": "Trust", "module": "trust", "params": params}, plugins=plugins, **keys)
+    return laptop
+
+
+@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+def test_config_file_counts_for_reviews_and_the_status(computer, player, version):
+    laptop = with_config_file(computer(version), player, targets=["all"])
+    today = partial(preflight, laptop.folder)
+    laptop.run("check", "site.yml", "--save", "review.json")
+    laptop.write("token", "not declared")
+    if version == TODAY:
+        laptop.write("ca.pem", "unreviewed")
+        outcome = today("apply", "--reviewed", "review.json")
+        assert "ca.pem" in outcome.out + outcome.err
+        assert not read_tree(player)
+        laptop.write("ca.pem", "bad")
+    else:
+        laptop.apply()  # its record, which names no file, must not outlive the next run
+        assert today("status", "--exit-code").code == 0
+        (player / "here").unlink()
+    outcome = today("apply", "--reviewed", "review.json")
+    assert read_tree(player) == {"here": b"bad"}, outcome
+    assert today("status", "--exit-code").code == 0
+    laptop.write("ca.pem", "edited")
+    assert today("status", "--exit-code").code != 0
+
+
+def test_only_a_declared_config_file_is_bundled(computer, player):
+    bundle = with_config_file(computer(TODAY), player).stage()
+    with zipfile.ZipFile(bundle) as archive:
+        assert {"ca.pem", "token"} & {Path(name).name for name in archive.namelist()} == {"ca.pem"}
+    computer("0.10.0").apply_bundle(bundle)
+    assert read_tree(player) == {"here": b"bad"}
+
+
+@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+def test_change_with_a_config_file_is_held(computer, player, version):
+    health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
+    laptop = computer(version)
+    with_config_file(laptop, player, targets=["all"], rollout={"waves": 1}, health=health)
+    laptop.targets("a", "b")
+    laptop.apply(code=1)
+    shutil.rmtree(laptop.folder / ".preflight")
+    laptop.set_error("rollout_stopped")
+    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
+    outcome = preflight(laptop.folder, "apply", "site.yml")
+    assert "rollout_stopped" in outcome.out + outcome.err
+    assert not (player / "b").exists(), outcome
+    if version == TODAY:
+        laptop.write("ca.pem", "good")
+        laptop.run("apply", "site.yml", "-t", "b")
+        assert (player / "b").read_text() == "good"
+
+
+def test_config_file_edited_during_a_rollout_goes_no_further(computer, player):
+    laptop = computer(TODAY)
+    edit = sh(f"test ! -e {player}/a || echo untested > {laptop.folder}/ca.pem")
+    health = [{"name": "Edit", **edit}]
+    with_config_file(laptop, player, targets=["all"], rollout={"waves": 1}, health=health)
+    laptop.targets("a", "b")
+    assert "ca.pem" in laptop.run("apply", "site.yml", code=1)
+    assert read_tree(player) == {"a": b"bad"}
+
+
+def test_config_file_is_not_its_namesake_beside_the_task(computer, player):
+    laptop, colleague = computer(TODAY), computer(TODAY, "colleague")
+    for each in (laptop, colleague):
+        with_config_file(each, player)
+        write_tree(each.folder, {"room/ca.pem": bytes(each.folder)})
+        (each.folder / "site.yml").rename(each.folder / "room/tasks.yml")
+        each.write("site.yml", "import: [room/tasks.yml]")
+    laptop.run("check", "site.yml", "--save", str(colleague.folder / "review.json"))
+    shutil.rmtree(laptop.folder)
+    colleague.run("apply", "--reviewed", "review.json")  # its plugin has never been started
+    assert read_tree(player) == {"here": b"bad"}

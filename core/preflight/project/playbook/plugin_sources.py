@@ -66,6 +66,17 @@ def _item_schema(schema: Mapping[str, object]) -> dict[str, object]:
     return {"format": schema.get("format"), **as_dict(schema.get("items"))}
 
 
+def declared_paths(schema: object) -> tuple[str, ...]:
+    """Return the keys that a schema declares as a path, or as a list of paths."""
+    properties = as_dict(as_dict(schema).get("properties"))
+    return tuple(sorted(key for key in properties if _holds_paths(as_dict(properties[key]))))
+
+
+def _holds_paths(schema: Mapping[str, object]) -> bool:
+    items = as_dict(schema.get("items"))
+    return schema.get("format") == PATH_FORMAT or (bool(items) and _holds_paths(items))
+
+
 def namesake_warnings(
     args: Mapping[str, object], schema: object, runs_in: Path
 ) -> Iterator[NamedWarning]:

@@ -41,7 +41,9 @@ from preflight.sources.digests import (
 from preflight.sources.finder import is_finder_file
 from preflight.system import packed
 from preflight.templating.scope import Scope, has_template
+from preflight.templating.template import render
 
+_IN_CONFIG = "config:"  # before a key of a plugin's config, where it is listed among params
 _MAX_NAMED_FILES = 1000  # beyond it, a refusal names only the source folder
 
 
@@ -54,8 +56,8 @@ class ModuleInputs(NamedTuple):
 
     The first three fields list param names, as a built-in declares them. The next describe a
     plugin: its executable, its working directory, the folder in which the run was started, its
-    unrendered configuration, and a function that hashes its other files. The rest is as a built-in
-    declares it.
+    unrendered configuration, the keys in it that are paths, and a function that hashes its other
+    files. The rest is as a built-in declares it.
     """
 
     sources: tuple[str, ...] = ()
@@ -65,6 +67,7 @@ class ModuleInputs(NamedTuple):
     working_dir: Path = Path()
     start: Path = Path()
     config: Mapping[str, object] = {}
+    config_paths: tuple[str, ...] = ()
     own_digests: Callable[[], Mapping[str, str]] = dict
     is_command: bool = False  # its params are the user's code
     only_waits: bool = False
@@ -118,6 +121,8 @@ class TaskInputs:
 
     def is_source(self, param: str) -> bool:
         """Return whether a param is meant to name files on the controller."""
+        if param.startswith(_IN_CONFIG):  # the plugin may write to a path such as its log
+            return not DESTINATION_PARAM.search(param.removeprefix(_IN_CONFIG))
         if self.is_plugin:
             return SOURCE_PARAM.search(param) is not None
         return param in self.module.sources or param in self.module.optional_sources
@@ -151,6 +156,34 @@ class TaskInputs:
         return [path] if packed.exists(path) and Path(path) != self.resolve(name) else []
 
     def source_names(self) -> dict[str, list[str]]:
+        """Return the names of the sources in the params and in a plugin's config."""
+        return self.param_sources() | self.config_sources()
+
+    def config_sources(self) -> dict[str, list[str]]:
+        """Return the names of what exists at the declared paths of a plugin's config, by key."""
+        names: dict[str, list[str]] = {}
+        for key in filter(self._may_be_source, self.module.config_paths):
+            with suppress(PreflightError):  # reported when the task runs
+                for name in texts_in(render(self.module.config.get(key), self.scope.root)):
+                    if _is_file_name(name) and packed.exists(self.resolve_in_config(name)):
+                        names.setdefault(_IN_CONFIG + key, []).append(self._name_for_task(name))
+        return names
+
+    def _name_for_task(self, name: str) -> str:
+        """Return a name by which :meth:`resolve` finds a config's file, in any checkout.
+
+        A task from another folder may have a file of the same name beside it.
+        """
+        path = self.resolve_in_config(name)
+        if self.resolve(name) == path:
+            return name
+        for folder in self.spec.folders(self._playbook):
+            with suppress(ValueError):  # on another drive
+                if self.resolve(relative := Path(os.path.relpath(path, folder)).as_posix()) == path:
+                    return relative
+        return str(path)
+
+    def param_sources(self) -> dict[str, list[str]]:
         """Return the names of the sources of all items by param, as far as they are known."""
         params = [
             name for name in self.spec.params if self.is_source(name) or self._may_be_source(name)
@@ -247,9 +280,13 @@ class TaskInputs:
 
     def _exists(self, name: str, *, is_source: bool) -> bool:
         """Return whether a string that need not be a path names something on the controller."""
-        if not name.strip("./\\~") or not may_be_path(name):
+        if not _is_file_name(name):
             return False
         if not is_source and (os.path.isabs(name) or name.startswith("~")):
             return False
         may_be_folder = self.is_plugin and (is_source or "/" in name)
         return (packed.exists if may_be_folder else packed.isfile)(self.resolve(name))
+
+
+def _is_file_name(text: str) -> bool:
+    return bool(text.strip("./\\~")) and may_be_path(text)

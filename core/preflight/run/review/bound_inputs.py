@@ -72,6 +72,7 @@ class BoundInputs:
         inputs, hasher = self._inputs, self._hasher
         await self._hash_plugin(ctx.warn)
         self.digests = [*self._definition(ctx.become), *self.plugin]
+        self.digests += await self._hash_config_sources(ctx.warn)
         for index, args in inputs.items.runnable():
             self.items.add(index)
             self.digests.append(hasher.digest(index, args))
@@ -93,6 +94,7 @@ class BoundInputs:
         for args in inputs.items.known_args().values():
             for param, name in inputs.sources(args):
                 await self._hash_source(param, name)
+        await self._hash_config_sources(lambda _: None)
         become, texts = _become_as_written(spec), self._texts()
         variables = self._used_variables(texts)
         strings = [*(text.text for text in texts), *texts_in(variables)]
@@ -133,6 +135,13 @@ class BoundInputs:
         if self._inputs.is_plugin and self._inputs.is_source(param):
             self.plugin_sources.add(name)
         return self.sources[name]
+
+    async def _hash_config_sources(self, warn: Callable[[NamedWarning], None]) -> list[str]:
+        names = self._inputs.config_sources()
+        if names and not self._binds.config_files:
+            warn(not_covered(f"the files in the config of plugin {self._inputs.spec.module}"))
+            return []
+        return [await self._hash_source(key, name) for key in names for name in names[key]]
 
     async def _hash_plugin(self, warn: Callable[[NamedWarning], None]) -> None:
         module = self._inputs.module
