@@ -9,14 +9,16 @@ from pathlib import Path
 
 from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited, read_stream_limited
+from preflight.project.inventory.loader import find_project
 from preflight.secrets.identities import DEFAULT_IDENTITY
 from preflight.secrets.store import SecretStore
 from preflight.system.paths import expand_user
 from preflight.system.terminal import stdin_is_terminal
+from preflight.warnings import Warn
 from preflight_tui.command.secret.key_flags import add_key_flags, identity, recipients
 from preflight_tui.command.secret.new_key import create_key
 from preflight_tui.command.shared.credentials.prompts import can_prompt, prompt_hidden
-from preflight_tui.command.shared.terminal.printing import print_error, print_line
+from preflight_tui.command.shared.terminal.printing import print_error, print_line, show_warning
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -54,8 +56,11 @@ def run(args: Namespace) -> int:
         args.name, value, recipients=public_keys, identity=own_key, allow_empty=args.allow_empty
     )
     print_line(f"{args.name} is in {path}; reference it in playbooks as secret:{args.name}")
-    if warning := store.lockout_warning(args.name, own_key):
-        print_error(f"warning: {warning}")
+    if text := store.lockout_warning(args.name, own_key):
+        policy = find_project(store.folder).warning_policy
+        # The secret is written, so this is no failure even where the warning is an error.
+        for warning in policy.visible([Warn.SECRET_UNREADABLE.saying(text)]):
+            show_warning(warning)
     return 0
 
 
