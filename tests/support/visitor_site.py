@@ -31,7 +31,8 @@ const say = (text) => fetch("/say", {method: "POST", body: text, keepalive: true
 onpageshow = () =>
   say(`shown ${location.pathname} [${document.cookie}] [${localStorage.name ?? ""}]`);
 onpointerdown = (event) => say(`touch ${event.clientX | 0} ${event.clientY | 0}`);
-onkeypress = (event) => event.key == "z" && say(`size ${innerWidth} ${visualViewport.scale}`);
+onkeypress = ({key}) => { if (key == "z") say(`size ${innerWidth} ${visualViewport.scale}`) };
+onclick = () => { say("click") };
 oninput = (event) => say(`typed ${localStorage.name = event.target.value}`);
 </script>"""
 PDF = """%PDF-1.1

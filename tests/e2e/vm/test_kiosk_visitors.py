@@ -44,10 +44,11 @@ class Visitor:
 
     def hears(self, start):
         """Wait for a report of the page, and return its rest."""
-        read = f"until grep -m1 '^{start}' /run/site.log; do sleep 1; done; : >/run/site.log"
+        read = f"until grep -m1 '^{start}' /run/site.log; do sleep .3; done; : >/run/site.log"
         return self.machine.run(f'timeout 180 sh -c "{read}"').removeprefix(start).strip()
 
     def taps(self, door):
+        self.machine.run(": >/run/site.log")
         self.machine.tap(*visitor_site.place_of(door))
 
     def sees_only(self, colour):
@@ -72,7 +73,7 @@ class Visitor:
             self.sees_keyboard()
             self.machine.tap(*KEY_Q)
         else:
-            self.hears("touch")
+            self.hears("click")
             self.machine.press("q")
         assert self.hears("typed") == "q"
 
@@ -123,7 +124,7 @@ def test_doors_are_locked_by_default(visitor, machine):
     for door in ("download", "print", "location"):
         print(door)
         visitor.taps(door)
-        visitor.hears("touch")
+        visitor.hears("click")
         visitor.is_still_on_the_page()
     visitor.taps("mailto")
     visitor.hears("shown / ")
@@ -161,14 +162,17 @@ def test_next_visitor_finds_nothing_of_the_last(visitor, machine):
         assert visitor.hears("shown") == answer
         visitor.sees_only(BLUE)  # and no offer to save it
     visitor.taps("cling")
+    visitor.hears("click")
     machine.press("ctrl-equal")
     assert visitor.hears("shown / ") == "[] []"
     visitor.sees_only(GREEN)
     machine.press("alt-left")
     visitor.is_still_on_the_page()
     visitor.taps("field")
-    visitor.hears("touch")
+    visitor.hears("click")
     machine.press("down", "down", "tab")  # this would take a suggestion
+    machine.press("z")
+    assert visitor.hears("typed") == "z"
     visitor.types_q("field")
 
     machine.run(KILL_PAGES.format(user="kiosk"))
