@@ -144,3 +144,12 @@ def test_allowed_urls_are_understood_as_people_write_them(tmp_path, machine, sit
     site.run_in_page("location = '/closed'")
     machine.wait_for(f"grep 'link is blocked' {LOG}")
     assert "/closed" not in site.loads
+
+
+def test_field_stays_in_view_when_the_window_shrinks(tmp_path, machine, site):
+    apply(tmp_path, url=SITE, keyboard=True)
+    machine.wait_for(f"grep 'being watched' {LOG}")
+    field = "<input id=low style=margin-top:650px>"
+    site.evaluate(f"(document.body.innerHTML = '{field}', low.focus(), 1)")
+    machine.run("wlr-randr --output HEADLESS-1 --custom-mode 1280x400", "kiosk")
+    wait_until(lambda: site.evaluate("low.getBoundingClientRect().top") < 400)

@@ -21,7 +21,7 @@ KEY_Q, KEY_GLOBE, KEYBOARD_SETTINGS = (50, 545), (230, 735), (230, 665)
 SHORTCUTS = """meta_l alt-f2 print alt-spc alt-tab meta_l-ret alt-f4 ctrl-w ctrl-shift-w ctrl-n
     ctrl-shift-n ctrl-t ctrl-o ctrl-s ctrl-p ctrl-shift-p ctrl-l ctrl-h ctrl-j ctrl-u ctrl-f f1 f7
     f11 f12 ctrl-shift-i shift-esc ctrl-shift-delete alt-f shift-f10 compose ctrl-alt-f2
-    ctrl-alt-delete alt-sysrq-r alt-f2 alt-sysrq-k alt-sysrq-b"""
+    ctrl-alt-delete alt-sysrq-r alt-f2 alt-sysrq-k alt-sysrq-b ctrl-shift-c ctrl-shift-j"""
 GESTURES = {
     "from the top": [((800, 1), (800, 400))],
     "three up": [((x, 700), (x, 400)) for x in (750, 800, 850)],

@@ -12,3 +12,8 @@ for (const type of ["pointerdown", "keydown", "beforeinput", "wheel"]) {
   };
   addEventListener(type, report, { capture: true, passive: true });
 }
+
+// That keyboard also shrinks the window, which would hide a field near the bottom.
+addEventListener("resize", () => {
+  if (document.activeElement?.matches(":read-write")) document.activeElement.scrollIntoView({ block: "nearest" });
+});
