@@ -160,6 +160,7 @@ def build_parser(command: Command, name: str) -> Parser:
         _accept_legacy_output_flags(parser)
     parser.add_argument("--debug", action="store_true", help="log diagnostic details to stderr")
     # The console passes these to the commands that it starts.
+    parser.add_argument("--engine-logins", default="", help=SUPPRESS)  # a target on each line
     parser.add_argument("--engine-ready-fd", type=int, default=-1, help=SUPPRESS)
     parser.add_argument("--executable-folder", type=Path, help=SUPPRESS)
     required = [action for action in parser.arguments if action.option_strings and action.required]

@@ -14,7 +14,7 @@ import signal
 import sys
 import tempfile
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from pathlib import Path
 from typing import NamedTuple
 
@@ -78,7 +78,9 @@ class Child:
     Any other line is the run directory.
     """
 
-    def __init__(self, argv: list[str], executable_folder: str) -> None:
+    def __init__(
+        self, argv: list[str], executable_folder: str, with_login: Collection[str] = ()
+    ) -> None:
         self._log = Path(tempfile.mkdtemp(prefix="preflight-")) / LOG_NAME
         self._channel, child_end = pair()
         self._lines = self._channel.makefile("rb")
@@ -89,6 +91,8 @@ class Child:
         self.on_sudo: Callable[[bytes], object] = lambda _message: None
         argv = _with_flags(argv, "--executable-folder", executable_folder)
         argv = _with_flags(argv, "--engine-ready-fd", str(child_end.fileno()))
+        if with_login:  # the names of the targets whose login password a run can look up
+            argv = _with_flags(argv, "--engine-logins=" + "\n".join(with_login))
         with child_end, self._log.open("wb") as log:
             command = [*module_command("preflight_tui"), "--no-ui", *argv]
             self._process = start_detached(command, child_end, log)

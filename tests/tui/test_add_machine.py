@@ -107,6 +107,7 @@ async def test_a_password_is_never_stored_as_plain_text(
         )
         await ui.press(key)
         await ui.sees("Added lobby")
+        assert (await ui.app.jobs.run_command(["facts", "lobby"])).code == 0
     assert resolve_hosts(find_project(Path.cwd()), ["lobby"])[0].password == stored
     files = [path for path in tmp_path.rglob("*") if path.is_file()]
     assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
@@ -140,3 +141,11 @@ async def test_a_wrong_password_gets_advice_on_passwords(servers, known_hosts):
         await ui.press("y")
         await ui.sees("lobby failed the test", "Check the user and the password")
         assert "authorized_keys" not in ui.text
+
+
+async def test_a_missing_password_leads_back_to_the_form(servers, known_hosts):
+    async with submitted(servers.isolated(), username="asks") as ui:
+        await ui.sees("New host key")
+        await ui.press("y")
+        await ui.sees("lobby failed the test", "fill in Password")
+        assert "secret:login" not in ui.text

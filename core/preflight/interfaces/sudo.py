@@ -13,6 +13,10 @@ _ON_DEBIAN = "On Debian, log in there with the same account, and run this with r
 _JOIN_GROUP = "/usr/sbin/usermod -aG sudo $USER"
 INSTALL_SUDO = f'{_ON_DEBIAN} `su -c "apt-get install -y sudo && {_JOIN_GROUP}"`'
 ALLOW_SUDO = f'{_ON_DEBIAN} `su -c "{_JOIN_GROUP}"`'
+STORE_ADVICE = (
+    "; to store a password, run `preflight secret encrypt login`, and give the host "
+    "`password: secret:login`"
+)
 
 
 class LoginRefusedError(TargetUnreachable):
@@ -28,8 +32,15 @@ class PasswordSource(Protocol):
     login_password: str
     """The typed password that the SSH server has accepted, if any."""
 
+    async def recall_login(self, attempt: Callable[[str], Awaitable[bool]], account: str) -> None:
+        """Call ``attempt`` with the password that ``account`` has accepted before, if any.
+
+        It returns false if the server refused the password, and then accepted a key.
+        """
+        ...
+
     async def obtain_login(
-        self, attempt: Callable[[str], Awaitable[None]], refusal: LoginRefusedError
+        self, attempt: Callable[[str], Awaitable[bool]], refusal: LoginRefusedError
     ) -> None:
         """Ask until ``attempt`` accepts a password, or raise the server's last ``refusal``."""
         ...

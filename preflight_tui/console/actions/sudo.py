@@ -42,6 +42,11 @@ class SudoAnswers:
         """The targets that have refused their stored password. Remove one to let it try again."""
         return self._keyring.outdated
 
+    @property
+    def logins(self) -> dict[tuple[str, str], str]:
+        """The typed passwords that SSH servers have accepted, by target and account."""
+        return self._keyring.logins
+
     def follow(self, folder: Path, *, may_ask: bool) -> None:
         """Answer a run until it ends, whichever screen is open."""
         folder = folder.absolute()
@@ -59,7 +64,7 @@ class SudoAnswers:
             self._app.run_worker(answer, group="sudo")
 
     @contextmanager
-    def answering(self, child: Child, *, may_ask: bool) -> Generator[None]:
+    def answering(self, child: Child, *, may_ask: bool) -> Generator[Questions]:
         """In this block, answer a command that starts no run."""
         prompt = _DialogPrompt(self._app, Path.cwd(), self._store) if may_ask else None
         questions = Questions(self._keyring, prompt)
@@ -69,7 +74,7 @@ class SudoAnswers:
 
         child.on_sudo = partial(asyncio.get_running_loop().call_soon_threadsafe, receive)
         try:
-            yield
+            yield questions
         finally:
             questions.stop()
 

@@ -13,6 +13,7 @@ from preflight import new_machine
 from preflight.doctor.diagnosis import diagnose
 from preflight.doctor.report import Report, StepResult
 from preflight.errors import ConfigError, PreflightError, Reason, TargetUnreachable
+from preflight.interfaces.sudo import STORE_ADVICE
 from preflight.new_machine import NewMachine
 from preflight.project.inventory.hosts import Host
 from preflight.project.root import CONFIG_NAME
@@ -165,6 +166,13 @@ class _Dialogs:
             await self._app.pop_screen()
         diagnosis.result()
 
+    async def _remember_login(self, host: Host) -> None:
+        """Keep a password that is not stored for the console's commands."""
+        from preflight.targets.ssh.route import find_route  # slow import
+
+        route = await find_route(host)
+        self._home.jobs.sudo.logins[host.name, route[-1].account] = host.password
+
     async def _confirm_and_add(self, machine: NewMachine, host: Host, report: Report) -> None:
         home, name = self._home, plain(host.name)
         project, lines = home.overview.project, report_lines(report.results)
@@ -186,6 +194,8 @@ class _Dialogs:
         title = f"{name} {_verdict(report)}"
         if await self._choose(title, lines, *answers, recommended=report.passed) != add:
             machine, needs_key = structs.replace(machine, password=""), False
+            if host.transport == "ssh" and report.info is not None:
+                await self._remember_login(host)
         created = await ensure_identity(home.jobs.run_command) if needs_key else ""
         identity = DEFAULT_IDENTITY if needs_key else ""
         warning = await asyncio.to_thread(
@@ -223,6 +233,11 @@ def _for_console(result: StepResult) -> StepResult:
     if result.step == "elevation" and result.reason is Reason.SUDO_PASSWORD_REQUIRED:
         remedy = "The console asks for it when a task needs root, and offers to store it."
         return structs.replace(result, detail="sudo needs a password", remedy=remedy)
+    if result.step == "login" and STORE_ADVICE in result.detail:
+        remedy = "Go back to the details, and fill in Password or Key file."
+        return structs.replace(
+            result, detail=result.detail.replace(STORE_ADVICE, ""), remedy=remedy
+        )
     return result
 
 

@@ -7,7 +7,8 @@ A transport first tries sudo with the stored password, or without one, so a mach
 pays nothing. Otherwise the target's ``asker`` sends a need, gets a reply, tries it, and sends the
 result. ``questions`` decides who gets which password, and when the operator is asked.
 
-The password of an SSH login takes the same way, under the stricter rules of ``logins``.
+The password of an SSH login takes the same way, under the stricter rules of ``logins``. It is
+looked up before the first attempt, because OpenSSH and fail2ban penalise failed logins.
 
 These messages are not events, so they reach no record. A run without an operator asks nobody.
 """

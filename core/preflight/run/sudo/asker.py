@@ -91,8 +91,25 @@ class _Source:
             finally:
                 postponing.cancel()
 
+    async def recall_login(self, attempt: Callable[[str], Awaitable[bool]], account: str) -> None:
+        need, accepted = SudoNeed(self._host.name, account, is_login=True, is_lookup=True), None
+        async with self._lock:  # a target can have only one open need
+            postponing = asyncio.create_task(self._postpone_deadlines())
+            try:
+                if answer := await self._ask(need):
+                    postponing.cancel()  # the login's own time counts
+                    self._asker.hide(answer.password)
+                    if accepted := await attempt(answer.password):
+                        self.login_password = answer.password
+            except LoginRefusedError:
+                accepted = False
+                raise
+            finally:
+                postponing.cancel()
+                self._asker.operator.result(SudoResult(need.target, accepted))
+
     async def obtain_login(
-        self, attempt: Callable[[str], Awaitable[None]], refusal: LoginRefusedError
+        self, attempt: Callable[[str], Awaitable[bool]], refusal: LoginRefusedError
     ) -> None:
         need = SudoNeed(self._host.name, refusal.account, is_login=True, host_key=refusal.host_key)
         while True:
@@ -102,11 +119,11 @@ class _Source:
                 if (answer := await self._ask(need)) is None:
                     break
                 self._asker.hide(answer.password)
-                await attempt(answer.password)
+                accepted = await attempt(answer.password)
             except LoginRefusedError as exc:
                 accepted, refusal = False, exc
             else:
-                accepted, self.login_password = True, answer.password
+                self.login_password = answer.password if accepted else ""
                 return
             finally:
                 postponing.cancel()

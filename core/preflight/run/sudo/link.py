@@ -7,6 +7,7 @@ can answer whichever screen is open, and also for a run that it does not display
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
@@ -34,9 +35,13 @@ class Consoles:
 
     The run goes on when the last console has left. Its machines then get the answers that have
     worked so far.
+
+    ``with_login`` are the targets whose login password the console has. Only these look it up
+    there, so a console that is starting or suspended holds up no login by key.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, with_login: Iterable[str] = ()) -> None:
+        self._with_login = set(with_login)
         self._consoles: list[asyncio.StreamWriter] = []
         self._waiting: dict[str, tuple[SudoNeed, OnReply]] = {}
         self._trying: dict[str, tuple[SudoNeed, SudoAnswer]] = {}
@@ -48,7 +53,9 @@ class Consoles:
 
     def need(self, need: SudoNeed, on_reply: OnReply) -> None:
         self._waiting[need.target] = need, on_reply
-        if self._consoles:
+        if need.is_lookup and need.target not in self._with_login:
+            self._reply(SudoReply(need.target))
+        elif self._consoles:
             _send(self._consoles[0], need)
         elif not self._is_expected:
             known = self._logins if need.is_login else self._keyring
@@ -60,6 +67,7 @@ class Consoles:
         if tried is not None and result.accepted is not None:
             need, answer = tried
             if need.is_login:
+                self._with_login.add(need.target)
                 self._logins.note(need, answer, accepted=result.accepted)
             else:
                 self._keyring.note(result.target, answer, accepted=result.accepted)

@@ -23,12 +23,18 @@ class LoginPasswords:
             if answer.is_shared:
                 self._shared = answer
         else:
-            self._accepted.pop((need.target, need.account), None)
+            # Another command may have got the new password meanwhile.
+            if self._accepted.get((need.target, need.account)) == answer.password:
+                del self._accepted[need.target, need.account]
             self._refused.add((need.target, answer.password))
 
+    def accepted_by(self, need: SudoNeed) -> SudoAnswer | None:
+        password = self._accepted.get((need.target, need.account))
+        return SudoAnswer(password=password) if password else None
+
     def answer_for(self, need: SudoNeed) -> SudoAnswer | None:
-        if password := self._accepted.get((need.target, need.account)):
-            return SudoAnswer(password=password)
+        if (own := self.accepted_by(need)) or need.is_lookup:  # a key may yet work there
+            return own
         if self._shared and (need.target, self._shared.password) not in self._refused:
             return self._shared
         return None

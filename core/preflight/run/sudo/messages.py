@@ -24,6 +24,7 @@ class SudoNeed(msgspec.Struct, frozen=True, tag_field="type", tag="sudo_need"):
 
     ``is_outdated`` means that the target has a stored password, and sudo has refused it.
     With ``is_login``, it is the SSH server that wants one, and ``host_key`` describes its key.
+    ``is_lookup`` precedes a login: it wants only what that account has accepted, and no prompt.
     """
 
     target: str
@@ -32,6 +33,7 @@ class SudoNeed(msgspec.Struct, frozen=True, tag_field="type", tag="sudo_need"):
     is_outdated: bool = False
     is_login: bool = False
     host_key: str = ""
+    is_lookup: bool = False
 
     def can_use(self, answer: SudoAnswer) -> bool:
         return self.has_login_password or not answer.use_login

@@ -8,7 +8,7 @@ that it has refused.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from typing import NamedTuple, Protocol
 
 from preflight.run.sudo.logins import LoginPasswords
@@ -95,15 +95,24 @@ class Questions:
         self._refusers: set[str] = set()
         self._is_stopped = self._is_sudo_declined = self._is_login_declined = False
         self._asking: asyncio.Task[None] | None = None
+        self._only_for: Container[str] | None = None
+
+    def ask_only_for(self, targets: Container[str]) -> None:
+        """Begin anew, for a long-lived command. Other targets are served as without a prompt."""
+        self._only_for = targets
+        self._logins = LoginPasswords(self._keyring.logins)
+        self._refused.clear()
+        self._refusers.clear()
+        self._is_sudo_declined = self._is_login_declined = False
 
     def need(self, need: SudoNeed, on_reply: OnReply) -> None:
         self._waiting[need.target] = need, on_reply
         if need.is_outdated:
             self._keyring.outdated.add(need.target)
-        if self._prompt is None and not need.is_login:
-            known = None if need.is_outdated else self._keyring.accepted.get(need.target)
-            self._reply(need.target, known)
-        elif (answer := self._known(need)) or self._prompt is None or self._is_declined(need):
+        is_excluded = self._only_for is not None and need.target not in self._only_for
+        if self._prompt is None or is_excluded or need.is_lookup:
+            self._reply(need.target, self._accepted_by(need))
+        elif (answer := self._known(need)) or self._is_declined(need):
             self._reply(need.target, answer)
         elif self._asking is None or self._asking.done():
             self._asking = asyncio.create_task(self._ask(self._prompt))
@@ -181,6 +190,11 @@ class Questions:
 
     def _needs(self, *, is_login: bool) -> list[SudoNeed]:
         return [need for need, _ in self._waiting.values() if need.is_login == is_login]
+
+    def _accepted_by(self, need: SudoNeed) -> SudoAnswer | None:
+        if need.is_login:
+            return self._logins.accepted_by(need)
+        return None if need.is_outdated else self._keyring.accepted.get(need.target)
 
     def _known(self, need: SudoNeed) -> SudoAnswer | None:
         return (self._logins if need.is_login else self._keyring).answer_for(need)

@@ -51,6 +51,7 @@ class Connection:
         self._clients = clients[::-1]  # the target first
         self.ssh = clients[-1].ssh
         self.endpoint = clients[-1].endpoint
+        self.has_refused_password = clients[-1].has_refused_password
         self.server_version = str(self.ssh.get_extra_info("server_version", ""))
         self.notices = [notice for client in clients for notice in client.notices()]
 
@@ -136,25 +137,33 @@ class ConnectionPool:
                 self._main = await Connection.open(self._route)
             return self._main
 
+    async def try_password(self, password: str) -> bool:
+        """Open the main connection. Return false if a key did it, after the password's refusal."""
+        self._route[-1] = replace(self._route[-1], typed_password=password)
+        if is_refused := (await self.main()).has_refused_password:
+            self._route[-1] = replace(self._route[-1], typed_password="")
+        return not is_refused
+
     async def log_in(self, source: PasswordSource, notice: Callable[[Notice], None]) -> None:
-        """Open the main connection, with the operator's password if the keys fail.
+        """Open the main connection with the password that has worked, or the keys, or by asking.
 
         No connection is open while the operator types, so the server's LoginGraceTime cannot end.
         """
-
-        async def attempt(password: str) -> None:
-            self._route[-1] = replace(self._route[-1], typed_password=password)
-            await self.main()
-
+        login = self._route[-1]
         try:
-            await attempt(source.login_password)
+            if source.login_password:
+                if not await self.try_password(source.login_password):
+                    source.login_password = ""
+            elif not login.credentials.password:
+                await source.recall_login(self.try_password, login.endpoint.account)
+            await self.main()
         except LoginRefusedError as refusal:
             if source.login_password:  # once accepted, it counts as stored for this run
                 raise
             for message in refusal.notices:  # the next attempt finds a new host key known
                 notice(message)
             refusal.notices = ()
-            await source.obtain_login(attempt, refusal)
+            await source.obtain_login(self.try_password, refusal)
 
     async def with_free_channel(self, use: Callable[[Connection], Awaitable[T]]) -> T:
         """Call ``use`` with each connection, and finally a new one, until it gets a channel."""

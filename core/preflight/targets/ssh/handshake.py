@@ -14,7 +14,7 @@ from typing import Any
 import msgspec
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
-from preflight.interfaces.sudo import LoginRefusedError
+from preflight.interfaces.sudo import STORE_ADVICE, LoginRefusedError
 from preflight.interfaces.target import Notice
 from preflight.project.untemplated import password_hint
 from preflight.system.asyncssh_adapter import (
@@ -44,10 +44,6 @@ _DROPPED_TRIES = 4  # a busy sshd drops connections at random (MaxStartups)
 _DROPPED_WAIT_S = (0.2, 2.0)
 _GREETING_S = 2.0
 _BUSY_GREETINGS = ("Not allowed at this time", "Exceeded MaxStartups")  # from OpenSSH's sshd.c
-_STORE_ADVICE = (
-    "; to store a password, run `preflight secret encrypt login`, and give the host "
-    "`password: secret:login`"
-)
 
 _log = logging.getLogger(__name__)
 
@@ -119,6 +115,7 @@ class Client(asyncssh.SSHClient):
         self.endpoint = login.endpoint
         self.proxy: ProxyProcess | None = None
         self.lost_reason = ""
+        self.has_refused_password = False
         self._login = login
         self._drops = drops
         self._connection: asyncssh.SSHClientConnection | None = None
@@ -371,15 +368,17 @@ class Client(asyncssh.SSHClient):
         if login.credentials.password or not (self._takes_password or login.typed_password):
             return TargetUnreachable(message)
         if login.is_jump:
-            return TargetUnreachable(message + _STORE_ADVICE)
-        error = LoginRefusedError(message + _STORE_ADVICE)
-        error.account = f"{self.endpoint.username}@{self.endpoint}"
+            return TargetUnreachable(message + STORE_ADVICE)
+        error = LoginRefusedError(message + STORE_ADVICE)
+        error.account = self.endpoint.account
         is_new = self._host_key is not None and self._host_key.is_new
         error.host_key = f"new: {self._fingerprint}" if is_new else self._fingerprint
         return error
 
     def password_auth_requested(self) -> None:
         """Note that the server takes a password, and send none."""
+        # asyncssh asks only after it has used up the password in its options.
+        self.has_refused_password = bool(self._login.typed_password)
         self._takes_password = True
 
     def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:

@@ -99,6 +99,11 @@ class Endpoint(msgspec.Struct, frozen=True, kw_only=True):
         return format_address(self.address, self.port)
 
     @property
+    def account(self) -> str:
+        """The user and the address, to which a typed password is bound."""
+        return f"{self.username}@{self}"
+
+    @property
     def connect_s(self) -> float:
         """The limit for the TCP connection."""
         return self.connect_timeout or min(CONNECT_S, self.timeout)

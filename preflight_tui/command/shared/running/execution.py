@@ -148,7 +148,7 @@ async def _run(
             signal_handlers.enter_context(counted_signals(on_signal))
             if args.engine_ready_fd >= 0:
                 engine.control.expect_console()
-                engine.ask_for_sudo(Consoles())
+                engine.ask_for_sudo(Consoles(args.engine_logins.splitlines()))
             elif has_terminal():
                 engine.ask_for_sudo(sudo_questions)
             on_start(engine.folder)

@@ -1,0 +1,53 @@
+"""One typed login password serves the whole console. The log of a real sshd is the judge."""
+
+import re
+
+import pytest
+
+from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home.target_tools import run_doctor
+from tests.support.sshd import PASSWORD, sshd, sudo_skip_reason
+from tests.support.sudo_project import files_with_password, remove_keys, write_project
+from tests.tui.harness import open_app
+from tests.tui.test_sudo import answer, exit_code
+from tests.tui.test_sudo import project as project
+
+pytestmark = pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
+
+
+@pytest.fixture
+def server(project):
+    with sshd() as server:
+        write_project(project, server, one="asks", two="plain")
+        yield server
+
+
+def logged(server, pattern):
+    return len(re.findall(pattern, (server.folder / "sshd.log").read_text()))
+
+
+async def test_only_the_first_login_fails(server, project):
+    remove_keys(project, server)
+    async with open_app(ConsoleApp()) as ui:
+        await ui.sees("Machines (2)")
+        run_doctor(ui.app.home, ["one"])
+        await ui.sees("one needs the login password")
+        await answer(ui, PASSWORD)
+        await ui.sees("Doctor on one: passed")
+        assert (await ui.app.jobs.run_command(["facts", "one"])).code == 0
+        assert await exit_code(ui, "exec", "--target=one", "--", "id") == 0
+        assert logged(server, r"authenticating user asks .*\[preauth\]") == 1
+        assert (await ui.app.jobs.run_command(["facts", "two"])).code == 1
+    assert logged(server, "password for plain") == 0
+    assert files_with_password(project) == []
+
+
+@pytest.mark.parametrize("has_key", [False, True])
+async def test_an_outdated_password_is_sent_once(server, project, has_key):
+    if not has_key:
+        remove_keys(project, server)
+    async with open_app(ConsoleApp()) as ui:
+        ui.app.jobs.sudo.logins["one", f"asks@127.0.0.1:{server.port}"] = "outdated"
+        for _ in range(2):
+            assert (await ui.app.jobs.run_command(["facts", "one"])).code == (0 if has_key else 1)
+    assert logged(server, "Failed password") == 1
