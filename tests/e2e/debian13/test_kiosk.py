@@ -153,3 +153,12 @@ def test_field_stays_in_view_when_the_window_shrinks(tmp_path, machine, site):
     site.evaluate(f"(document.body.innerHTML = '{field}', low.focus(), 1)")
     machine.run("wlr-randr --output HEADLESS-1 --custom-mode 1280x400", "kiosk")
     wait_until(lambda: site.evaluate("low.getBoundingClientRect().top") < 400)
+
+
+def test_new_tab_opens_in_place(tmp_path, machine, site):
+    apply(tmp_path, url=SITE, args=["--disable-popup-blocking"])  # in place of a tap
+    machine.wait_for(f"grep 'being watched' {LOG}")
+    site.run_in_page("onpagehide = () => navigator.sendBeacon('/shown', 'left'); open('/tab')")
+    wait_until(lambda: "left" in site.shown)
+    site.wait_for_page("1/tab")
+    assert site.evaluate("history.length") == 2

@@ -2,6 +2,7 @@
 
 import random
 import string
+import time
 from pathlib import Path
 
 import pytest
@@ -105,6 +106,8 @@ def visitor(request, machine, tmp_path):
     visitor.has_keyboard = request.param == "keyboard"
     yield visitor
     machine.picture().save(tmp_path / "last.png")
+    # The next browser would begin by forgetting this visitor, and lose the first tap.
+    machine.run("rm -rf '/home/kiosk/.config/chromium/Default/Local Extension Settings'")
 
 
 def test_doors_are_locked_by_default(visitor, machine):
@@ -133,6 +136,7 @@ def test_doors_are_locked_by_default(visitor, machine):
     visitor.taps("pdf")
     wait_until(lambda: machine.picture().getpixel((650, 420)) == (255, 255, 255), timeout_s=180)
     machine.tap(958, 28)  # print
+    time.sleep(15)  # that no dialog opens is no event to wait for. It would block the next tap
     machine.tap(924, 28)  # save
     visitor.closes_refusal()
     visitor.goes_back()
@@ -140,6 +144,8 @@ def test_doors_are_locked_by_default(visitor, machine):
         visitor.taps(door)
         visitor.hears(f"shown /{door}")
         visitor.sees_only(BLUE)
+        if door != "popup":
+            visitor.goes_back()
     assert machine.run("find /home/kiosk -name '*.zip' -o -name '*.pdf'") == ""
     assert machine.run("pgrep -ox chromium") == browser
 

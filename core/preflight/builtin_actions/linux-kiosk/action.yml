@@ -137,9 +137,10 @@ tasks:
       refresh_seconds: "{{ refresh_seconds }}"
       next_urls: "{{ next_urls }}"
       # Unlike the start page, --app needs a complete address. rc.xml.j2 says why it is there.
+      # Despite the policy, a PDF's button would open the print preview, which leads to the printers' settings.
       args: >-
         {{ ['--force-app-mode', '--disable-pinch', '--deny-permission-prompts', '--disable-features=Translate,PdfSaveToDrive',
-        '--ozone-platform=wayland'] + args + (['--app=' ~
+        '--disable-print-preview', '--ozone-platform=wayland'] + args + (['--app=' ~
         ('file://' if url is match('/') else '' if url is match('(?i)[a-z+-]+:(?![0-9])') else 'http://') ~ url] if keyboard else []) }}
 
   # Chromium skips a policy that it cannot read, so other accounts do not get this one.

@@ -406,8 +406,9 @@ async function hideAddressBar(windowId) {
   await chrome.windows.update(windowId, { state: "fullscreen" });
 }
 
-// From an app window, a new tab opens a whole browser, which labwc closes at once.
+// A new tab has no way back. From an app window, it even opens a whole browser, which labwc closes.
 async function openInSameWindow({ sourceTabId, tabId, url }) {
+  if (url === "about:blank") return; // its opener is about to fill it
   const opened = await chrome.tabs.get(tabId).catch(() => null);
   const itsWindow = opened && (await chrome.windows.get(opened.windowId).catch(() => null));
   if (itsWindow && itsWindow.type !== "normal") return;
@@ -539,7 +540,7 @@ chrome.webNavigation.onBeforeNavigate.addListener(({ tabId, frameId, url }) => {
 chrome.webNavigation.onErrorOccurred.addListener(({ tabId, frameId, error }) => {
   if (frameId === 0 && error !== "net::ERR_ABORTED") memoryOf(tabId).error = error;
 });
-chrome.webNavigation.onCreatedNavigationTarget.addListener((link) => kiosk?.keyboard && openInSameWindow(link));
+chrome.webNavigation.onCreatedNavigationTarget.addListener((link) => kiosk && openInSameWindow(link));
 chrome.windows.onCreated.addListener(({ id }) => kiosk && hideAddressBar(id));
 chrome.tabs.onRemoved.addListener((tabId) => tabs.delete(tabId));
 chrome.tabs.onReplaced.addListener((newId, oldId) => {
