@@ -223,13 +223,13 @@ def reasons_for(
         *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
         *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
         *map(describe_halt, status.halts),
-        *_pending_reasons(status),
         *(
             f"health unknown: {health.reason}"
             for health in status.measured_verdicts
             if health.verdict == "unknown"
             and (status.reachable is not False or not health.is_unreachable)
         ),
+        *_pending_reasons(status),
         *(health.reason for health in status.verdicts if health not in status.measured_verdicts),
         *(
             _with_origin(each, status, now, is_brief)

@@ -81,6 +81,13 @@ def test_a_problem_is_stated_once_with_its_cause_first():
     assert row_of(status, 64)[1] == "✗ a unhealthy 2h failed disk full"
 
 
+def test_a_health_check_that_timed_out_comes_before_pending_changes():
+    health = Health("unknown", "timed out", TODAY, "1", "site.yml")
+    status = replace(FINE, history=TargetHistory(health={"site.yml": health}), assessment=DRIFT)
+    assert fleet.reason_for(status, NOW) == "health unknown: timed out; 1 change: Page"
+    assert row_of(status, 80)[1].endswith("timed out")
+
+
 def test_an_offline_target_is_not_said_to_be_seen_just_now():
     sighting = replace(UP, reachable=False, seen_at="2026-03-12T11:59:30Z")
     assert fleet.reason_for(replace(FINE, sighting=sighting), NOW) == "stopped answering just now"
