@@ -205,10 +205,18 @@ def _unvalidated_plugins(prepared: Prepared) -> Iterator[NamedWarning]:
     for name in dict.fromkeys(task.module for task in prepared.playbook.tasks):
         plugin = prepared.discovery.get(name)
         if plugin is not None and not plugin.problem and descriptors.get(plugin) is None:
-            message = f"the params of {name} were not validated: run plugin list once to load them"
+            message = f"the params of {name} were not validated: {_schema_advice(plugin)}"
             yield Warn.PARAMS_NOT_VALIDATED.about(
                 Problem(message, file=str(prepared.playbook.path))
             )
+
+
+def _schema_advice(plugin: DiscoveredPlugin) -> str:
+    from preflight.plugins.last_known import last_failure  # slow import
+
+    if failure := last_failure(plugin.path):
+        return f"its last start failed ({failure}); after a fix, run plugin info {plugin.name}"
+    return "run plugin list once to load them"
 
 
 # These take too long, or matter too little, to look for before every run.

@@ -109,6 +109,10 @@ class DescriptorCache:
         except (OSError, ValueError):
             return Descriptor()
 
+    def modified_ns(self) -> int:
+        """Return when an entry was last stored, or 0. Each is renamed into the folder."""
+        return _time_and_size(self._folder)[0]
+
     def put(self, plugin: DiscoveredPlugin, handshake: Handshake) -> None:
         """Store a handshake."""
         with contextlib.suppress(OSError):

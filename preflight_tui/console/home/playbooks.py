@@ -8,7 +8,9 @@ from collections.abc import Callable, Iterator
 from typing import ClassVar
 
 from preflight.errors import ConfigError
+from preflight.plugins.descriptors import DescriptorCache
 from preflight.project.inventory.loader import host_selector, select
+from preflight.warnings import Warn
 from preflight_tui.console.actions.targets import join_names
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.home.launch import Verb, chosen_for, run_playbook, scope_line
@@ -43,6 +45,7 @@ class PlaybooksScreen(HomeScreen):
 
     _is_asking_for_variables = False
     _shows_steps = False
+    _descriptors_modified_ns = 0
 
     @property
     def _report(self) -> Report:
@@ -53,6 +56,15 @@ class PlaybooksScreen(HomeScreen):
         if len(self.home.overview.playbooks) <= 1:  # a new project
             keys["home.new_playbook"] = keys["home.new_playbook"]._replace(rank=0)
         return list(keys.values())
+
+    def on_screen_resume(self) -> None:
+        """Validate again if a report lacks a plugin's params, and a plugin was started since."""
+        before = self._descriptors_modified_ns
+        self._descriptors_modified_ns = DescriptorCache().modified_ns()
+        warnings = (each for report in self.home.reports.values() for each in report.warnings)
+        lacks_params = any(Warn.PARAMS_NOT_VALIDATED in each.message for each in warnings)
+        if lacks_params and self._descriptors_modified_ns != before:
+            self.run_worker(self.home.reload)
 
     def show_list(self) -> None:
         """Show the playbooks, and validate them if they changed."""
