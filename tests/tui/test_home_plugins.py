@@ -101,3 +101,31 @@ async def test_a_fix_is_tried_from_the_finished_run(tmp_path):
         assert not ui.app.at_home
         await ui.press("H", "3")
         await ui.sees("✓ ready", "just now")
+
+
+@pytest.mark.parametrize(
+    ("ending", "expected"),
+    [
+        ("import missing_library", "cause      ModuleNotFoundError: No module named 'missing_lib"),
+        ("", "agreed     batch"),
+    ],
+    ids=["failed", "ready"],
+)
+async def test_long_stderr_hides_neither_cause_nor_capabilities(tmp_path, ending, expected):
+    noise = "import sys; print('loading\\n' * 30, file=sys.stderr)"
+    write(tmp_path, probe(), declarations=f"{noise}; {ending}")
+    async with open_app(ConsoleApp(), size=(80, 24)) as ui:
+        await ui.press("3", "i")
+        await ui.sees(expected)
+
+
+async def test_playbooks_names_a_failed_start_once_it_is_known(tmp_path):
+    write(tmp_path, probe(), declarations="import missing_library")
+    async with open_app(ConsoleApp(), size=(200, 40)) as ui:
+        await ui.press("2")
+        await ui.sees("run plugin list once")
+        await ui.press("3", "i")
+        await ui.sees("✗ failed")
+        await ui.press("2")
+        await ui.sees("its last start failed", "missing_library")
+        assert "list once" not in ui.text

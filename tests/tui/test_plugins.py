@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
-from preflight.events import Capabilities, PluginReady, PluginStopped, encode
+from preflight.events import Capabilities, PluginFailed, PluginReady, PluginStopped, encode
 from preflight.plugins.protocol import DEVICE, FOLDERS, HOST_CAPABILITIES
+from preflight_tui.console.home.demo_tour import Tour
 from preflight_tui.demo.scene import Scene
-from preflight_tui.views.plugins.capability_meanings import MEANINGS
+from preflight_tui.views.plugins.capability_meanings import MEANINGS, VENDOR_PREFIX
 from tests.tui.harness import Opener, scene_lines
 
 
@@ -106,3 +109,43 @@ async def test_no_plugin_is_started_when_the_run_is_over(console: Opener) -> Non
 
 def test_every_capability_has_a_meaning() -> None:
     assert set(MEANINGS) == {*HOST_CAPABILITIES, FOLDERS, DEVICE}
+
+
+@pytest.mark.parametrize("width", [80, 100, 140])
+async def test_cause_and_capabilities_need_no_scrolling(console: Opener, width: int) -> None:
+    async with console(scene_lines("plugins"), size=(width, 24), keys=("3",)) as ui:
+        await ui.sees("printer_queue")
+        await ui.press("down", "down", "down")
+        await ui.sees('✗ reports the name "printers", expected "printer_queue"')
+        await ui.press("4", "down", "down", "down", "down")
+        await ui.sees("✓ agreed", "a task with become is refused")
+        await ui.sees(*(name.removeprefix(VENDOR_PREFIX) for name in HOST_CAPABILITIES))
+
+
+async def test_each_failed_start_shows_and_only_then_does_the_tour_name_one(
+    console: Opener,
+) -> None:
+    scene, causes = Scene(), {"hall": "no cable", "lobby": "no licence"}
+    scene.start(list(causes), [("On", "lamp")])
+    for target in causes:
+        scene.contact(target)
+        scene.spawn("lamp", target, 4200)
+    async with console(scene.lines, size=(80, 24), keys=("3",)) as ui:
+        await ui.sees("lamp")
+        tour, before = Tour(SimpleNamespace(app=ui.app)), len(scene.lines)
+        assert "cannot start" not in tour._downloading("plugins")
+        for target, cause in causes.items():
+            stderr = [*["loading"] * 20, cause]
+            scene.emit(
+                PluginFailed(
+                    plugin="lamp",
+                    target=target,
+                    path="",
+                    reason="plugin_start",
+                    error="exited",
+                    stderr_tail=stderr,
+                )
+            )
+        await ui.push(scene.lines[before:])
+        await ui.sees("✗ no cable  on hall", "✗ no licence  on lobby")
+        assert "cannot start" in tour._downloading("plugins")

@@ -18,7 +18,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, TypeAlias
 
-from preflight.errors import ConfigError
+from preflight.errors import ConfigError, Reason
 from preflight.history.past_runs import demo_fleet_folder
 from preflight.records.run_folders import runs_folder
 from preflight_tui.console.engine_process import ChildExit
@@ -50,10 +50,11 @@ _END = "The exhibit is open. For your own kiosks, quit and run preflight init"
 _PANES = {
     "run": "Each row is a kiosk that gets the film. {screen.output} shows the output.",
     "output": "A plugin's output arrives live. {screen.plugins} shows the plugins.",
-    "plugins": "A plugin that cannot start says why. {screen.capabilities} shows what each can do.",
+    "plugins": "Each plugin starts on first use. {screen.capabilities} shows what each can do.",
     "capabilities": "What each plugin agreed to, and used. {screen.wire} shows their messages.",
     "wire": "The handshake and the last messages. {screen.run} returns to the grid.",
 }
+_FAILED_START = "A plugin that cannot start says why. {screen.capabilities} shows what each can do."
 _ON_WALL: dict[_Step, str] = {
     "download": "One screen went black, so the rollout stopped. {wall.back} shows why.",
     "restart": f"{_BLACK_KIOSK} is still black. {{wall.menu}} on it, then "
@@ -121,6 +122,12 @@ class Tour:
         """Whether home's keys act on only some of the kiosks."""
         return len(self._home.chosen_names()) < len(self._home.overview.targets)
 
+    @property
+    def _lists_failed_start(self) -> bool:
+        """Whether a row of the run's plugin list says why that plugin did not start."""
+        plugins = self._app.store.plugins
+        return any(plugins.of(name)[0].reason == Reason.PLUGIN_START for name in plugins.used)
+
     def _on_wall(self, wall: WallScreen, step: _Step) -> str:
         if step == "restart" and wall.selected != _BLACK_KIOSK:
             way = "{wall.back} leaves the wall." if self._is_narrowed else "Select it."
@@ -130,6 +137,8 @@ class Tour:
     def _downloading(self, tab: str) -> str:
         app, grid = self._app, self._app.store.grid
         self._has_seen_panes |= tab in ("capabilities", "wire")
+        if tab == "plugins" and self._lists_failed_start:
+            return _FAILED_START
         if tab != "run" or not (self._has_seen_panes or app.over):
             return _PANES.get(tab, "{screen.run} returns to the grid.")
         slow = grid.locate(_SLOW_KIOSK)[0]

@@ -82,6 +82,13 @@ class ProjectPluginsScreen(HomeScreen):
             return "failed", cause(first_line(start.error, start.parts), path)
         return "ready", f"version {known.version}"
 
+    def _crash_cause(self, plugin: DiscoveredPlugin) -> str:
+        """Return the line of stderr that explains a failed start, or ""."""
+        start = self._known[str(plugin.path)].last_start
+        if start is None or not start.stderr_tail or plugin.problem:
+            return ""
+        return crash_cause(start.reason, start.parts, start.stderr_tail)
+
     def _age(self, timestamp: str) -> str:
         age = format_age(timestamp, self.home.now())
         return "just now" if age == "now" else f"{age} ago"
@@ -99,8 +106,8 @@ class ProjectPluginsScreen(HomeScreen):
             symbol, style = SYMBOLS[state]
             status = "not fetched" if plugin.is_unfetched else STATE_LABELS[state]
             start = self._known[str(plugin.path)].last_start
-            if state == "failed" and start and start.stderr_tail and not plugin.problem:
-                note = crash_cause(start.reason, start.parts, start.stderr_tail) or note
+            if state == "failed":
+                note = self._crash_cause(plugin) or note
             lines.append(
                 [
                     (f"{name}  ", "bold"),
@@ -129,15 +136,18 @@ class ProjectPluginsScreen(HomeScreen):
         start = known.last_start
         lines = []
         if state == "failed":
-            lines.append(label("error", [(one_line(note), "error")]))
+            if crash := one_line(self._crash_cause(plugin)):
+                lines.append(label("cause", [(crash, "error")]))
+                note = note.removesuffix(f": {crash}")
+            lines.append(label("error", [(one_line(note), "" if crash else "error")]))
             if start and start.reason in HINTS and not plugin.problem:
                 lines.append(label("fix", [(hint_for(start.reason, plugin.name), "")]))
         pinned = ("  pinned" if plugin.pin else "", "muted")
         lines.append(label("path", [(plain(display_path(plugin.path)), ""), pinned]))
-        if start and start.stderr_tail:
-            lines += _section("stderr", [[(plain_output(line), "")] for line in start.stderr_tail])
-        if known.ready_at:
-            lines += self._handshake_lines(plugin, known)
+        tail = start.stderr_tail if start else []
+        stderr = _section("stderr", [[(plain_output(line), "")] for line in tail])
+        handshake = self._handshake_lines(plugin, known) if known.ready_at else []
+        lines += stderr + handshake if state == "failed" else handshake + stderr
         if plugin.is_unfetched:
             lines += [[], [(one_line(plugin.problem), "")]]
         elif state == "discovered":

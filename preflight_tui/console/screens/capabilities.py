@@ -64,4 +64,6 @@ class CapabilitiesScreen(ConsoleScreen):
             is_cut = self.has_class("-short") and len(self.store.plugins.names) > 1
             hints = [details.hint("nav.next", "switches panes")] if is_cut else []
             details.frame(capabilities.title(self.store.plugins, name), hints=hints)
-            details.show(capabilities.explain(self.store.plugins, name, self.size.width - _MARGINS))
+            plugins, width = self.store.plugins, self.size.width - _MARGINS
+            overview = capabilities.overview(plugins, name, width)
+            details.show(overview + capabilities.explain(plugins, name, width))

@@ -13,6 +13,7 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.plugins import PluginList
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.views.plugins.plugin_text import (
+    cause_line,
     group_lines,
     none_found,
     plugin_heading,
@@ -36,16 +37,18 @@ class PluginsScreen(ConsoleScreen):
     BINDINGS = bindings("plugins")
 
     DEFAULT_CSS = """
-    PluginsScreen #body { layout: horizontal; }
-    PluginsScreen #left { width: 70; height: 1fr; }
-    PluginsScreen.-wide #left { width: 76; }
-    PluginsScreen #list { height: 1fr; }
+    PluginsScreen #body { layout: vertical; }
+    PluginsScreen #left { width: 1fr; height: auto; }
+    PluginsScreen #list { height: auto; max-height: 8; }
+    PluginsScreen.-tall #list { max-height: 31vh; }
     PluginsScreen #details { width: 1fr; height: 1fr; }
-    PluginsScreen.-narrow #body { layout: vertical; }
-    PluginsScreen.-narrow #left { width: 1fr; height: auto; }
-    PluginsScreen.-narrow #list { height: auto; max-height: 8; }
-    PluginsScreen.-narrow.-none #left { height: 1fr; }
-    PluginsScreen.-narrow.-none #details { display: none; }
+    PluginsScreen.-none #left { height: 1fr; }
+    PluginsScreen.-none #list { height: 1fr; max-height: 100%; }
+    PluginsScreen.-none #details { display: none; }
+    PluginsScreen.-wide #body { layout: horizontal; }
+    PluginsScreen.-wide #left { width: 76; height: 1fr; }
+    PluginsScreen.-wide #list { height: 1fr; max-height: 100%; }
+    PluginsScreen.-wide.-none #details { display: block; }
     PluginsScreen.-short #search_path { display: none; }
     PluginsScreen.-none #search_path { display: block; }
     """
@@ -92,8 +95,9 @@ class PluginsScreen(ConsoleScreen):
             details.frame("Details")
             details.show([])
             return
-        lines: list[Parts] = []
         groups = self.store.plugins.grouped(name)
+        causes = [cause_line(group) for group in groups[:_MAX_GROUPS] if group[0].headline]
+        lines = causes if len(causes) > 1 else []  # or the first one's stderr hides the others
         for group in groups[:_MAX_GROUPS]:
             if lines:
                 lines.append([])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections import Counter
 from collections.abc import Sequence
 
@@ -63,6 +64,24 @@ def table(plugins: Plugins, width: int) -> list[Parts]:
             line += [(f"{ratio:<10}", ""), (", ".join(lacking), "muted")]
         lines.append(line)
     return lines
+
+
+def overview(plugins: Plugins, plugin: str, width: int) -> list[Parts]:
+    """Name all that is agreed in a few lines, since :func:`explain` outgrows a small screen."""
+    ready = plugins.handshakes(plugin)
+    names: list[str] = []
+    for name in _offered([instance.capabilities for instance in ready]):
+        if all(name in instance.capabilities.negotiated for instance in ready):
+            names.append(_short_name(name))
+        elif any(name in instance.usable for instance in ready):
+            names.append(f"{_short_name(name)} (some machines)")
+    heading = "✓ agreed  "
+    rows = textwrap.wrap(", ".join(names), max(1, width - len(heading)), break_on_hyphens=False)
+    lines: list[Parts] = [
+        [(" " * len(heading) if index else heading, "ok"), (row, "")]
+        for index, row in enumerate(rows)
+    ]
+    return [*lines, []] if lines else []
 
 
 def explain(plugins: Plugins, plugin: str, width: int) -> list[Parts]:

@@ -97,6 +97,14 @@ def none_found(plugins: Plugins) -> str:
     return f"No plugins found.{searched} Files are named preflight-plugin-<name>."
 
 
+def cause_line(group: list[Instance]) -> Parts:
+    """Say why instances that fared alike have failed, and where."""
+    symbol, _, style = group[0].appearance
+    targets = sorted(plain(instance.target) for instance in group if instance.target)
+    where = f"  on {first_few(targets, 2)}" if targets else ""
+    return [(f"{symbol} {group[0].headline}", style), (where, "muted")]
+
+
 def group_lines(group: list[Instance], *, zone: tzinfo | None) -> list[Parts]:
     """Describe instances that fared alike: the cause, the targets, and one as an example."""
     instance = group[0]
@@ -117,6 +125,9 @@ def group_lines(group: list[Instance], *, zone: tzinfo | None) -> list[Parts]:
         lines.append(label("state", [("failed at its last start; not started in this run", "")]))
     elif instance.ended:
         lines.append(label("ended", [(instance.ended, "")]))
+    if instance.protocol_version and not instance.error:
+        lines.append(label("protocol", [(str(instance.protocol_version), "")]))
+        lines.append(label("agreed", [(_names(instance.capabilities.negotiated) or "none", "")]))
     if instance.path:
         lines.append(label("file", [(from_here(instance.path), "")]))
     if instance.version:
@@ -125,9 +136,6 @@ def group_lines(group: list[Instance], *, zone: tzinfo | None) -> list[Parts]:
     if instance.pid and len(group) == 1:
         restarts = f"  process {instance.processes} of this run" if instance.processes > 1 else ""
         lines.append(label("pid", [(str(instance.pid), ""), (restarts, "muted")]))
-    if instance.protocol_version and not instance.error:
-        lines.append(label("protocol", [(str(instance.protocol_version), "")]))
-        lines.append(label("agreed", [(_names(instance.capabilities.negotiated) or "none", "")]))
     warnings = list(dict.fromkeys(text for other in group for text in other.warnings))
     lines += [label("warning", [(text, "warning")]) for text in warnings[-3:]]
     example = max(group, key=lambda other: other.stderr_count)
