@@ -13,6 +13,8 @@ from pathlib import Path
 
 from textual.app import App
 
+from preflight.system.duplex import Endpoint
+from preflight.system.spawn import start_foreground
 from preflight_tui.views.text.wording import pluralize
 
 _COPY_TIMEOUT_S = 5.0
@@ -129,7 +131,7 @@ def run_program(app: App[int], program: str, *args: str) -> str:
         return str(exc)
 
 
-def run_command_line(app: App[int], argv: list[str]) -> str:
+def run_command_line(app: App[int], argv: list[str], channel: Endpoint | None = None) -> str:
     """Suspend the console to run a program. Return an error message, or "" if it started.
 
     Ctrl-C goes to the program and does not cancel the run.
@@ -138,7 +140,7 @@ def run_command_line(app: App[int], argv: list[str]) -> str:
     problem = ""
     with app.suspend():  # does not restore the screen if an exception escapes
         try:
-            subprocess.run(argv, check=False)
+            start_foreground(argv, channel).wait()
         except (OSError, ValueError) as exc:
             problem = str(exc)
     signal.signal(signal.SIGINT, previous)

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import partial
 
 from preflight.errors import EXIT_CANCELLED
 from preflight.project.inventory.loader import host_selector
 from preflight.project.root import CONFIG_NAME
+from preflight.system.duplex import pair
 from preflight.system.spawn import module_command
 from preflight_tui.console.external import run_command_line
 from preflight_tui.console.home.job_keys import Jobs
@@ -68,12 +71,27 @@ def open_shell(home: Session, names: Sequence[str]) -> None:
         app.push_screen(picker, lambda picked: open_shell(home, picked or ()))
         return
     for host in (status.host for status in home.statuses(names)):
-        program = module_command("preflight_tui.console.home.ssh_shell")
-        selector = host_selector(home.overview.project, host.name)
         if host.transport != "ssh":
             app.notify(f"A shell needs SSH, and {plain(host.name)} uses {host.transport}.")
-        elif error := run_command_line(app, [*program, selector]):
+        elif error := _run_shell(home, host.name):
             app.notify(f"Cannot start the shell: {error}", severity="error")
+
+
+def _run_shell(home: Session, name: str) -> str:
+    """Run :mod:`.ssh_shell` with the target's typed password. Return why it could not start."""
+    logins = home.jobs.sudo.logins
+    typed = {account: password for (target, account), password in logins.items() if target == name}
+    program = module_command("preflight_tui.console.home.ssh_shell")
+    channel, child_end = pair()
+    with channel:
+        with child_end:
+            channel.sendall(json.dumps(typed).encode() + b"\n")
+            argv = [*program, host_selector(home.overview.project, name), str(child_end.fileno())]
+            error = run_command_line(home.app, argv, child_end)
+        with suppress(OSError):  # the child has not read its line
+            refused_by = channel.recv(4096).decode()
+            logins.pop((name, refused_by), None)
+    return error
 
 
 def edit_inventory(home: Session, _names: Sequence[str]) -> None:

@@ -7,10 +7,11 @@ import os
 import shutil
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 
 from preflight.errors import TargetError
+from preflight.interfaces.sudo import LoginRefusedError
 from preflight.project.inventory.hosts import Host
 from preflight.system.asyncssh_adapter import asyncssh
 from preflight.system.cancellation import wait_at_most
@@ -57,18 +58,31 @@ class Keyboard:
             input()
 
 
-async def run_shell(host: Host, notify: Callable[[str], None], keyboard: Keyboard) -> None:
+async def run_shell(
+    host: Host,
+    notify: Callable[[str], None],
+    keyboard: Keyboard,
+    typed: Mapping[str, str],
+    on_refusal: Callable[[str], None],
+) -> None:
     """Run a shell until it exits or ``~.`` begins a line. Raises :class:`TargetError`.
 
     Only ``keyboard`` can read the terminal afterwards, so the process must exit soon.
+    ``typed`` are passwords by account, and ``on_refusal`` gets an account that refuses its own.
     """
-    connections = ConnectionPool(await find_route(host))
+    route = await find_route(host)
+    connections, account = ConnectionPool(route), route[-1].account
     try:
+        if not await connections.try_password("" if host.password else typed.get(account, "")):
+            on_refusal(account)
         connection = await connections.main()
         for notice in connection.notices:
             notify(str(notice))
         with raw_input_mode():
             await _relay(connection, keyboard)
+    except LoginRefusedError:
+        on_refusal(account)
+        raise
     finally:
         await connections.close()
 
