@@ -31,8 +31,10 @@ def overridden_host_vars(
     overrides: Sequence[str],
 ) -> Iterator[NamedWarning]:
     """Warn once about each such variable that a task reads. Values may be secret, so none shows."""
+    if not playbook.vars:
+        return
     losers: dict[tuple[str, _Path], list[str]] = {}
-    for plan in plans if playbook.vars else ():
+    for plan in plans:
         lost = list(_lost(playbook, project, plan, overrides))
         read = _read(plan, files) if lost else {}
         for file, path in lost:
