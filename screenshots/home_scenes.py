@@ -40,6 +40,7 @@ from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import Sighting
 from preflight.records.run_folders import PastRun
 from preflight.status.targets import TargetStatus
+from preflight.watch.refresh.messages import Done
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home import tabs
@@ -286,6 +287,14 @@ def _fixed_targets() -> TargetsScreen:
 
 
 class _FixedLive(Live):
+    def __init__(self, home: Session) -> None:
+        super().__init__(home)
+        self.refresher.carry_out = lambda order: asyncio.sleep(0, Done(0))
+
+    async def capture(self, name: str, *, is_asked: bool) -> bool:
+        """Contact nothing."""
+        return True
+
     def tick(self) -> None:
         """Contact nothing."""
 
@@ -296,10 +305,6 @@ class _FixedSession(Session):
     @property
     def gallery(self) -> Gallery:
         return _gallery(self.scene)
-
-    async def capture(self, names: Sequence[str]) -> bool:
-        """Contact nothing."""
-        return True
 
     async def ask_for_apps(self, names: Sequence[str]) -> bool:
         """Contact nothing."""

@@ -19,7 +19,7 @@ from preflight.records.apps import App, AppList, save_apps
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.system.cancellation import unwrap_exception_group
 
-_WITHIN_S = 60
+WITHIN_S = 60
 _SAVE_EVERY_S = 1
 _CONCURRENCY = 16
 _FULL_PATH = "/usr/local/bin/preflight-app"  # on some systems, sudo leaves it out of the PATH
@@ -45,7 +45,7 @@ async def ask_for_apps(
         try:
             async with (
                 slots,
-                asyncio.timeout(_WITHIN_S) as limit,
+                asyncio.timeout(WITHIN_S) as limit,
                 connect(host, last_seen, limit) as target,
             ):
                 newer = newer_commit(target.account, project.project, checkout)
@@ -54,11 +54,8 @@ async def ask_for_apps(
                 if answer.main_app is not None:
                     await visit(host, target, answer.main_app)
                 return host.name, answer
-        except PreflightError as exc:
-            error = mask_credentials(exc.message, host)
-        except TimeoutError:
-            error = f"no answer within {_WITHIN_S} s"
-        return host.name, AppList(asked_at=_now(), error=error)
+        except (PreflightError, TimeoutError) as exc:
+            return host.name, failed_listing(exc, host)
 
     try:
         with unwrap_exception_group():
@@ -70,6 +67,12 @@ async def ask_for_apps(
                         save_apps(project.folder, dict(task.result() for task in done))
     finally:
         last_seen.save()
+
+
+def failed_listing(cause: PreflightError | TimeoutError, host: Host) -> AppList:
+    if isinstance(cause, PreflightError):
+        return AppList(asked_at=_now(), error=mask_credentials(cause.message, host))
+    return AppList(asked_at=_now(), error=f"no answer within {WITHIN_S} s")
 
 
 async def list_apps(target: Target) -> AppList:

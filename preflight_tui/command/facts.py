@@ -66,11 +66,19 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
     # The console's menu asks only for the apps, and reads the stored answers.
     parser.add_argument("--for-menu", action="store_true", help=SUPPRESS)
+    # The process that refreshes home and the wall takes its orders from the console.
+    parser.add_argument("--for-home", action="store_true", help=SUPPRESS)
     add_output_flags(parser, outputs=("text", "json", "csv"))
 
 
 def run(args: Namespace) -> int:
     """Print the facts. Return 1 if a target is unreachable."""
+    if args.for_home:
+        from preflight_tui.command.shared.refreshing import serve_console  # imports the engine
+
+        with announce_new_keys(args):
+            run_until_signal(serve_console(args))
+        return 0
     end_with_console(args.engine_ready_fd)
     project = find_project(Path.cwd())
     selectors, ask = [*args.targets, *args.target], make_prompter(args)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from argparse import SUPPRESS, ArgumentParser, Namespace
+from argparse import ArgumentParser, Namespace
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
@@ -13,7 +13,6 @@ from preflight.engine.queries import resolve_hosts_for_sudo
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project
 from preflight.records.gallery import Gallery
-from preflight_tui.command.shared.console_child import end_with_console
 from preflight_tui.command.shared.credentials.host_keys import announce_new_keys
 from preflight_tui.command.shared.credentials.prompts import make_prompter
 from preflight_tui.command.shared.credentials.sudo_queries import with_sudo_questions
@@ -41,8 +40,6 @@ def add_arguments(parser: ArgumentParser) -> None:
         metavar="TIME",
         help="time limit for each target (default: 2m)",
     )
-    # The wall repeats no blocked capture, and reads the results from the gallery.
-    add("--for-wall", action="store_true", help=SUPPRESS)
     add_output_flags(parser)
 
 
@@ -52,12 +49,11 @@ def run(args: Namespace) -> int:
         raise ConfigError("screenshots need Pillow, which a bundle lacks: install preflight-tui")
     from preflight.screenshots.collect import take_screenshots
 
-    end_with_console(args.engine_ready_fd)
     project = find_project(Path.cwd())
     selectors = [*args.targets, *args.target]
     warn = partial(print_warning, project.warning_policy)
     hosts = resolve_hosts_for_sudo(project, selectors, make_prompter(args), warn)
-    default = Gallery.of_project(project.folder, is_automatic=args.for_wall)
+    default = Gallery.of_project(project.folder)
     gallery = Gallery(args.dir.absolute()) if args.dir else default
     concurrency = args.concurrency or len(hosts)
     taking = take_screenshots(
@@ -66,12 +62,9 @@ def run(args: Namespace) -> int:
         gallery,
         concurrency=concurrency,
         within_s=args.timeout,
-        retry_blocked=not args.for_wall,
     )
     with announce_new_keys(args):
         shots = run_until_signal(with_sudo_questions(args, taking))
-    if args.for_wall:
-        return 0
     if args.output == "json":
         entries = [
             structs.asdict(shot)

@@ -5,7 +5,8 @@ from the start of ``preflight-tui`` until the status is on the terminal, in turn
 project. CPU time covers all threads of the launcher and the console. Opening a run is timed
 from Enter until its result is on the terminal, for a run on ``_RUN_TARGETS`` targets.
 
-``python -m tests.bench.home wall`` measures an idle wall of four SSH machines, beside 0.9.0.
+``python -m tests.bench.home wall`` measures an idle wall of four SSH machines, beside 0.10.0.
+``python -m tests.bench.home memory`` measures what refreshes leave behind.
 """
 
 from __future__ import annotations
@@ -128,7 +129,7 @@ def _tree_cpu_s(pid: int) -> float:
     return own + sum(_tree_cpu_s(int(child)) for child in children.split())
 
 
-def _idle_wall(version: str, **env: str) -> float:
+def _idle_wall(version: str, **env: str) -> tuple[float, float]:
     with tempfile.TemporaryDirectory() as name, sshd(isolated=False) as server:
         folder, log = Path(name), server.folder / "sshd.log"
         Image.linear_gradient("L").resize((1280, 720)).convert("RGB").save(folder / "screen.png")
@@ -153,14 +154,42 @@ def _idle_wall(version: str, **env: str) -> float:
             share = (_tree_cpu_s(terminal.process.pid) - cpu_s) / (_WALL_MINUTES * 60)
             rate = (log.read_text().count(_LOGIN) - logins) / _WALL_TARGETS / _WALL_MINUTES
     print(f"{version}: {share:.1%} of a core, {rate:.1f} logins for each machine and minute")
-    return share
+    return share, rate
 
 
 def wall() -> int:
-    """Return 1 if an idle wall takes half as much CPU time again as in 0.9.0."""
+    """Return 1 if an idle wall takes over half of the CPU time of 0.10.0, or more logins."""
     with tempfile.TemporaryDirectory() as root:
-        before = _idle_wall("0.9.0", PYTHONPATH=Release("0.9.0", Path(root)).path)
-    return int(_idle_wall("now") > 1.5 * before)
+        old_share, old_rate = _idle_wall("0.10.0", PYTHONPATH=Release("0.10.0", Path(root)).path)
+    share, rate = _idle_wall("now")
+    return int(share > old_share / 2 or rate > old_rate)
+
+
+def _tree_memory_mb(pid: int) -> list[float]:
+    pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
+    children = " ".join(file.read_text() for file in Path(f"/proc/{pid}").glob("task/*/children"))
+    below = [size for child in children.split() for size in _tree_memory_mb(int(child))]
+    return [pages * os.sysconf("SC_PAGESIZE") / 1e6, *below]
+
+
+def memory() -> int:
+    """Return 1 if 200 refreshes, after as many to warm up, add over 5 % to the memory."""
+    with tempfile.TemporaryDirectory() as name:
+        folder, totals = Path(name), list[float]()
+        hosts = [{"name": f"kiosk-{number}", "transport": "local"} for number in range(20)]
+        (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+        step = "[{shell: {cmd: 'true'}}]"
+        (folder / "site.yml").write_text(f"targets: all\ntasks: {step}\nhealth: {step}")
+        with _home(folder) as terminal:
+            _time_until(terminal, "", "kiosk-0")
+            for count in (200, 400):
+                for _ in range(10):
+                    _time_until(terminal, "r", "contacting")
+                    _time_until(terminal, "", "LIVE")
+                sizes = _tree_memory_mb(terminal.process.pid)
+                print(f"after {count} refreshes, MB by process:", *(f"{mb:.1f}" for mb in sizes))
+                totals.append(sum(sizes))
+    return int(totals[1] > 1.05 * totals[0])
 
 
 def main(targets: int = 1000, runs: int = 100) -> int:
@@ -213,4 +242,5 @@ def main(targets: int = 1000, runs: int = 100) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(wall() if sys.argv[1:] == ["wall"] else main(*map(int, sys.argv[1:])))
+    named = {"wall": wall, "memory": memory}.get("".join(sys.argv[1:]))
+    sys.exit(named() if named else main(*map(int, sys.argv[1:])))

@@ -131,6 +131,9 @@ async def test_a_refresh_shows_a_stored_key_even_if_the_login_fails(servers, kno
     Path("preflight.yml").write_text(f"inventory: {{hosts: [{host}]}}")
     async with open_app(ConsoleApp()) as ui:
         await ui.press("r")
+        await ui.sees("needs the login password")
+        await ui.until(lambda: ui.app.monotonic() > ui.app.screen.ignores_until)
+        await ui.press("escape")
         await ui.sees("New host keys", fingerprint(server, tmp_path))
     assert known_hosts.exists()
 

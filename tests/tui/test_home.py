@@ -88,13 +88,14 @@ async def test_refresh_can_be_stopped_and_shows_reachability(listener):
         await ui.press("r")
         connection, _ = await asyncio.get_running_loop().sock_accept(listener)
         with connection:
-            await ui.sees("contacting 2 machines")
-            await ui.press("escape")
-            await ui.until(lambda: not ui.app.jobs.activities)
+            await ui.sees("contacting", "1 online")
+            await ui.press("m")
+            await ui.click("Stop refreshing")
+            await ui.sees("not live")
         listener.close()
         await ui.press("r")
         await ui.sees("1 offline", "1 online")
-        await ui.until(lambda: not ui.app.jobs.activities)  # "online" can come before the facts
+        await ui.sees("LIVE")  # "online" can come before the facts
         await ui.press("down", "enter")  # the untouched cursor has gone to the offline machine
         await ui.sees(
             "map  from group hall, overrides project", "os.family", "logins.0.password", "[b]x"

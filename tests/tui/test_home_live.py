@@ -2,8 +2,8 @@
 
 import asyncio
 import os
+import signal
 import subprocess
-import sys
 import threading
 import time
 from pathlib import Path
@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from preflight.history.target_history import Health
 from preflight.records.last_seen import LastSeenRecorder, Sighting
 from preflight.records.run_folders import list_runs
+from preflight.watch.refresh.messages import Done
 from preflight_tui.console.app import ConsoleApp
-from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home.live import Live
 from preflight_tui.console.interface import Options
 from preflight_tui.demo import fleet
@@ -27,7 +27,7 @@ from tests.support.command import preflight
 from tests.support.processes import alive
 from tests.support.waiting import eventually, wait_until
 from tests.tui.harness import open_app
-from tests.tui.terminal import PYTHON
+from tests.tui.terminal import PYTHON, on_pty
 from tests.tui.test_wall import add_screenshot
 
 PLAYBOOK = """\
@@ -46,12 +46,12 @@ def _project(tmp_path, monkeypatch):
 
 
 def an_hour_later(live):
-    later = live.refresher.clock() + 3600
-    live.refresher.clock = lambda: later
+    later = live.clock() + 3600
+    live.clock = lambda: later
     live.tick()
 
 
-async def test_live_follows_the_chosen_targets_while_visible_and_leaves_no_run(tmp_path):
+async def test_live_follows_the_chosen_targets_until_stopped_and_leaves_no_run(tmp_path):
     Path("player").touch()
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
     async with open_app(ConsoleApp(), (120, 35)) as ui:
@@ -67,15 +67,16 @@ async def test_live_follows_the_chosen_targets_while_visible_and_leaves_no_run(t
         Path("player").unlink()
         await ui.press("question_mark")
         an_hour_later(live)
-        assert not live.is_busy
+        assert live.is_busy
         await ui.press("escape")
-        an_hour_later(live)
         await ui.sees("1 unhealthy", "1 up to date", "1 not seen")
         await ui.until(lambda: not live.is_busy)
         assert len(list_runs(tmp_path)) == 1
         assert not ui.app.home.updating
 
         await ui.press("escape", "escape")
+        await ui.sees("LIVE on 1 of 2")
+        await ui.press("P")
         await ui.sees("r refreshes")
         an_hour_later(live)
         assert not live.is_busy
@@ -87,19 +88,18 @@ async def test_after_a_sleep_home_says_its_age_and_refreshes_at_once(tmp_path):
     add_screenshot(tmp_path, "alpha")
     async with open_app(ConsoleApp(), (120, 35)) as ui:
         home, live = ui.app.home, ui.app.home.live
-        live.refresher.clock = live.refresher.time_of_day = lambda: 0
+        live.clock = live.time_of_day = lambda: 0
         await ui.press("r")
         await ui.sees("LIVE", "1 healthy", "old · ")
-        live.hurry(["alpha"])  # its apps would be next
-        asked_at = home.apps["alpha"].asked_at
+        home.apps["alpha"].asked_at = asked_at = ago(9)
         Path("player").unlink()
-        home.now = live.refresher.time_of_day = lambda: time.time() + 3600
+        home.now = live.time_of_day = lambda: time.time() + 3600
         live.tick()
         await ui.sees("1h old: refreshing")
         assert "LIVE" not in ui.text
         home.now = time.time
         await ui.sees("LIVE", "1 unhealthy")
-        await ui.until(lambda: home.apps["alpha"].asked_at > asked_at)
+        await ui.until(lambda: home.apps["alpha"].asked_at != asked_at)
 
 
 async def test_a_hanging_health_check_holds_back_no_other_machine():
@@ -114,10 +114,10 @@ async def test_a_hanging_health_check_holds_back_no_other_machine():
         await ui.sees("LIVE", "2 healthy")
         Path("hang-beta").touch()
         an_hour_later(live)
-        await ui.until(lambda: live.refresher.health.busy == {"beta"})
+        await ui.until(lambda: live.health.busy == {"beta"})
         Path("player").unlink()
         await ui.until(lambda: an_hour_later(live) or "1 unhealthy" in ui.text)
-        assert "beta" in live.refresher.health.busy
+        assert "beta" in live.health.busy
         assert not ui.app.home.overview.runs
 
 
@@ -135,12 +135,11 @@ async def test_a_hanging_query_for_apps_holds_back_no_other_machine(tmp_path, mo
         await ui.sees("3 online")
         live.start(["alpha", "beta", "gamma"])
         live.tick()
-        await ui.sees("1 unhealthy")  # alpha, whose check is in the same round
-        await ui.until(lambda: len(live.refresher.health.busy) == 1)
-        ((other, first),) = home.apps.items()
+        await ui.until(lambda: len(live.health.busy) == 1)
+        (hanging,), ((other, first), _) = live.health.busy, home.apps.items()
         assert not first.error
         await ui.until(lambda: an_hour_later(live) or home.apps[other] != first)
-        assert not {"beta", "gamma"} <= home.apps.keys()
+        assert hanging not in home.apps
 
 
 async def test_a_check_that_hangs_after_r_does_not_stop_a_live_home():
@@ -149,11 +148,10 @@ async def test_a_check_that_hangs_after_r_does_not_stop_a_live_home():
     Path("player").touch()
     async with open_app(ConsoleApp(), (120, 35)) as ui:
         await ui.press("r")
-        ui.app.home.live.start(["alpha", "beta"])  # only now, so that no round comes first
         await ui.sees("1 healthy")
         Path("player").unlink()
         await ui.until(lambda: an_hour_later(ui.app.home.live) or "1 unhealthy" in ui.text)
-        assert ui.app.jobs.activities
+        await ui.sees("contacting beta")
 
 
 async def test_a_machine_that_comes_back_is_judged_without_a_rest(tmp_path):
@@ -163,9 +161,8 @@ async def test_a_machine_that_comes_back_is_judged_without_a_rest(tmp_path):
     contacts.save()
     async with open_app(ConsoleApp(), (120, 35)) as ui:
         live = ui.app.home.live
-        live.refresher.clock = live.refresher.time_of_day = lambda: 0
+        live.clock = live.time_of_day = lambda: 0
         await ui.sees("1 offline")
-        live.hurry(["alpha"])  # its apps would be next
         live.start(["alpha"])
         await ui.until(lambda: live.tick() or "1 healthy" in ui.text)
 
@@ -181,7 +178,7 @@ async def test_a_first_check_that_hangs_is_not_taken_for_an_answer(tmp_path):
         await ui.until(lambda: home.statuses(["alpha"])[0].sighting.checked_at != before)
         await ui.sees("1 unknown")
         live.tick()
-        assert live.refresher.health.busy == {"alpha"}
+        assert live.health.busy == {"alpha"}
 
 
 async def test_hanging_commands_leave_threads_for_the_console():
@@ -190,32 +187,44 @@ async def test_hanging_commands_leave_threads_for_the_console():
         await asyncio.gather(*(asyncio.to_thread(barrier.wait) for _ in range(40)))
 
 
-def test_a_refresh_ends_when_its_console_is_killed():
+def test_a_refresh_ends_when_its_console_is_killed(tmp_path):
     hangs = "health: [{shell: {script: 'echo $$ $PPID > new; mv new pids; exec sleep 300'}}]"
-    Path("site.yml").write_text(f"{hangs}\ntasks: [{{directory: {{path: films}}}}]")
-    script = (
-        "from preflight_tui.console.engine_process import Child\n"
-        "child = Child('health site.yml -t alpha --for-home'.split(), '.')\n"
-        "child.next_question(print); child.wait()"
-    )
-    with subprocess.Popen([sys.executable, "-c", script]) as console:
-        try:
-            wait_until(Path("pids").exists)
-        finally:
-            console.kill()
-    wait_until(lambda: not any(alive(int(pid)) for pid in Path("pids").read_text().split()))
+    Path("site.yml").write_text(f"targets: alpha\n{hangs}\ntasks: [{{directory: {{path: films}}}}]")
+    with on_pty(PYTHON, tmp_path) as terminal:
+        terminal.sees("alpha")
+        terminal.press("r", "contacting")
+        wait_until(lambda: terminal.read() or Path("pids").exists())
+        console = subprocess.check_output(["pgrep", "-P", str(terminal.process.pid)])
+        os.kill(int(console), signal.SIGKILL)
+        wait_until(lambda: not any(alive(int(pid)) for pid in Path("pids").read_text().split()))
 
 
-async def test_a_round_never_prompts():
+async def test_one_process_follows_edits_and_is_replaced_if_it_dies():
+    playbook = PLAYBOOK.replace("echo", "echo $PPID")
+    Path("site.yml").write_text(playbook)
+    async with open_app(ConsoleApp()) as ui:
+        live = ui.app.home.live
+        await ui.press("r")
+        await ui.sees("LIVE", "1 unhealthy")
+        Path("site.yml").write_text(playbook.replace("test -e", "test ! -e"))
+        await ui.press("r")
+        await ui.sees("LIVE", "1 healthy")
+        (pid,) = set(Path("checks").read_text().split())
+        os.kill(int(pid), signal.SIGKILL)
+        Path("player").touch()
+        await ui.until(lambda: an_hour_later(live) or "1 unhealthy" in ui.text)
+        await ui.press("P")
+        await ui.until(lambda: not alive(int(Path("checks").read_text().split()[-1])))
+
+
+async def test_an_automatic_refresh_never_prompts():
     Path("site.yml").write_text(PLAYBOOK.replace("echo", "echo {{ vars.pin }}"))
     async with open_app(ConsoleApp()) as ui:
         home = ui.app.home
         home.choices.variables[str(home.folder / "site.yml")] = ["pin"]
         home.live.start(["alpha"])
-        await ui.sees("1 online")  # the first round finds that it answers
+        await ui.sees("1 online")
         await ui.until(lambda: not home.live.is_busy)
-        an_hour_later(home.live)
-        await ui.sees("no longer live: r tries again")
         assert home.is_visible
         await ui.press("r")
         await ui.sees("Value of the secret variable pin")
@@ -240,83 +249,54 @@ async def test_a_crash_shows_with_its_log_even_without_a_health_check(monkeypatc
     assert not any(b"png is missing" in path.read_bytes() for path in stored)
 
 
-def test_a_refresh_gives_way_to_an_apply(tmp_path):
+async def test_a_refresh_gives_way_to_an_apply(tmp_path):
     hangs = "health: [{shell: {script: 'mkdir began || exit 0; sleep 300'}}]"
-    Path("site.yml").write_text(f"{hangs}\ntasks: [{{directory: {{path: films}}}}]")
-    command = [*PYTHON, "--no-ui", "health", "site.yml", "-t", "alpha", "--for-home"]
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as refresh:
-        try:
-            wait_until(Path("began").exists)
-            preflight(tmp_path, "apply", "site.yml", "-t", "alpha", "--if-busy=leave")
-            assert refresh.wait(60) == 0
-        finally:
-            refresh.terminate()
+    Path("site.yml").write_text(f"targets: alpha\n{hangs}\ntasks: [{{directory: {{path: films}}}}]")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("r")
+        await ui.until(Path("began").exists)
+        await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml", "--if-busy=leave")
+        await ui.sees("LIVE")
+        await ui.until(lambda: not ui.app.home.live.is_busy)
     assert [run.started.mode for run in list_runs(tmp_path)] == ["apply"]
     assert "health: 1 healthy" in preflight(tmp_path, "status", "alpha").err
 
 
-async def test_a_round_never_asks_and_never_repeats_a_refused_password():
+async def automatic_orders(ui, *names):
+    live, kinds = Live(ui.app.home), {}
+
+    async def carry_out(order):
+        assert not order.is_asked
+        kinds[order.target] = order.kind
+        return Done(0)
+
+    live.refresher.carry_out = carry_out
+    live.start(names)
+    live.tick()
+    await ui.until(lambda: not live.is_busy)
+    return kinds
+
+
+@pytest.mark.parametrize(
+    ("password", "minutes", "is_tried"), [("old", 900, False), ("", 14, False), ("", 15, True)]
+)
+async def test_a_refused_key_is_tried_rarely_and_a_password_never(password, minutes, is_tried):
     async with open_app(FixedHome("fleet-24", Options())) as ui:
-        home, commands = ui.app.home, []
-
-        async def run_command(argv, *_, asks_for_sudo=False):
-            assert not asks_for_sudo
-            commands.append(argv)
-            return ChildExit(0, "")
-
-        refused = Sighting(checked_at=ago(1), login_failed=True)
-        home.overview.targets[0] = replace(home.overview.targets[0], sighting=refused)
-        home.jobs.sudo.outdated.add("lobby-2")
-        live = Live(home)
-        live._commands.run_command = run_command
-        live.start({"lobby-1", "lobby-2", "lobby-3"})
-        live.tick()
-        await ui.until(lambda: not live.is_busy)
-    assert commands == [["facts", "-t", "lobby-2"], ["facts", "--for-menu", "-t", "lobby-3"]]
+        targets = ui.app.home.overview.targets
+        refused = Sighting(checked_at=ago(minutes), login_failed=True)
+        host = replace(targets[0].host, password=password)
+        targets[0] = replace(targets[0], host=host, sighting=refused)
+        ui.app.jobs.sudo.outdated.add("lobby-2")
+        kinds = await automatic_orders(ui, "lobby-1", "lobby-2", "lobby-3")
+    assert bool(kinds.pop("lobby-1", "")) == is_tried
+    assert kinds == {"lobby-2": "login", "lobby-3": "health"}
 
 
-async def test_a_round_leaves_alone_a_target_that_is_in_a_run():
+async def test_an_automatic_refresh_leaves_alone_a_target_that_is_in_a_run():
     async with open_app(FixedHome("fleet-24", Options())) as ui:
-        home, commands = ui.app.home, []
-
-        async def run_command(argv, *_, asks_for_sudo=False):
-            commands.append(argv)
-            return ChildExit(0, "")
-
-        home.overview.targets[0] = replace(home.overview.targets[0], active_run="an-apply")
-        live = Live(home)
-        live._commands.run_command = run_command
-        live.start({"lobby-1", "lobby-3"})
-        live.tick()
-        await ui.until(lambda: not live.is_busy)
-    assert commands == [["facts", "--for-menu", "-t", "lobby-3"]]
-
-
-async def test_a_round_logs_in_once_to_each_machine(monkeypatch):
-    async def due_checks(_home, names, **_options):
-        return {"site.yml": list(names), "films.yml": [n for n in names if n == "lobby-1"]}
-
-    monkeypatch.setattr("preflight_tui.console.home.live.due_checks", due_checks)
-    async with open_app(FixedHome("fleet-24", Options())) as ui:
-        live, rounds = Live(ui.app.home), []
-
-        async def run_command(argv, *_, asks_for_sudo=False):
-            job = argv[1] if argv[0] == "health" else "apps"
-            rounds[-1] += [(name, job) for name in argv[argv.index("-t") + 1].split(",")]
-            return ChildExit(0, "")
-
-        live._commands.run_command = run_command
-        live.start({"lobby-1", "lobby-3"})
-        for number in range(3):
-            rounds.append([])
-            live.refresher.clock = lambda number=number: 10_000.0 * number
-            live.tick()
-            await ui.until(lambda: not live.is_busy)
-    assert [sorted(logins) for logins in rounds] == [
-        [("lobby-1", "site.yml"), ("lobby-3", "site.yml")],
-        [("lobby-1", "films.yml"), ("lobby-3", "apps")],
-        [("lobby-1", "apps"), ("lobby-3", "site.yml")],
-    ]
+        targets = ui.app.home.overview.targets
+        targets[0] = replace(targets[0], active_run="an-apply")
+        assert await automatic_orders(ui, "lobby-1", "lobby-3") == {"lobby-3": "health"}
 
 
 def break_down(home, name, reason, verdict="unhealthy"):

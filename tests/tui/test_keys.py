@@ -73,6 +73,14 @@ def test_keys_of_a_dialog_conflict_only_with_each_other(tmp_path: Path) -> None:
     )
 
 
+def test_the_key_that_stops_refreshes_yields_without_a_warning(tmp_path, monkeypatch) -> None:
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    path = tmp_path / "preflight-tui" / "keys.toml"
+    path.parent.mkdir()
+    path.write_text('home.playbooks = "P"', encoding="utf-8")
+    assert load_user_keys() == ({"home.playbooks": "P", "home.stop_live": ""}, [])
+
+
 def works_at_home(key) -> bool:
     return bool({"home", "targets", "playbooks", "installed", "actions", "list"} & {*bound(key)})
 

@@ -46,8 +46,8 @@ async def wall(capture=None, *, is_real=False):
     """Open the wall. ``ui.after`` moves its clock, and returns what was captured meanwhile."""
     requests, now = [], 0
 
-    async def record(names):
-        requests.extend(names)
+    async def record(name, **_):
+        requests.append(name)
         return True
 
     async def after(seconds):
@@ -62,10 +62,10 @@ async def wall(capture=None, *, is_real=False):
         home = ui.app.home
         ui.after = after
         if not is_real:
-            home.capture = capture or record
+            home.live.capture = capture or record
         screen = WallScreen(home, home.chosen_names())
-        home.live.refresher.clock = lambda: now
-        home.live.refresher.time_of_day = lambda: 0
+        home.live.clock = lambda: now
+        home.live.time_of_day = lambda: 0
         await ui.app.push_screen(screen)
         await ui.sees("Screens")
         yield ui
@@ -86,13 +86,13 @@ async def test_refreshes_while_visible_but_repeats_no_block_or_rejected_login(pr
         ui.app.jobs.sudo.outdated.add("lobby")  # each capture would send its old password first
         assert await ui.after(900) == ["cinema"]
         await ui.press("question_mark")
-        assert await ui.after(900) == []
+        assert await ui.after(900) == ["cinema"]
 
 
 async def test_problems_come_first_and_closing_cancels_the_capture(project):
     cancelled = []
 
-    async def capture(names):
+    async def capture(name, **_):
         try:
             await asyncio.Event().wait()
         finally:
@@ -123,12 +123,14 @@ async def test_survives_extreme_images_and_terminal_sizes(project):
 
 def test_a_slow_line_rests_and_hidden_screens_take_turns():
     schedule, names = Schedule(10), list(map(str, range(1000)))
-    first = schedule.begin("working", names, names[:6], 0)
-    assert first.names == names[:30]
-    assert not schedule.begin("working", names, names[:6], 50)
-    schedule.end(first, 60)
-    assert not schedule.begin("working", names, names[:6], 299)
-    assert schedule.begin("working", names, names[:6], 300).names == names[:6] + names[30:54]
+    assert schedule.due(names, names[:6], 0) == names[:30]
+    for name in names[:30]:
+        schedule.begin(name)
+    assert not schedule.due(names, names[:6], 50)
+    for name in names[:30]:
+        schedule.end(name, 60, rest_s=240)
+    assert not schedule.due(names, names[:6], 299)
+    assert schedule.due(names, names[:6], 300) == names[:6] + names[30:54]
 
 
 async def test_a_command_and_the_shell_have_the_keys_of_the_list(project):
@@ -139,13 +141,14 @@ async def test_a_command_and_the_shell_have_the_keys_of_the_list(project):
         await ui.sees("on lobby:")
 
 
-def test_a_target_that_becomes_due_during_its_round_does_not_wait_for_the_rest():
+def test_a_target_that_becomes_due_during_its_refresh_does_not_wait_for_the_rest():
     schedule, names = Schedule(10), ["changed", "other"]
-    first = schedule.begin("working", names, names, 0)
-    assert first.names == names
+    for name in names:
+        schedule.begin(name)
     schedule.hurry(["changed"])  # as after a run that has changed it
-    schedule.end(first, 20)
-    assert schedule.begin("working", names, names, 21).names == ["changed"]
+    for name in names:
+        schedule.end(name, 20)
+    assert schedule.due(names, names, 21) == ["changed"]
 
 
 async def test_a_sleep_is_followed_by_a_capture_but_repeats_no_refused_password(project):
@@ -154,52 +157,31 @@ async def test_a_sleep_is_followed_by_a_capture_but_repeats_no_refused_password(
     async with wall() as ui:
         await ui.after(0)
         ui.app.home.now = lambda: datetime.fromisoformat(MORNING).timestamp() + 120
-        ui.app.home.live.refresher.time_of_day = lambda: 120
+        ui.app.home.live.time_of_day = lambda: 120
         assert await ui.after(0) == ["cinema", "lobby", "tower"]
         await ui.sees("2m old")
         assert "live" not in ui.text
 
 
-async def test_an_absence_during_a_capture_is_not_taken_for_a_slow_line(project):
-    rounds, back = [], asyncio.Event()
+@pytest.mark.parametrize(("was_absent", "rest_s"), [(True, 0), (False, 280)])
+async def test_a_slow_capture_delays_only_its_machine_and_an_absence_none(
+    project, was_absent, rest_s
+):
+    captured, back = [], asyncio.Event()
 
-    async def capture(names):
-        rounds.append(names)
-        return await back.wait()
+    async def capture(name, **_):
+        captured.append(name)
+        return name != "lobby" or await back.wait()
 
     async with wall(capture) as ui:
-        await ui.until(lambda: rounds)
-        refresher = ui.app.home.live.refresher
-        refresher.clock = refresher.time_of_day = lambda: 70
+        live = ui.app.home.live
+        await ui.until(lambda: live.pictures.busy == {"lobby"})
+        live.clock = lambda: 70
+        await ui.until(lambda: captured.count("shop") == 2)
+        live.time_of_day = lambda: 70 * was_absent
         back.set()
-        await ui.until(lambda: len(rounds) == 2)
-
-
-async def test_a_capture_that_hangs_delays_no_other(project):
-    rounds = []
-
-    async def capture(names):
-        rounds.append(names)
-        await asyncio.Event().wait()
-
-    async with wall(capture) as ui:
-        await ui.until(lambda: rounds)
-        add_screenshot(project, "lobby")
-        add_screenshot(project, "shop", error="wrong password")  # not yet known as a refusal
-        contacts = LastSeenRecorder(project)
-        contacts.record_success("lobby", INFO, "")
-        contacts.record_success("cinema", INFO, "")  # where the capture hangs
-        contacts.record_failure("tower", "connection refused")
-        contacts.save()
-        await ui.app.home.reload()
-        await ui.app.screen.tick()
-        ui.app.home.live.refresher.clock = lambda: 10
-        await ui.app.screen.tick()
-        await ui.until(lambda: rounds[1:] == [["lobby"], ["tower"]])
-
-
-@pytest.mark.parametrize("lane", ["working", "failing"])
-def test_a_machine_that_hangs_alone_holds_back_no_visible_one(lane):
-    schedule, names = Schedule(10), ["hangs", "other"]
-    schedule.begin(lane, ["hangs"], names, 0)
-    assert schedule.begin(lane, [*names, "hidden"], names, 10).names == ["other"]
+        if rest_s:
+            await ui.until(lambda: not live.pictures.busy)
+            assert not live.pictures.due(["lobby"], ["lobby"], 69 + rest_s)
+        live.clock = lambda: 70 + rest_s
+        await ui.until(lambda: captured.count("lobby") == 2)

@@ -17,9 +17,8 @@ from preflight.errors import Reason
 from preflight.history.target_history import Health
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.records.run_folders import list_runs
+from preflight.watch.refresh.messages import Done
 from preflight_tui.console.app import ConsoleApp
-from preflight_tui.console.engine_process import ChildExit
-from preflight_tui.console.home import live
 from preflight_tui.console.interface import Options
 from preflight_tui.views.status.verdict import verdict_of, with_age
 from screenshots.fleet_scenes import NOW, ago, fleet
@@ -78,7 +77,7 @@ async def test_a_check_that_needs_a_password_shows_its_age_until_home_has_the_pa
     await asyncio.to_thread(preflight, project, "apply", "site.yml", "--var", "pin=first")
     async with open_app(ConsoleApp()) as ui:
         home = ui.app.home
-        home.capture = lambda _names: asyncio.sleep(0, True)
+        home.live.capture = lambda _name, **_: asyncio.sleep(0, True)
         home.choices.variables[str(home.folder / "site.yml")] = ["pin"]
         home.now = lambda: time.time() + 3 * 3600
         await ui.press("space", "v")
@@ -95,18 +94,15 @@ async def test_a_check_that_needs_a_password_shows_its_age_until_home_has_the_pa
         await ui.sees("1 unhealthy")
 
 
-async def test_only_the_visible_machines_are_checked_and_at_the_pace_of_home(monkeypatch):
+async def test_only_the_visible_machines_are_checked_and_at_the_pace_of_home():
     checked, now, takes_s = [], 0, 0
 
-    async def due_checks(_home, names, **_options):
-        return {"site.yml": list(names)}
-
-    async def run_command(_self, argv, *, asks_for_sudo=False):
+    async def carry_out(order):
         nonlocal now
-        assert not asks_for_sudo
-        checked.extend(argv[argv.index("-t") + 1].split(","))
+        assert not order.is_asked
+        checked.append(order.target)
         now += takes_s
-        return ChildExit(0, "")
+        return Done(0)
 
     async def after(seconds, *keys):
         nonlocal now
@@ -116,16 +112,15 @@ async def test_only_the_visible_machines_are_checked_and_at_the_pace_of_home(mon
         await settle(ui)
         return checked
 
-    monkeypatch.setattr(live, "due_checks", due_checks)
-    monkeypatch.setattr(live._Commands, "run_command", run_command)
     async with open_app(FixedHome("fleet-24", Options())) as ui:
         home = ui.app.home
+        home.live.refresher.carry_out = carry_out
         home.choices.marked = {"lobby-1", "lobby-3"}
         await ui.press("v", "enter")
         await settle(ui)
         now = round(time.monotonic())
-        home.live.refresher.clock = lambda: now
-        home.live.refresher.time_of_day = lambda: 0
+        home.live.clock = lambda: now
+        home.live.time_of_day = lambda: 0
         assert await after(900) == ["lobby-1"]
         assert await after(29) == []
         assert await after(1) == ["lobby-1"]
@@ -139,10 +134,7 @@ async def test_only_the_visible_machines_are_checked_and_at_the_pace_of_home(mon
         takes_s = 60  # for its retries
         assert await after(0) == ["lobby-1"]
         assert await after(30) == ["lobby-1"]
-
-        break_down(home, "lobby-1", "", "healthy")  # now it is the line that is slow
-        assert await after(30) == ["lobby-1"]
-        assert await after(239) == []
+        assert await after(29) == []
 
 
 @pytest.mark.parametrize(
@@ -211,6 +203,19 @@ def write_inventory(folder, server, display):
     (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
 
 
+async def test_the_apps_and_all_playbooks_share_one_login(project, server):
+    write_inventory(project, server, "")
+    for name in ("site", "films"):
+        check = f"[{{shell: {{script: echo {name} >> {project}/checks}}}}]"
+        Path(f"{name}.yml").write_text(f"targets: lobby\ntasks: {check}\nhealth: {check}")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("r")
+        await ui.sees("LIVE", "1 healthy")
+        assert not ui.app.home.apps["lobby"].error
+    assert sorted(Path("checks").read_text().split()) == ["films", "site"]
+    assert (server.folder / "sshd.log").read_text().count("Accepted publickey") == 1
+
+
 @pytest.mark.parametrize("victim", ["launcher", "console"])
 def test_a_killed_wall_leaves_no_process_or_connection(tmp_path, server, victim):
     add_screenshot(tmp_path, "source")
@@ -273,7 +278,7 @@ def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path,
 async def test_a_machine_that_was_acted_on_stays_selected_on_home_and_the_wall(project, keys):
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         home, machines = ui.app.home, ui.app.screen
-        home.capture = lambda _names: asyncio.Event().wait()
+        home.live.capture = lambda _name, **_: asyncio.Event().wait()
         await ui.sees("lobby")
         await ui.press(*keys)
         ui.app.pop_screen()  # as the start of a run does
@@ -288,7 +293,7 @@ async def test_a_machine_that_was_acted_on_stays_selected_on_home_and_the_wall(p
 
 async def test_two_ages_on_a_tile_never_read_as_one(project):
     add_screenshot(project, "lobby")
-    async with wall(lambda _names: asyncio.Event().wait()) as ui:
+    async with wall(lambda _name, **_: asyncio.Event().wait()) as ui:
         break_down(ui.app.home, "lobby", "", "healthy")
         ui.app.home.now = lambda: NOW.timestamp() + 60
         shot = replace(ui.app.home.shots["lobby"], taken_at=ago(-1))

@@ -43,12 +43,14 @@ from preflight.events import Event
 from preflight.events.bus import Bus, Sink
 from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
+from preflight.interfaces.target import Target
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder, last_failure
 from preflight.plugins.launch import RunData
 from preflight.plugins.trace import WireTrace
 from preflight.project.checkout import Checkout
+from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.ad_hoc import NOT_KEPT, has_secret
 from preflight.records.gallery import Gallery
 from preflight.records.last_seen import LastSeenRecorder
@@ -74,6 +76,7 @@ from preflight.run.runner import Runner, RunOptions
 from preflight.run.scheduling.limiter import SlotPool
 from preflight.run.state.digests import Digests, ensure_key, random_key
 from preflight.run.state.recorder import StateRecorder
+from preflight.run.sudo.asker import SudoAsker
 from preflight.run.sudo.link import Consoles
 from preflight.run.sudo.messages import Operator
 from preflight.run.target.target_run import TargetRun
@@ -245,6 +248,12 @@ class Engine:
     def ask_for_sudo(self, operator: Operator) -> None:
         """Ask ``operator`` for sudo passwords that the inventory lacks. By default nobody is."""
         self._context.sudo.operator = operator
+
+    def borrow(self, host: Host, target: Target, asker: SudoAsker) -> None:
+        """Let a run of health checks use an open connection, and the source of its passwords."""
+        self.ask_for_sudo(asker.operator)
+        asker.mask_with(self.bus.hide)
+        self._context = replace(self._context, borrowed=(host, target), sudo=asker)
 
     async def _serve_sudo(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if isinstance(operator := self._context.sudo.operator, Consoles):

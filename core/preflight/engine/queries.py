@@ -111,13 +111,13 @@ def read_action(ref: str, project: Path, remotes: Remotes = locate) -> RawAction
 
 
 @contextmanager
-def asking_for_sudo(operator: Operator) -> Generator[None]:
+def asking_for_sudo(operator: Operator) -> Generator[SudoAsker]:
     """In this block, the targets of :func:`connect` ask for a sudo password that they lack."""
     asker = SudoAsker(debug_log.hide)
     asker.operator = operator
     token = _sudo_asker.set(asker)
     try:
-        yield
+        yield asker
     finally:
         _sudo_asker.reset(token)
 

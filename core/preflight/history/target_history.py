@@ -45,6 +45,7 @@ from preflight.history.evidence import (
 )
 from preflight.records.run_folders import PastRun, RecordReader, is_pass
 from preflight.system.atomic import atomic_write
+from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory
 
 _MAX_RESULTS = 10
@@ -171,11 +172,14 @@ def summary_path(project: Path) -> Path:
     return project / ".preflight" / "targets" / "history.json"
 
 
-def summarize_runs(project: Path, runs: Sequence[PastRun]) -> dict[str, TargetHistory]:
+def summarize_runs(
+    project: Path, runs: Sequence[PastRun], *, retries: int = 2
+) -> dict[str, TargetHistory]:
     """Return each target's history, given the project's runs, newest first."""
     path = summary_path(project)
+    stored = _read_cache(path)
     try:
-        cache = msgspec.json.decode(path.read_bytes(), type=_Cache)
+        cache = msgspec.json.decode(stored, type=_Cache)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
         cache = _Cache(has_facts=True)
     if not cache.has_facts:
@@ -206,8 +210,21 @@ def summarize_runs(project: Path, runs: Sequence[PastRun]) -> dict[str, TargetHi
         with suppress(OSError, UnicodeEncodeError):
             summary.encode_ledgers()
             ensure_private_directory(path.parent)
-            atomic_write(path, msgspec.json.encode(_Cache(sizes, cache.targets, has_facts=True)))
+            encoded = msgspec.json.encode(_Cache(sizes, cache.targets, has_facts=True))
+            # A refresh may have added its verdict meanwhile, and removed the record that had it.
+            with file_lock(path.parent):
+                if not retries or _read_cache(path) == stored:
+                    atomic_write(path, encoded)
+                    return cache.targets
+            return summarize_runs(project, runs, retries=retries - 1)
     return cache.targets
+
+
+def _read_cache(path: Path) -> bytes:
+    try:
+        return path.read_bytes()
+    except OSError:
+        return b""
 
 
 def _fill_old_verdicts(cache: _Cache) -> None:

@@ -150,6 +150,8 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     transfers: Transfers = msgspec.field(default_factory=Transfers)
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     sudo: SudoAsker = msgspec.field(default_factory=SudoAsker)
+    borrowed: tuple[Host, Target] | None = None
+    """An open connection for that host, which its owner closes."""
     shown_notices: set[str] = msgspec.field(default_factory=set[str])
 
 

@@ -30,12 +30,13 @@ async def take_screenshots(
     concurrency: int,
     within_s: float,
     retry_blocked: bool = True,
+    saving: asyncio.Lock | None = None,
 ) -> list[Screenshot]:
     """Capture each host within ``within_s``, and save each result as it arrives."""
     gallery.create()
     last_seen = LastSeenRecorder(project.folder)
     slots = asyncio.Semaphore(concurrency)
-    saving = asyncio.Lock()  # keeps only one decoded image in memory
+    saving = saving or asyncio.Lock()  # keeps only one decoded image in memory
 
     async def take(host: Host) -> Screenshot:
         display = str(merge_vars(project, host, {}, ()).get("screenshot_display") or "")

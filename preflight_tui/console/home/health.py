@@ -36,15 +36,16 @@ async def renew_verdicts(home: Session, names: Sequence[str]) -> None:
 async def due_checks(
     home: Session, names: Sequence[str], *, or_first: bool = False
 ) -> dict[str, list[str]]:
-    """Return, by playbook, the targets that have a verdict from it, unless they are down or busy.
+    """Return, by playbook, the targets that have a verdict from it, unless they are busy.
 
     With ``or_first``, a target without any verdict gets the playbooks that count for its status.
+    Without it, those that are down are left out too.
     """
-    if or_first:
+    if or_first and not all(each.verdicts for each in home.statuses(names)):
         await home.assessed()
     playbooks: dict[str, list[str]] = {}
     for status in home.statuses(names):
-        if status.reachable and not status.active_run:
+        if (or_first or status.reachable) and not status.active_run:
             own = [health.playbook for health in status.verdicts]
             if or_first and not own and status.assessment:
                 own = [*status.assessment.playbooks]

@@ -1,187 +1,132 @@
-"""Keep reachability, apps and health fresh while home is visible, once the operator has asked.
+"""Keep reachability, apps, health and the wall's pictures fresh, once the operator has asked.
 
-The first refresh is a job like any other: it is announced, and may ask for passwords. The later
-ones are rounds (:mod:`.refresher`). They never prompt, and leave alone a target
-that is in a run or has refused its login. A round logs in to a target once. It asks for the
-apps, or runs the health checks of one playbook, in turn; these leave no record
-(:mod:`preflight.watch.refresh`). Where sudo has refused the stored password, a round only tests the
-connection.
+Each refresh of each machine is a worker that waits for one order to the :mod:`.refresher`. A
+machine is *asked* from ``r`` until its refresh ends. Only then may it prompt, report a failure, or
+get a password that it has refused before.
 
-While the wall covers home, the same rounds serve the machines on its page.
+A worker ends only after home has read what it found. Otherwise the next refresh could begin before
+a refusal is known.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
-from collections.abc import Awaitable, Callable, Collection, Coroutine, Mapping, Sequence
+import time
+from collections.abc import Awaitable, Callable, Collection, Sequence
+from functools import partial
 
 from textual.dom import DOMNode
+from textual.worker import Worker
 
-from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
-from preflight.status.answers import Condition, condition_of
+from preflight.errors import EXIT_FAILED
 from preflight.status.targets import TargetStatus
-from preflight_tui.console.actions.jobs import Jobs
+from preflight.watch.refresh.messages import AppsListed, Order
 from preflight_tui.console.engine_process import ChildExit
-from preflight_tui.console.home.health import due_checks, health_command
-from preflight_tui.console.home.refresher import GROUP, Known, Refresher
+from preflight_tui.console.home.health import due_checks
+from preflight_tui.console.home.refresher import Refresher
+from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
+from preflight_tui.console.screens.dialogs import TextDialog
 from preflight_tui.views.status.fleet import format_age
 from preflight_tui.views.status.verdict import overdue_since
-from preflight_tui.views.text.parts import Item, clickable
+from preflight_tui.views.text.clock import parse_timestamp
+from preflight_tui.views.text.console_advice import for_console
+from preflight_tui.views.text.parts import Item, Parts, clickable
+from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import pluralize
 
-_JOB = "contact"
+_GROUP = "live"
 _TICK_S = 2.5
-
-
-class _Commands(Jobs):
-    """Runs the commands of the refreshes, with the passwords that were typed for the first."""
-
-    def __init__(self, home: Session, typed: Mapping[str, str] | None = None) -> None:
-        super().__init__(home.app, {})
-        self.may_prompt = True
-        self.sudo = home.jobs.sudo  # a machine gets the password that it has accepted
-        self._console_jobs = home.jobs
-        self.typed = dict(typed or {})  # unlike ``answers``, it outlives a target's failure
-
-    async def ask_secret(self, question: str) -> str | None:
-        known = self._console_jobs.answers
-        if question not in self.typed and (self.may_prompt or question in known):
-            if (answer := await self._console_jobs.ask_secret(question)) is None:
-                return None
-            self.typed[question] = answer
-        self.answers.update(self.typed)
-        return self.typed.get(question)
-
-
-def _whose_turn(
-    checks: Mapping[str, Sequence[str]], turns: Counter[str], with_apps: Collection[str]
-) -> dict[str, list[str]]:
-    """Keep at most one playbook for each target. Those ``with_apps`` leave a last turn for them."""
-    choices: dict[str, list[str]] = {}
-    for path, among in checks.items():
-        for name in among:
-            choices.setdefault(name, []).append(path)
-    due: dict[str, list[str]] = {}
-    for name, paths in choices.items():
-        turns_per_round = len(paths) + 1 if name in with_apps else len(paths)
-        if (turn := turns[name] % turns_per_round) < len(paths):
-            due.setdefault(paths[turn], []).append(name)
-    turns.update(choices.keys())
-    return due
-
-
-async def _start(
-    group: asyncio.TaskGroup, command: Coroutine[object, object, ChildExit]
-) -> asyncio.Task[ChildExit]:
-    """Give a command a head start: few processes then run at once, and a hang stops no other."""
-    task = group.create_task(command)
-    await asyncio.wait([task], timeout=_TICK_S)
-    return task
+_ABSENCE_S = 6.0  # over two ticks
+_GATHER_S = 0.3  # the findings of this time are read together
+_REFUSED_KEY_REST_S = 900  # by default, fail2ban counts the failures of ten minutes
 
 
 class Live:
-    """The refreshes of one project. ``names`` are the targets that the operator has asked for."""
+    """The refreshes of one project. ``names`` are the targets that home keeps fresh."""
 
     def __init__(self, home: Session) -> None:
         self.names: set[str] = set()
         self.visible: Callable[[], Collection[str]] = tuple
         """Returns the targets whose rows are on the screen. They are refreshed more often."""
-        self.passwords: dict[str, str] = {}
-        """What was typed for the last refresh, unless a target refused any of it."""
+        self.clock: Callable[[], float] = time.monotonic
+        self.time_of_day = time.time  # unlike ``clock``, it goes on while a laptop sleeps
+        self.pictures, self.health = Schedule(10), Schedule(30)
+        self.refresher = Refresher(home, self._on_apps)
         self._home = home
-        self._commands = _Commands(home)
-        self._has_failed = self._job_blocks_rounds = False
-        self._turns: Counter[str] = Counter()  # each target's rounds so far
-        self.refresher = Refresher(on_absence=self._turns.clear)  # health has the first turn
+        self._awake_at = self.time_of_day()
+        self._asked: set[str] = set()  # whose refresh has yet to begin
+        self._answering: set[str] = set()  # and those where it has begun
+        self._wall: DOMNode | None = None
+        self._wall_page: Collection[str] = ()
+        self._workers: dict[tuple[Schedule, str], Worker[None]] = {}
+        self._listings: list[AppsListed] = []
+        self._next_reading: asyncio.Event | None = None
+        self._prompting = asyncio.Lock()
+        self._is_declined = self._has_reported = False
 
     @property
     def is_busy(self) -> bool:
-        """Whether a round is in progress."""
-        return bool(self.names and self.refresher.health.running)
+        """Whether the health of any machine is being refreshed."""
+        return bool(self.names and self.health.busy)
 
     def note(self) -> Item:
         """Say in the header whether the list is live, or how old its visible rows are."""
-        total = len(self._home.overview.targets)
-        key = key_name("home.refresh", self._home.app.key_overrides)
+        home = self._home
+        key = key_name("home.refresh", home.app.key_overrides)
 
         def hint(text: str, style: str) -> tuple[str, str]:
             return clickable(text, style, "home.refresh")
 
-        if self.names:
-            now, shown = self._home.now(), self.names.intersection(self.visible())
-            times = [overdue_since(status, now) for status in self._refreshable(shown)]
-            if oldest := min(filter(None, times), default=""):
-                remedy = "refreshing…" if self.is_busy else f"{key} refreshes"
-                return Item([hint(f"{format_age(oldest, now)} old: {remedy}", "warning")], 1)
-            part = f" on {len(self.names)} of {total}" if len(self.names) < total else ""
-            return Item([(f" LIVE{part} ", "hit-now")], 1)
-        if self._has_failed:
-            return Item([hint(f"no longer live: {key} tries again", "warning")], 1)
-        return Item([("not live: ", "warning"), hint(key, "key"), hint(" refreshes", "muted")], 1)
+        if not self.names:
+            return Item(
+                [("not live: ", "warning"), hint(key, "key"), hint(" refreshes", "muted")], 1
+            )
+        if self._answering:
+            return Item([(f"◔ contacting {_describe(self._answering)}…", "checking")], 1)
+        now, shown = home.now(), home.statuses([*self.names.intersection(self.visible())])
+        overdue = {
+            each.host.name: at
+            for each in shown
+            if not each.active_run and each.contact != "no_login"
+            if (at := overdue_since(each, now))
+        }
+        if overdue:
+            awaited = self.health.busy.intersection(overdue)
+            remedy = f"refreshing {_describe(awaited)}…" if awaited else f"{key} refreshes"
+            age = format_age(min(overdue.values()), now)
+            return Item([hint(f"{age} old: {remedy}", "warning")], 1)
+        total = len(home.overview.targets)
+        part = f" on {len(self.names)} of {total}" if len(self.names) < total else ""
+        return Item([(f" LIVE{part} ", "hit-now")], 1)
 
     def refresh(self, names: Sequence[str]) -> None:
-        """Contact the targets now, and keep them fresh from then on."""
-        text = f"contacting {pluralize(len(names), 'machine')}"
-        self._home.jobs.start(_JOB, text, lambda: self._contact(names))
-
-    async def _contact(self, names: Sequence[str]) -> None:
-        home, commands = self._home, _Commands(self._home)
-        self._job_blocks_rounds = True
-        commands.sudo.outdated.difference_update(names)
-        result = await commands.run_command(["facts", *home.target_args(names)], asks_for_sudo=True)
-        await home.reload(force=False)
-        if result.code <= EXIT_FAILED:  # a target that is down shows in its row
-            home.jobs.describe(_JOB, "checking apps and health")
-            up = [status.host.name for status in home.statuses(names) if status.reachable]
-            result = await self._read_apps(commands, up)
-            if not result.code:
-                checks = await self._checks_for(commands, up)
-                # Refused passwords are known by now, so what was live need not wait for the checks.
-                self._go_live(commands, [name for name in names if name in self.names])
-                result = await self._check(commands, checks)
-        no_login = any(status.contact == "no_login" for status in home.statuses(names))
-        if result.code or no_login or commands.sudo.outdated.intersection(names):
-            home.jobs.answers.clear()  # one of them may have been mistyped
-        self.passwords = dict(home.jobs.answers)
-        if result.code:
-            home.jobs.show_failure("The machines were not refreshed", result)
-        else:
-            self._go_live(commands, names)
-
-    def _go_live(self, commands: _Commands, names: Sequence[str]) -> None:
-        """Begin the rounds after one rest, with the passwords that ``commands`` was given."""
-        self._commands = _Commands(self._home, commands.typed)
-        self._job_blocks_rounds = False
-        self._turns.clear()
-        self.refresher.notice_absence()  # there were no ticks while home was not live
-        self.refresher.health.end_rests()
-        self.refresher.health.tried_at.update(dict.fromkeys(names, self.refresher.clock()))
+        """Make the targets due now, and keep them fresh from then on."""
+        self._asked.update(names)
+        self.ask_again()
         self.start(names)
+        self.tick()
 
-    def _blocking_jobs(self) -> set[str]:
-        return {job for job in self._home.jobs.activities if job != _JOB or self._job_blocks_rounds}
+    def ask_again(self) -> None:
+        """Let what the operator has just asked for prompt, and report its first failure."""
+        self._is_declined = self._has_reported = False
+        self.refresher.ask_again()
 
     def start(self, names: Collection[str]) -> None:
-        """Include targets in the rounds."""
-        self._commands.may_prompt = self._has_failed = False
+        """Keep targets fresh, without asking for any password."""
         if names and not self.names:
-            self._home.app.run_worker(self._keep_ticking, group=GROUP)
+            self._home.app.run_worker(self._keep_ticking, group=_GROUP)
         self.names.update(names)
 
     def stop(self) -> None:
-        """End the rounds, and forget the passwords."""
-        self.names, self.passwords = set(), {}
-        self._commands = _Commands(self._home)
-        self._home.jobs.stop(GROUP)
+        self.names, self._asked, self._answering = set(), set(), set()
+        self._home.jobs.stop(_GROUP)
+        self.refresher.close()
 
     def hurry(self, names: Collection[str]) -> None:
-        """Refresh targets without waiting, because a run has just worked on them."""
-        self.refresher.health.hurry(names)
-        for name in names:
-            self._turns[name] = -1  # the run has renewed its health, but not its apps
+        """Refresh targets without waiting, as after a run on them."""
+        self.health.hurry(names)
 
     async def _keep_ticking(self) -> None:
         while True:
@@ -189,114 +134,156 @@ class Live:
             self.tick()
 
     def tick(self) -> None:
-        """Advance the ages, and start the rounds that are due."""
+        """Advance the ages, and start the refreshes that are due."""
         home = self._home
-        self.refresher.notice_absence()
-        if not self.names or not home.is_visible or _JOB in self._blocking_jobs():
-            return
-        self._start_due(home.app, self.names, self.visible(), self._round)
-        home.redraw()
-
-    def check_for_wall(self, wall: DOMNode, names: Sequence[str]) -> None:
-        """Start the wall's rounds, unless a job may be working on the same machines."""
-        if not self._blocking_jobs():
-            self._start_due(wall, names, names, self._wall_round)
-
-    def _start_due(
-        self,
-        owner: DOMNode,
-        among: Collection[str],
-        visible: Collection[str],
-        work: Callable[[list[str]], Awaitable[None]],
-    ) -> None:
-        known: dict[str, Known] = {}
-        for status in self._refreshable(among):
-            judged_at = [each.at for each in status.verdicts if not each.is_awaited]
-            known[status.host.name] = Known(status, (status.apps, judged_at))
-        self.refresher.start_due(
-            self.refresher.health, work, owner, known=known, visible=visible, failing=self._failing
-        )
-
-    def _refreshable(self, names: Collection[str]) -> list[TargetStatus]:
-        statuses = self._home.statuses([*names])
-        return [each for each in statuses if not each.active_run and each.contact != "no_login"]
-
-    def _failing(self) -> set[str]:
-        """Return the machines whose refreshes spend their time in timeouts and retries."""
-        return {
-            each.host.name
-            for each in self._home.overview.targets
-            if each.reachable is False
-            or each.verdict == "unhealthy"
-            or (each.apps and each.apps.error.startswith("no answer"))
-        }
-
-    async def _round(self, names: list[str]) -> None:
-        home, commands, was_failing = self._home, self._commands, self._failing()
-        was_down = [each.host.name for each in home.statuses(names) if each.contact == "down"]
-        without_root = [name for name in names if name in home.jobs.sudo.outdated]
-        others = [name for name in names if name not in without_root]
-        checks = _whose_turn(await self._checks_for(commands, others), self._turns, others)
-        checked = {name for among in checks.values() for name in among}
-        async with asyncio.TaskGroup() as group:
-            if without_root:  # they can still show that they answer
-                await _start(
-                    group, commands.run_command(["facts", *home.target_args(without_root)])
-                )
-            unchecked = [name for name in others if name not in checked]
-            tasks = [await _start(group, self._read_apps(commands, unchecked))]
-            for path, among in checks.items():
-                tasks.append(await _start(group, self._check(commands, {path: among})))
-        self.hurry(checked & (was_failing ^ self._failing()))  # or "up 20m" stays beside a crash
-        for status in home.statuses(was_down):
-            if status.reachable:  # its verdict is from before it came back
-                self.refresher.health.hurry([status.host.name])
-                self._turns[status.host.name] = 0
-        has_failed = any(task.result().code for task in tasks)
-        if has_failed and not home.overview.problems:  # a broken inventory has its own screen
-            self.stop()
-            self._has_failed = True
+        self.catch_up()
+        if self.names and home.app.at_home:
+            visible = () if self._wall else set(self.visible())
+            self._start_due(home.app, self.names.difference(self._wall_page) | self._asked, visible)
             home.redraw()
 
-    async def _wall_round(self, names: list[str]) -> None:
-        """The wall shows no apps, so a machine is asked for them only while one is marked as down.
+    def catch_up(self) -> None:
+        """Call this at every tick. A shell, an editor, Ctrl-Z and sleep all stop the ticks."""
+        before, self._awake_at = self._awake_at, self.time_of_day()
+        if self._awake_at - before > _ABSENCE_S:
+            self.pictures.resume(self.clock())
+            self.health.resume(self.clock())
+        for (schedule, name), worker in [*self._workers.items()]:
+            if worker.is_cancelled:  # perhaps before its start, so it cannot clean up after itself
+                schedule.busy.discard(name)
+                del self._workers[schedule, name]
+        self._announce_new_keys()
 
-        A command that fails is not reported: its verdicts grow old, and the wall shows their age.
-        """
-        home, before = self._home, self._home.statuses(names)
-        with_apps = [each.host.name for each in before if condition_of(each) is Condition.APP_DOWN]
-        checks = _whose_turn(await due_checks(home, names, or_first=True), self._turns, with_apps)
-        commands = _Commands(home, self.passwords | home.jobs.answers)
-        commands.may_prompt = False
-        async with asyncio.TaskGroup() as group:
-            for path, among in checks.items():
-                command = [*health_command(home, path, among), "--for-home"]
-                await _start(group, commands.run_command(command))
-            if unchecked := sorted(set(with_apps).difference(*checks.values())):
-                await home.read_apps(unchecked, commands, asks_for_sudo=False)
-        await asyncio.shield(home.reload(force=False))  # the wall may close meanwhile
+    def serve_wall(self, wall: DOMNode, page: Sequence[str], checked: Sequence[str]) -> None:
+        """Refresh those of its page that are ``checked``, unless a job may be working on them."""
+        self._wall, self._wall_page = wall, page
+        if not self._home.jobs.activities:
+            self._start_due(wall, checked, checked)
 
-    async def _checks_for(self, commands: _Commands, names: Sequence[str]) -> dict[str, list[str]]:
-        """Return the targets of each playbook with health checks."""
-        if not commands.may_prompt:  # sudo may have refused a moment ago
-            names = [name for name in names if name not in commands.sudo.outdated]
-        return await due_checks(self._home, names, or_first=True)
+    def leave_wall(self) -> None:
+        self._wall, self._wall_page = None, ()
+        if not self.names:
+            self.refresher.close()
+        self._home.app.call_later(self._announce_new_keys)
 
-    async def _read_apps(self, commands: _Commands, names: Sequence[str]) -> ChildExit:
-        result = ChildExit(0, "")
-        if names:
-            result = await self._home.read_apps(names, commands, asks_for_sudo=commands.may_prompt)
-        await self._home.reload(force=False)
-        return result
+    def begin(
+        self, schedule: Schedule, name: str, owner: DOMNode, work: Callable[[], Awaitable[float]]
+    ) -> None:
+        """Start a refresh, whose ``work`` may return a longer rest. Closing ``owner`` ends it."""
 
-    async def _check(self, commands: _Commands, checks: Mapping[str, Sequence[str]]) -> ChildExit:
-        """Run health checks. Return a failure of the command."""
+        async def run() -> None:
+            rest_s = await work()
+            self.catch_up()  # it can end before the first tick after an absence
+            self._workers.pop((schedule, name), None)
+            schedule.end(name, self.clock(), rest_s)
+
+        schedule.begin(name)
+        self._workers[schedule, name] = owner.run_worker(run, group=_GROUP)
+
+    def _start_due(self, owner: DOMNode, among: Collection[str], visible: Collection[str]) -> None:
+        statuses = self._home.statuses([*among])
+        names = [each.host.name for each in statuses if self._may_repeat(each)]
+        asked = [each.host.name for each in statuses if each.host.name in self._asked]
+        for name in (*self.health.due(names, visible, self.clock()), *asked):
+            if name in self.health.busy:
+                continue
+            if is_asked := name in self._asked:
+                self._asked.remove(name)
+                self._answering.add(name)
+            work = partial(self._refresh, name, is_visible=name in visible, is_asked=is_asked)
+            self.begin(self.health, name, self._home.app if is_asked else owner, work)
+
+    def _may_repeat(self, status: TargetStatus) -> bool:
+        """A stored password would be sent again, and that could lock the account."""
+        if status.active_run or status.contact != "no_login":
+            return not status.active_run
+        if any(hop.password for hop in (status.host, *(status.host.jump or ()))):
+            return False
+        return self._home.now() - parse_timestamp(status.sighting.checked_at) >= _REFUSED_KEY_REST_S
+
+    async def _refresh(self, name: str, *, is_visible: bool, is_asked: bool) -> float:
         home = self._home
-        for path, among in checks.items():
-            command = [*health_command(home, path, among), "--for-home"]
-            result = await commands.run_command(command, asks_for_sudo=commands.may_prompt)
-            await home.reload(force=False)
-            # A playbook that is being edited may not load. Its verdicts then stay, and grow old.
-            if result.code == EXIT_CANCELLED or (result.code and commands.may_prompt):
-                return result
-        return ChildExit(0, "")
+        has_root = is_asked or name not in home.jobs.sudo.outdated
+        order = Order(
+            target=name,
+            kind="health" if has_root else "login",
+            playbooks=[*await due_checks(home, [name], or_first=True)],
+            is_visible=is_visible,
+            is_asked=is_asked,
+        )
+        await self._carry_out(order, "The machines were not refreshed")
+        self._answering.discard(name)
+        if is_asked and len(self._answering) <= 1:
+            home.redraw()
+        return 0
+
+    async def capture(self, name: str, *, is_asked: bool) -> bool:
+        """Capture a screen into the gallery. Return whether that could be tried."""
+        is_visible = name in self._wall_page
+        order = Order(target=name, kind="picture", is_visible=is_visible, is_asked=is_asked)
+        return await self._carry_out(order, "The screens were not captured")
+
+    async def _carry_out(self, order: Order, failure_title: str) -> bool:
+        """Return whether it could be tried. If not, the findings grow old, and show their age."""
+        jobs, refresher = self._home.jobs, self.refresher
+        if order.is_asked:
+            jobs.sudo.outdated.discard(order.target)
+            refresher.may_ask.add(order.target)
+        try:
+            done = await refresher.carry_out(order)
+            while order.is_asked and done.error and await self._obtain(done.question):
+                done = await refresher.carry_out(order)
+        finally:
+            if order.is_asked:
+                refresher.may_ask.discard(order.target)
+        if order.is_asked and done.error and not (done.question or self._has_reported):
+            self._has_reported = True
+            jobs.answers.clear()  # one of them may have been mistyped
+            refresher.answers.clear()
+            jobs.show_failure(failure_title, ChildExit(EXIT_FAILED, for_console(done.error)))
+        await self._read_soon().wait()
+        return not done.error
+
+    async def _obtain(self, question: str) -> bool:
+        """Ask for a secret, once for all machines. Return whether it is known now."""
+        if not question:
+            return False
+        answers = self.refresher.answers
+        async with self._prompting:
+            if question not in answers and not self._is_declined:
+                if answer := await self._home.jobs.ask_secret(question):
+                    answers[question] = answer
+                self._is_declined = not answer
+        return question in answers
+
+    def _on_apps(self, listed: AppsListed) -> None:
+        self._listings.append(listed)
+        self._read_soon()
+
+    def _read_soon(self) -> asyncio.Event:
+        """Have home read what is stored by now. The event is set once it has."""
+
+        async def read(is_read: asyncio.Event) -> None:
+            await asyncio.sleep(_GATHER_S)
+            listings, self._listings, self._next_reading = self._listings, [], None
+            if listings:
+                logs = {each.target: each.log for each in listings if each.log is not None}
+                await self._home.show_apps(logs, self.refresher.answers)
+            await self._home.reload(force=False)
+            is_read.set()
+
+        if self._next_reading is None:
+            self._next_reading = asyncio.Event()
+            self._home.app.run_worker(partial(read, self._next_reading))
+        return self._next_reading
+
+    def _announce_new_keys(self) -> None:
+        """They wait while a dialog is open, in which the operator may be typing a password."""
+        home, keys = self._home, self.refresher.new_keys
+        if keys and home.app.screen_stack and (home.is_visible or home.app.screen is self._wall):
+            lines: list[Parts] = [[(plain(keys.pop(0)), "")] for _ in range(len(keys))]
+            home.app.push_screen(TextDialog("New host keys", lines))
+
+
+def _describe(names: Collection[str]) -> str:
+    return plain(min(names)) if len(names) == 1 else pluralize(len(names), "machine")

@@ -1,98 +1,117 @@
-"""Run the rounds of :mod:`.schedule` for home and the wall, and notice when the console was away.
+"""The console's end of the one process that refreshes machines for home and the wall.
 
-Each round is a short-lived command. It reads the project and logs in anew, so an edit or a reboot
-needs no handling here.
+An order starts the process if there is none, so one that has died is replaced by the next refresh.
+See :mod:`preflight.watch.refresh` for the other end.
 """
 
 from __future__ import annotations
 
-import time
-from collections.abc import Awaitable, Callable, Collection, Mapping
+import asyncio
+import itertools
+from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
-from typing import NamedTuple
 
-from textual.dom import DOMNode
+import msgspec
 from textual.worker import Worker
 
-from preflight.status.targets import TargetStatus
-from preflight_tui.console.home.schedule import Lane, Round, Schedule
+from preflight.events import to_json
+from preflight.run.sudo.questions import Questions
+from preflight.watch.refresh.messages import AppsListed, Cancel, Done, Order, Orders
+from preflight_tui.console.engine_process import Child
+from preflight_tui.console.home.session import Session
 
-GROUP = "live"
-_ABSENCE_S = 6.0  # over two of home's ticks
-
-
-class Known(NamedTuple):
-    """A machine's status, and the last result of the kind of refresh in question."""
-
-    status: TargetStatus
-    result: object
-
-    def is_answer_since(self, before: Known) -> bool:
-        """A result counts once its login is recorded too, or a refused one could be repeated."""
-        has_contact = self.status.sighting.checked_at != before.status.sighting.checked_at
-        return has_contact and (self.result != before.result or self.status.contact == "down")
-
-
-class _Work(NamedTuple):
-    worker: Worker[None]
-    known_at_start: Mapping[str, Known]
+_GATHER_S = 0.05  # orders that are sent together share one reading of the project
 
 
 class Refresher:
-    """Home and the wall share the schedule of ``health``, so no machine is checked by both."""
+    def __init__(self, home: Session, on_apps: Callable[[AppsListed], None]) -> None:
+        self.answers: dict[str, str] = {}
+        """The secrets that were typed. Unlike those of the console's jobs, they outlast a run."""
+        self.may_ask: set[str] = set()
+        """The machines for which a password may be asked."""
+        self.new_keys: list[str] = []
+        self._home = home
+        self._on_apps = on_apps
+        self._child: Child | None = None
+        self._reader: Worker[None] | None = None
+        self._questions: Questions | None = None
+        self._numbers = itertools.count()
+        self._unsent: dict[int, Order] = {}
+        self._awaited: dict[int, asyncio.Future[Done]] = {}
 
-    def __init__(self, on_absence: Callable[[], None]) -> None:
-        self._on_absence = on_absence
-        self.clock = time.monotonic
-        self.time_of_day = time.time  # unlike ``clock``, it goes on while a laptop sleeps
-        self.pictures, self.health = Schedule(10), Schedule(30)
-        self._awake_at = self.time_of_day()
-        self._work: dict[Round, _Work] = {}
+    async def carry_out(self, order: Order) -> Done:
+        """Wait until the order's findings are stored. Cancelling withdraws it."""
+        number, loop = next(self._numbers), asyncio.get_running_loop()
+        if not self._unsent:
+            loop.call_later(_GATHER_S, self._send)
+        self._unsent[number] = order
+        self._awaited[number] = loop.create_future()
+        try:
+            return await self._awaited[number]
+        except asyncio.CancelledError:
+            if self._unsent.pop(number, None) is None and self._child:
+                self._child.send(to_json(Cancel(number)))
+            raise
+        finally:
+            del self._awaited[number]
 
-    def notice_absence(self) -> None:
-        """Call this at every tick. A shell, an editor, Ctrl-Z and sleep all stop the ticks."""
-        before, self._awake_at = self._awake_at, self.time_of_day()
-        if (absence_s := self._awake_at - before) > _ABSENCE_S:
-            self.pictures.resume(absence_s)
-            self.health.resume(absence_s)
-            self._on_absence()
+    def ask_again(self) -> None:
+        """Forget that the operator has declined to type a password."""
+        if self._questions:
+            self._questions.ask_only_for(self.may_ask)
 
-    def _follow_rounds(self, schedule: Schedule, known: Mapping[str, Known]) -> None:
-        for each in [*schedule.running]:
-            worker, before = self._work[each]
-            if worker.is_cancelled:  # perhaps before its start, so it cannot clean up after itself
-                schedule.running.remove(each)
-                del self._work[each]
-            else:
-                names = known.keys() & each.names
-                answered = {name for name in names if known[name].is_answer_since(before[name])}
-                schedule.note_answers(each, answered, self.clock())
+    def close(self) -> None:
+        """End the process, and forget the secrets."""
+        if self._reader:
+            self._reader.cancel()
+        self._child = self._reader = None
+        self.answers.clear()
 
-    def start_due(
-        self,
-        schedule: Schedule,
-        work: Callable[[list[str]], Awaitable[None]],
-        owner: DOMNode,
-        *,
-        known: Mapping[str, Known],
-        visible: Collection[str],
-        failing: Callable[[], set[str]],
-    ) -> None:
-        """Start ``work`` for those of ``known`` that are due. Closing ``owner`` cancels it."""
+    def _send(self) -> None:
+        home = self._home
+        if self._unsent and self._child:
+            orders, self._unsent = self._unsent, {}
+            answers = self.answers | home.jobs.answers
+            self._child.send(to_json(Orders(orders, home.choices.variables, answers)))
+        elif self._unsent and self._reader is None:
+            self._reader = home.app.run_worker(self._run_child, group="refresher")
 
-        async def run(begun: Round) -> None:
-            await work(begun.names)
-            self.notice_absence()  # a round can end before the first tick after an absence
-            if self._work.pop(begun, None):
-                has_failure = not (failed | failing()).isdisjoint(begun.names)
-                schedule.end(begun, self.clock(), has_failure=has_failure)
+    async def _run_child(self) -> None:
+        home, loop = self._home, asyncio.get_running_loop()
+        try:
+            child = self._child = Child(["facts", "--for-home"], str(home.executable_folder))
+        except (OSError, ValueError) as exc:
+            self._fail_all(f"cannot start the command: {exc}")
+            return
+        child.new_keys = self.new_keys
+        try:
+            with home.jobs.sudo.answering(child, may_ask=True) as self._questions:
+                self.ask_again()
+                self._send()
+                receive = partial(loop.call_soon_threadsafe, self._receive)
+                with suppress(OSError):  # it has died with orders unread
+                    await asyncio.to_thread(child.next_question, receive)
+        except asyncio.CancelledError:
+            child.interrupt()
+            raise
+        finally:
+            ended = await asyncio.shield(loop.run_in_executor(None, child.wait))
+        self._fail_all(ended.output.strip() or f"the command exited with status {ended.code}")
 
-        self._follow_rounds(schedule, known)
-        failed = failing()
-        lanes: dict[Lane, list[str]] = {"working": [], "failing": []}
-        for name in known:
-            lanes["failing" if name in failed else "working"].append(name)
-        for lane, among in lanes.items():
-            if begun := schedule.begin(lane, among, visible, self.clock()):
-                worker = owner.run_worker(partial(run, begun), group=GROUP)
-                self._work[begun] = _Work(worker, known)
+    def _fail_all(self, error: str) -> None:
+        self._child = self._reader = None
+        self._unsent.clear()
+        for number in self._awaited:
+            self._finish(Done(number, error))
+
+    def _receive(self, text: str) -> None:
+        message: AppsListed | Done = msgspec.json.decode(text, type=AppsListed | Done)
+        if isinstance(message, Done):
+            self._finish(message)
+        else:
+            self._on_apps(message)
+
+    def _finish(self, done: Done) -> None:
+        if (future := self._awaited.get(done.number)) and not future.done():
+            future.set_result(done)

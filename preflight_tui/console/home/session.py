@@ -20,7 +20,7 @@ import asyncio
 import json
 import os
 import time
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Protocol
@@ -43,8 +43,8 @@ from preflight_tui.console.actions.jobs import Jobs
 from preflight_tui.console.actions.task_source import open_editor
 from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home.model import Choices, Overview, load_overview
-from preflight_tui.console.home.refresher import Refresher
 from preflight_tui.console.home.row_order import RowOrder
+from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.validation import Report, validate
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.frame import BaseScreen
@@ -61,14 +61,22 @@ class LiveStatus(Protocol):
     """What keeps the targets fresh: :class:`.live.Live`, which itself builds on the session."""
 
     names: set[str]
-    refresher: Refresher
+    pictures: Schedule
+    clock: Callable[[], float]
     visible: Callable[[], Collection[str]]
 
     def note(self) -> Item: ...
     def refresh(self, names: Sequence[str]) -> None: ...
     def start(self, names: Collection[str]) -> None: ...
     def stop(self) -> None: ...
-    def check_for_wall(self, wall: DOMNode, names: Sequence[str]) -> None: ...
+    def ask_again(self) -> None: ...
+    def catch_up(self) -> None: ...
+    def serve_wall(self, wall: DOMNode, page: Sequence[str], checked: Sequence[str]) -> None: ...
+    def leave_wall(self) -> None: ...
+    def begin(
+        self, schedule: Schedule, name: str, owner: DOMNode, work: Callable[[], Awaitable[float]]
+    ) -> None: ...
+    async def capture(self, name: str, *, is_asked: bool) -> bool: ...
     def hurry(self, names: Collection[str]) -> None: ...
 
 
@@ -166,27 +174,16 @@ class Session:
         self.gallery_version, self.shots = version, self.gallery.read()
         return True
 
-    async def capture(self, names: Sequence[str]) -> bool:
-        """Capture screens into the gallery. Return whether the command could try."""
-        command = ["screenshot", "--for-wall", *self.target_args(names)]
-        result = await self.jobs.run_command(command, asks_for_sudo=True)
-        if result.code:
-            self.jobs.show_failure("The screens were not captured", result)
-        await asyncio.shield(self.reload(force=False))  # the wall may close meanwhile
-        return not result.code
-
     async def ask_for_apps(self, names: Sequence[str]) -> bool:
         """Bring ``apps`` up to date for some targets. Return whether the command could try."""
-        result = await self.read_apps(names, self.jobs, asks_for_sudo=True)
+        result = await self._read_apps(names)
         if result.code:
             self.jobs.show_failure("The apps were not listed", result)
         if any(self.apps[name].error for name in names if name in self.apps):
             self.jobs.answers.clear()  # one of them may have been mistyped
         return not result.code
 
-    async def read_apps(
-        self, names: Sequence[str], jobs: Jobs, *, asks_for_sudo: bool
-    ) -> ChildExit:
+    async def _read_apps(self, names: Sequence[str]) -> ChildExit:
         """Ask some targets for their apps and the ends of their logs."""
         logs: dict[str, str] = {}
 
@@ -194,25 +191,29 @@ class Session:
             name, text = json.loads(message)
             logs[name] = text
 
-        def masked(texts: Mapping[str, str], answers: Mapping[str, str]) -> dict[str, list[str]]:
-            secrets = project_secrets(self.overview.project, answers)
-            return {name: [*secrets.mask_lines(text.splitlines())] for name, text in texts.items()}
-
         async def show_answers() -> None:
-            if arrived := {name: logs.pop(name) for name in [*logs]}:
-                answers = self.jobs.answers | jobs.answers
-                self.logs.update(await asyncio.to_thread(masked, arrived, answers))
-            self.set_apps(self.apps | read_apps(self.folder))
-            self.redraw()
+            await self.show_apps({name: logs.pop(name) for name in [*logs]}, {})
 
         command = ["facts", "--for-menu", *self.target_args(names)]
         meanwhile = self.app.set_interval(_WATCH_S, lambda: self.app.run_worker(show_answers))
         try:
-            result = await jobs.run_command(command, received, asks_for_sudo=asks_for_sudo)
+            result = await self.jobs.run_command(command, received, asks_for_sudo=True)
         finally:
             meanwhile.stop()
         await show_answers()
         return result
+
+    async def show_apps(self, logs: Mapping[str, str], answers: dict[str, str]) -> None:
+        """Show the stored apps, and ``logs`` without the project's secrets or the typed ones."""
+
+        def masked(typed: Mapping[str, str]) -> dict[str, list[str]]:
+            secrets = project_secrets(self.overview.project, typed)
+            return {name: [*secrets.mask_lines(text.splitlines())] for name, text in logs.items()}
+
+        if logs:
+            self.logs.update(await asyncio.to_thread(masked, self.jobs.answers | answers))
+        self.set_apps(self.apps | read_apps(self.folder))
+        self.redraw()
 
     def set_apps(self, answers: dict[str, AppList]) -> None:
         self.apps = answers
@@ -291,7 +292,7 @@ class Session:
         self.redraw()
 
     def back(self) -> None:
-        """Stop background work, return to the targets, clear filter and marks, or end live."""
+        """Stop background work, return to the targets, or clear filter and marks."""
         if self.jobs.activities:
             self.app.notify(f"Interrupted: {', '.join(self.jobs.activities.values())}.", timeout=3)
             self.jobs.stop(*self.jobs.activities)
@@ -303,9 +304,6 @@ class Session:
             self.choices.query = ""
         elif self.choices.marked:
             self.choices.marked.clear()
-        elif self.live.names:
-            self.live.stop()
-            self.app.notify("No longer live.", timeout=3)
         self.redraw()
 
     def listed_targets(self) -> list[TargetStatus]:

@@ -165,8 +165,16 @@ class TargetsScreen(HomeScreen):
 
     def action_actions(self) -> None:
         """List what can be done with the selection."""
-        add = Answer("home.add", "Add another machine", self.action_add_machine)
-        self._with_selection(lambda home, names: open_menu(home, names, add))
+        more = [Answer("home.add", "Add another machine", self.action_add_machine)]
+        if self.home.live.names:
+            more.append(Answer("home.stop_live", "Stop refreshing", self.action_stop_live))
+        self._with_selection(lambda home, names: open_menu(home, names, *more))
+
+    def action_stop_live(self) -> None:
+        if self.home.live.names:
+            self.home.live.stop()
+            self.notify("No longer live.", timeout=3)
+            self.home.redraw()
 
     def action_log(self) -> None:
         """Read a log of the selection."""

@@ -1,8 +1,7 @@
 """The wall of thumbnails that shows what the targets display.
 
-The wall draws the project's gallery, whoever fills it. While it is the top screen, it also runs
-``preflight screenshot`` for the targets that :mod:`.schedule` finds due, and keeps the
-health of the visible ones fresh.
+The wall draws the project's gallery, whoever fills it. While it is open, it also captures
+the targets that :mod:`.schedule` finds due, and keeps the health of the visible ones fresh.
 """
 
 from __future__ import annotations
@@ -11,6 +10,7 @@ import asyncio
 import math
 from collections import Counter
 from collections.abc import Sequence
+from functools import partial
 from typing import ClassVar
 
 from textual import events
@@ -22,9 +22,7 @@ from textual.geometry import Offset, Region, Size
 from preflight.status.targets import TargetStatus
 from preflight_tui.console.external import open_on_desktop
 from preflight_tui.console.home import target_tools
-from preflight_tui.console.home.health import doubt_health
 from preflight_tui.console.home.menu import open_menu
-from preflight_tui.console.home.refresher import Known
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.home.wall_tile import Tile, fits_separator
 from preflight_tui.console.keys.table import Key, bindings, by_id, hints
@@ -50,6 +48,8 @@ _MIN_TILE_WIDTH, _MIN_TILE_HEIGHT = 20, 7
 _COLUMNS_PER_LINE = 2 * 16 / 9  # of a usual picture
 _BAR_LINES = 3
 _TICK_S = 1.0
+_REST_FACTOR = 4  # times as long as a capture took, so a slow line is mostly left alone
+_FAILED_REST_S = 30.0
 
 
 class WallScreen(Dialog[None]):
@@ -74,10 +74,10 @@ class WallScreen(Dialog[None]):
         self._enlarged = False
         self._centre: Offset | None = None  # the pixel to look at, at full size
         self._blank: set[str] = set()
-        self._refresher = home.live.refresher
-        self._schedule = self._refresher.pictures
+        self._schedule = home.live.pictures
         self._schedule.hurry(targets)
-        self._schedule.end_rests()
+        self._asked = set(targets)  # their next capture may ask for passwords
+        home.live.ask_again()
         self._captured: set[str] = set()
         self._toggled_at = -math.inf
         self._is_paused = False
@@ -112,50 +112,46 @@ class WallScreen(Dialog[None]):
     def on_mount(self) -> None:
         self.set_interval(_TICK_S, lambda: self.call_later(self.tick))
 
+    def on_unmount(self) -> None:
+        self._home.live.leave_wall()
+
     async def on_resize(self) -> None:
         """Fit the page to the terminal. This also draws the first page."""
         await self.tick()
 
     async def tick(self) -> None:
         """Draw what is known, and start the captures and health checks that are due."""
-        self._refresher.notice_absence()
-        if not self.is_active:
-            return
         home = self._home
+        home.live.catch_up()
+        if self not in home.app.screen_stack:
+            return
         home.read_gallery()
         self._targets = {status.host.name: status for status in home.statuses(self._wanted)}
         if not self._targets:  # they have left the inventory
-            self.dismiss()
+            if self.is_active:
+                self.dismiss()
             return
         self._verdicts = {
             name: verdict_of(status, home.shots.get(name)) for name, status in self._targets.items()
         }
         self._order = sorted(self._targets, key=lambda name: self._verdicts[name].rank)
         if not self._is_paused:
-            self._start_captures()
-            home.live.check_for_wall(self, [name for name in self._page() if self._may_check(name)])
-        await self._show()
+            self._start_due()
+        if self.is_active:
+            await self._show()
 
-    def _start_captures(self) -> None:
-        names = filter(self._may_capture, self._targets)
-        self._refresher.start_due(
-            self._schedule,
-            self._capture,
-            self,
-            known={name: Known(self._targets[name], self._home.shots.get(name)) for name in names},
-            visible=self._page(),
-            failing=self._failing,
-        )
+    def _start_due(self) -> None:
+        live, page = self._home.live, self._page()
+        live.serve_wall(self, page, [name for name in page if self._may_check(name)])
+        names = [name for name in self._targets if self._may_capture(name)]
+        for name in self._schedule.due(names, page, live.clock()):
+            live.begin(self._schedule, name, self, partial(self._capture, name))
 
     def _may_capture(self, name: str) -> bool:
         """A refused password is tried once, since more attempts could lock the account."""
         shot = self._home.shots.get(name)
-        is_refused = name in self._schedule.tried_at and self._was_refused(self._targets[name])
+        is_refused = name not in self._asked and self._was_refused(self._targets[name])
         return not (is_refused or (shot and shot.is_blocked))
-
-    def _failing(self) -> set[str]:
-        offline = {name for name, status in self._targets.items() if status.reachable is False}
-        return offline | {name for name, shot in self._home.shots.items() if shot.error}
 
     def _was_refused(self, status: TargetStatus) -> bool:
         if status.host.name in self._home.jobs.sudo.outdated:
@@ -165,27 +161,37 @@ class WallScreen(Dialog[None]):
 
     def _may_check(self, name: str) -> bool:
         """Whether a capture has got past the passwords and the antivirus, as the checks must."""
+        if self._targets[name].contact == "no_login":  # home knows when to try a key again
+            return name in self._captured
         shot = self._home.shots.get(name)
         is_refused = self._was_refused(self._targets[name]) or (shot and shot.is_blocked)
         return name in self._captured and bool(self._targets[name].reachable) and not is_refused
 
-    async def _capture(self, names: list[str]) -> None:
-        home = self._home
-        home.jobs.sudo.outdated.difference_update(names)
-        self._is_paused |= not await home.capture(names)
-        if any(map(self._was_refused, home.statuses(names))):
-            home.jobs.answers.clear()  # one of them may have been mistyped
-        self._refresher.health.hurry(set(names).intersection(self._page()) - self._captured)
-        self._captured.update(names)
-        self._doubt_blank_screens(names)
-        self.call_later(self.tick)
+    async def _capture(self, name: str) -> float:
+        """Capture a screen, and return how long its machine should rest."""
+        home, live = self._home, self._home.live
+        is_asked, began_at = name in self._asked, live.clock()
+        self._asked.discard(name)
+        if not await live.capture(name, is_asked=is_asked):
+            self._is_paused |= is_asked
+            return _FAILED_REST_S
+        if is_asked:  # the operator is waiting for it
+            self.call_later(self.tick)
+        if name not in self._captured and name in self._page():
+            live.hurry([name])
+        self._captured.add(name)
+        self._doubt_blank_screen(name)
+        if name in home.shots and home.shots[name].error:  # a timeout says nothing about the line
+            return _FAILED_REST_S
+        return (live.clock() - began_at) * _REST_FACTOR
 
-    def _doubt_blank_screens(self, captured: Sequence[str]) -> None:
+    def _doubt_blank_screen(self, name: str) -> None:
         """Check health once when a screen goes blank. It may be meant to stay so."""
-        shots = self._home.shots
-        blank = {name for name in captured if name in shots and shots[name].flat_colour}
-        doubt_health(self._home, sorted(blank - self._blank))
-        self._blank = self._blank.difference(captured) | blank
+        if not ((shot := self._home.shots.get(name)) and shot.flat_colour):
+            self._blank.discard(name)
+        elif name not in self._blank:
+            self._blank.add(name)
+            self._home.live.hurry([name])
 
     async def on_mouse_down(self, event: events.MouseDown) -> None:
         """Select a tile, or enlarge the selected one."""
@@ -276,6 +282,8 @@ class WallScreen(Dialog[None]):
         self._is_paused = False
         names = self._page() if self._enlarged else self._order
         self._schedule.hurry(names)
+        self._asked.update(names)
+        self._home.live.ask_again()
         self._captured.difference_update(names)  # their health is checked after the capture
         await self.tick()
 
@@ -369,7 +377,7 @@ class WallScreen(Dialog[None]):
         now, page = self._home.now(), self._page()
         shots = filter(None, map(self._home.shots.get, page))
         oldest = min((shot.taken_at for shot in shots if not shot.error), default="")
-        notes = [Item([("capturing…", "checking")])] if self._schedule.running else []
+        notes = [Item([("capturing…", "checking")])] if self._schedule.busy else []
         if is_old(oldest, now):
             return [Item([(f"{fleet.format_age(oldest, now)} old", "warning")]), *notes]
         is_stale = any(stale_since(self._targets[name], now) for name in page)

@@ -29,6 +29,7 @@ from preflight_tui.console.keys.table import (
 )
 
 _KEY_NAMES = {key.value for key in Keys} | {name for key in TABLE for name in key.keys.split(",")}
+_YIELDING = {"home.stop_live"}  # newer than users' files, which must not begin to warn
 
 
 class UserKeys(NamedTuple):
@@ -138,7 +139,8 @@ def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
         if elsewhere:
             problems.append(f"keys.toml: {shown} runs {name} in its pane, and {old} elsewhere")
             continue
-        problems.append(f"keys.toml: {shown} now runs {name} instead of {old}")
+        if old not in _YIELDING:
+            problems.append(f"keys.toml: {shown} now runs {name} instead of {old}")
         remaining = keys_of(old, resolved)
         resolved[old] = ",".join(other for other in remaining if other != key)
     return UserKeys(resolved, problems)

@@ -64,9 +64,8 @@ def is_old(at: str, now: float, refreshes: int = 1) -> bool:
 def overdue_since(status: TargetStatus, now: float) -> str:
     """Return the time of a row's oldest finding that is too old to be called live, if any."""
     patience = 3 if condition_of(status).is_down else 1  # for timeouts and retries
-    turns = len(status.verdicts) + 1  # the playbooks and the apps take turns
-    findings = (stale_since(status, now), turns), (status.sighting.checked_at, 1)
-    return min((at for at, count in findings if is_old(at, now, count * patience)), default="")
+    findings = stale_since(status, now), status.sighting.checked_at
+    return min((at for at in findings if is_old(at, now, patience)), default="")
 
 
 def is_picture_old(status: TargetStatus, shot: Screenshot) -> bool:

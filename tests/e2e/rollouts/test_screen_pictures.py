@@ -1,12 +1,18 @@
 """The pictures of ``like`` are sources on the controller, on every route to a target."""
 
+import asyncio
 import shutil
 import subprocess
+from contextlib import chdir
 
 import pytest
 from PIL import Image
 
+from preflight.plugins.discovery import PluginSearch
 from preflight.records.gallery import Gallery
+from preflight.run.sudo.messages import Nobody
+from preflight.watch.refresh.messages import Done, Order, Orders
+from preflight.watch.refresh.visits import Visits
 from tests.support.site import Site
 from tests.support.x11 import x_server
 
@@ -38,6 +44,13 @@ def site(tmp_path, screen):
     return site
 
 
+async def capture_for_wall(name):
+    replies = asyncio.Queue()
+    visits = Visits(PluginSearch(), replies.put_nowait, Nobody)
+    visits.begin(Orders({0: Order(target=name, kind="picture")}, {}, {}))
+    return await replies.get()
+
+
 def test_a_bundle_and_a_worker_compare_with_the_picture(site, screen, tmp_path):
     site.playbook(
         {"debug": {"msg": "hello"}}, health=[{"screen": LIKE}], vars={"picture": "start.png"}
@@ -45,7 +58,8 @@ def test_a_bundle_and_a_worker_compare_with_the_picture(site, screen, tmp_path):
     saved = site.folder / ".preflight/screenshots/here.png"
     saved.write_bytes(b"another task's reference")
     site.run("health", "site.yml", "--processes", "2")
-    site.run("screenshot", "--for-wall", "here")
+    with chdir(site.folder):
+        assert asyncio.run(capture_for_wall("here")) == Done(0)
     assert saved.read_bytes() == b"another task's reference"
     assert Gallery.of_project(site.folder).read()["there"].status == "ok"
     site.run("stage", "site.yml", "-t", "here", "--bundle-output-dir", str(tmp_path / "stick"))

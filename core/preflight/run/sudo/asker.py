@@ -36,9 +36,24 @@ class SudoAsker:
 
     def __init__(self, hide: Callable[[str], None] = lambda _secret: None) -> None:
         self.operator: Operator = Nobody()
-        self.hide = hide
+        self._hide = hide
+        self._typed: set[str] = set()
         self.deadlines: dict[Postpone, str] = {}  # with the name of the target
         self._sources: dict[str, _Source] = {}
+
+    def hide(self, password: str) -> None:
+        self._typed.add(password)
+        self._hide(password)
+
+    def mask_with(self, hide: Callable[[str], None]) -> None:
+        """Call ``hide`` with every password typed so far, and with each later one."""
+        self._hide = hide
+        for password in self._typed:
+            hide(password)
+
+    def has_outdated_password(self, target: str) -> bool:
+        """Whether sudo has refused the target's stored password."""
+        return target in self._sources and bool(self._sources[target].outdated)
 
     def attach(self, target: Target, host: Host, *, only_login: bool = False) -> Target:
         """Let a new target ask for its password, and return it."""
@@ -54,7 +69,7 @@ class SudoAsker:
         try:
             yield
         finally:
-            del self.deadlines[postpone]
+            self.deadlines.pop(postpone, None)
 
 
 class _Source:
@@ -63,14 +78,14 @@ class _Source:
     def __init__(self, asker: SudoAsker, host: Host, *, only_login: bool) -> None:
         self.login_password = ""
         self._password = ""
-        self._outdated: set[str] = set()  # the stored passwords that sudo has refused
+        self.outdated: set[str] = set()  # the stored passwords that sudo has refused
         self._asker = asker
         self._host = host
         self._only_login = only_login
         self._lock = asyncio.Lock()
 
     def password_for(self, stored: str) -> str:
-        if stored and stored not in self._outdated:
+        if stored and stored not in self.outdated:
             return stored
         return self._password or stored
 
@@ -80,7 +95,7 @@ class _Source:
         if self._only_login:
             raise refusal
         if stored:
-            self._outdated.add(stored)
+            self.outdated.add(stored)
         async with self._lock:
             if self._password:  # another task has asked meanwhile
                 await attempt(self._password)
@@ -172,8 +187,8 @@ class _Source:
         return SudoNeed(
             target=host.name,
             account=f"{host.username} {host.endpoint}",
-            has_login_password=bool(self._login) and self._login not in self._outdated,
-            is_outdated=bool(self._outdated),
+            has_login_password=bool(self._login) and self._login not in self.outdated,
+            is_outdated=bool(self.outdated),
         )
 
     async def _postpone_deadlines(self) -> None:

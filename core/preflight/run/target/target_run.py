@@ -95,12 +95,16 @@ class TargetRun:
         run, report = self._context, self.report
         async with AsyncExitStack() as connection:
             try:
-                target = self._note.attach(run.make_target(self._plan.host))
-                connection.push_async_callback(target.__aexit__, None, None, None)
+                lender, target = run.borrowed or (None, None)
+                is_open = lender == self._plan.host  # a playbook may set other credentials
+                if target is None or not is_open:
+                    target = self._note.attach(run.make_target(self._plan.host))
+                    connection.push_async_callback(target.__aexit__, None, None, None)
                 connection.callback(report.emit_notices, target)
                 async with run.control.scope(self.name):
                     deadline = report.start + run.wait_for_targets_s
-                    await connect_when_online(target, slot, deadline, run.emit, self._admit)
+                    if not is_open:
+                        await connect_when_online(target, slot, deadline, run.emit, self._admit)
                     self._note.open(target)
                     scope = await self._build_scope(target)
             except Stopped as stop:

@@ -1,0 +1,174 @@
+"""Carry out a console's orders, each in a task and with a login of its own."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Callable
+from contextlib import AsyncExitStack, suppress
+
+from preflight import debug_log
+from preflight.apps import WITHIN_S, failed_listing, list_apps
+from preflight.engine.queries import asking_for_sudo, connect, mask_credentials
+from preflight.errors import ConfigError, PreflightError
+from preflight.fetch.follow import last_lines
+from preflight.interfaces.target import Target
+from preflight.notes.changes import newer_commit
+from preflight.plugins.discovery import PluginSearch
+from preflight.project.inventory.hosts import Host
+from preflight.records.apps import AppList, save_apps
+from preflight.records.gallery import Gallery
+from preflight.records.last_seen import LastSeenRecorder
+from preflight.run.scheduling.limiter import SlotPool
+from preflight.run.sudo.asker import SudoAsker
+from preflight.run.sudo.messages import Operator
+from preflight.run.target.custom_facts import collect_facts
+from preflight.secrets.vault import pop_identity_variable
+from preflight.system.open_files import connections_that_fit
+from preflight.watch.refresh.checks import remove_abandoned_records, run_unnoticed
+from preflight.watch.refresh.messages import AppsListed, Done, Order, Orders
+from preflight.watch.refresh.sources import Sources
+
+_CONCURRENCY = 16
+_PATIENCE_S = 10.0  # how long a slow machine may keep another from its turn
+_MAX_CONNECTIONS = 256  # including the slow ones
+_PICTURE_WITHIN_S = 120
+
+Send = Callable[[AppsListed | Done], None]
+
+
+class Visits:
+    """All visits of one process. ``make_operator`` gives each its way to ask for passwords."""
+
+    def __init__(
+        self, plugins: PluginSearch, send: Send, make_operator: Callable[[], Operator]
+    ) -> None:
+        self._plugins = plugins
+        self._send = send
+        self._make_operator = make_operator
+        self._identity = pop_identity_variable()
+        self._sources: Sources | None = None
+        self._tasks: dict[int, asyncio.Task[None]] = {}
+        # Visible machines have slots of their own, so that they never queue behind a large fleet.
+        self._slots = defaultdict[bool, SlotPool](lambda: SlotPool(_CONCURRENCY, _PATIENCE_S))
+        self._connections = asyncio.Semaphore(connections_that_fit(_MAX_CONNECTIONS))
+        self._saving = asyncio.Lock()
+
+    def begin(self, orders: Orders) -> None:
+        try:
+            self._sources = Sources(orders, self._plugins, self._identity, self._sources)
+        except ConfigError as exc:
+            for number in orders.orders:
+                self._send(Done(number, str(exc)))
+            return
+        remove_abandoned_records(self._sources.project.folder)
+        for number, order in orders.orders.items():
+            task = asyncio.create_task(self._carry_out(number, order, self._sources))
+            task.add_done_callback(lambda _task, number=number: self._tasks.pop(number))
+            self._tasks[number] = task
+
+    def cancel(self, number: int) -> None:
+        if (task := self._tasks.get(number)) and not task.cancelling():
+            task.cancel()
+
+    async def close(self) -> None:
+        for number in self._tasks:
+            self.cancel(number)
+        await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+
+    async def _carry_out(self, number: int, order: Order, sources: Sources) -> None:
+        error = ""
+        try:
+            async with self._slots[order.is_visible].slot(strict=True), self._connections:
+                host = sources.host(order)
+                with asking_for_sudo(self._make_operator()) as asker:
+                    if order.kind == "picture":
+                        await self._capture(host, sources)
+                    else:
+                        await _Visit(order, host, sources, asker, self._send).run()
+        except (ConfigError, PreflightError, OSError) as exc:
+            error = str(exc)
+        except Exception as exc:  # the console waits for an answer, and the others must go on
+            error = f"internal error: {type(exc).__name__}: {exc}"
+        self._send(Done(number, debug_log.mask(error), sources.question))
+
+    async def _capture(self, host: Host, sources: Sources) -> None:
+        from preflight.screenshots.collect import take_screenshots  # a bundle lacks Pillow
+
+        await take_screenshots(
+            sources.project,
+            [host],
+            Gallery.of_project(sources.project.folder, is_automatic=True),
+            concurrency=1,
+            within_s=_PICTURE_WITHIN_S,
+            retry_blocked=False,
+            saving=self._saving,
+        )
+
+
+class _Visit:
+    """Logs in, lists the apps, and lends the connection to each playbook's health checks."""
+
+    def __init__(
+        self, order: Order, host: Host, sources: Sources, asker: SudoAsker, send: Send
+    ) -> None:
+        self._order = order
+        self._host = host
+        self._sources = sources
+        self._asker = asker
+        self._send = send
+        self._last_seen = LastSeenRecorder(sources.project.folder)
+
+    async def run(self) -> None:
+        target = None
+        async with AsyncExitStack() as stack:
+            stack.callback(self._last_seen.save)
+            try:
+                async with asyncio.timeout(WITHIN_S) as limit:
+                    login = connect(self._host, self._last_seen, limit)
+                    target = await stack.enter_async_context(login)
+                    if self._order.kind == "login":
+                        return
+                    await self._read(target)
+            except (PreflightError, TimeoutError) as exc:
+                self._store_apps(failed_listing(exc, self._host))
+                if target is None:
+                    return
+            self._asker.deadlines.clear()  # the limit has ended, and each check has its own
+            self._last_seen.save()  # now, or it would overwrite what the checks find
+            await self._check_health(target)
+
+    async def _read(self, target: Target) -> None:
+        project, name = self._sources.project, self._host.name
+        checkout = await asyncio.shield(self._sources.checkout)
+        newer = newer_commit(target.account, project.project, checkout)
+        self._last_seen.record_newer_commit(name, newer)
+        if self._order.is_asked:
+            with suppress(PreflightError):  # the facts keep their age
+                facts = await collect_facts(target, {}, lambda _warning: None)
+                self._last_seen.record_facts(name, facts)
+        answer, log = await list_apps(target), None
+        if app := answer.main_app:
+            log = mask_credentials("\n".join(await last_lines(target, app.log)), self._host)
+        self._store_apps(answer, log)
+
+    def _store_apps(self, answer: AppList, log: str | None = None) -> None:
+        save_apps(self._sources.project.folder, {self._host.name: answer})
+        self._send(AppsListed(self._host.name, log))
+
+    async def _check_health(self, target: Target) -> None:
+        sources, name, failure = self._sources, self._host.name, None
+        for playbook in self._order.playbooks:
+            sources.applies.update()
+            # A check would send the password that sudo has just refused.
+            is_refused = self._asker.has_outdated_password(name) and not self._order.is_asked
+            if is_refused or name in sources.applies.busy:
+                break
+            try:
+                if engine := sources.health_run(playbook, name):
+                    engine.borrow(self._host, target, self._asker)
+                    await run_unnoticed(engine, name, sources.applies)
+            except (ConfigError, PreflightError) as exc:  # the other playbooks still count
+                failure = exc
+        if failure:
+            raise failure
