@@ -105,6 +105,12 @@ def test_session_for_an_app_and_the_ways_in(tmp_path, machine):
     machine.run("preflight-app health x; systemctl start getty@tty1; ! pgrep -U kiosk -t tty1")
     readme.run(tmp_path, "preflight screenshot -t vm")
 
+    machine.run("pkill -KILL -x labwc")
+    wait_for_colour(machine, (0, 0, 0))
+    machine.press("ctrl-alt-f3")
+    assert machine.run(CONSOLE) == "tty7"
+    wait_for_colour(machine, (0, 0, 255))
+
     as_kiosk = "runuser -u kiosk -- env XDG_RUNTIME_DIR=/run/user/$(id -u kiosk)"
     machine.wait_for(f"{as_kiosk} pactl get-default-sink | grep alsa_output")
     machine.run(f"head -c 99999 /dev/zero | {as_kiosk} pacat")
