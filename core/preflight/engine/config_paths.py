@@ -7,6 +7,7 @@ has never run it. So a plugin whose handshake is not cached is asked first.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -31,8 +32,9 @@ def with_config_paths(
     if not names:
         return prepared
     names &= {task.module for plan in prepared.plans for task in plan.all_tasks}
+    now = time.time()
     plugins = [
-        replace(plugin, config_paths=_declared(prepared, plugin, on_unknown))
+        replace(plugin, config_paths=_declared(prepared, plugin, on_unknown), run_began_at=now)
         if plugin.name in names
         else plugin
         for plugin in prepared.discovery.plugins

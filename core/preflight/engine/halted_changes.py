@@ -173,7 +173,7 @@ class HaltedChanges:
                 continue
             # The tasks that have changed it again are in this run's own entry.
             if suspects := tasks.difference(handlers, outcome.applied.get(name, ())):
-                digest = await self._digest(name, tasks)
+                digest = await self._digest_to_store(name, tasks)
                 halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
                 halts.append(replace(halt, origin=origin))
         return halts
@@ -199,7 +199,7 @@ class HaltedChanges:
         for halt in halts:
             suspects = halt.suspects.difference(outcome.applied.get(name, ()))
             if suspects and halt.key not in known:
-                own = halt.digest and await self._digest(name, halt.tasks)
+                own = halt.digest and await self._digest_to_store(name, halt.tasks)
                 if own and await self._matches(halt.digest, name, halt.tasks):
                     own = halt.digest  # an older release's may differ from ours for the same values
                 entries.append(replace(halt, suspects=suspects, own_digest=own, has_gone_on=False))
@@ -230,7 +230,7 @@ class HaltedChanges:
                     suspects |= earlier.suspects - plan.skipped_by_tag
             if suspects:
                 is_same = not await is_edited(self._prepared, plan, self._bases, applied)
-                digest = await self._digest(name, tasks) if is_same else ""
+                digest = await self._digest_to_store(name, tasks) if is_same else ""
                 halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
                 halts.append(replace(halt, origin=origin))
         return halts
@@ -251,17 +251,23 @@ class HaltedChanges:
         """An entry does not say which release wrote it, so both forms of the digest count."""
         if digest == await self._digest(name, tasks):
             return True
-        return digest == await self._digest(name, tasks, before_0_11=True)
+        return digest == await self._digest(name, tasks, old_form=True)
 
-    async def _digest(self, name: str, tasks: frozenset[str], *, before_0_11: bool = False) -> str:
+    async def _digest_to_store(self, name: str, tasks: frozenset[str]) -> str:
+        """The form before 0.11.0 lacks the config's files, so a plugin's writes release nothing."""
+        each_task = _offline_inputs(self._prepared, self._plans[name], tasks)
+        written = [await inputs.written_config() for _, inputs in each_task]
+        return await self._digest(name, tasks, old_form=any(written))
+
+    async def _digest(self, name: str, tasks: frozenset[str], *, old_form: bool = False) -> str:
         """Return a digest of tasks that is the same in any checkout, whatever its key or folder."""
-        key = name, tasks, before_0_11
+        key = name, tasks, old_form
         if key not in self._digests:
             plan, parts = self._plans[name], list[str]()
             for _, inputs in _offline_inputs(self._prepared, plan, tasks):
-                files = inputs.param_sources() if before_0_11 else inputs.source_names()
+                files = inputs.param_sources() if old_form else inputs.source_names()
                 basis = await self._keyless_bases.of(inputs, plan.host, files)
-                if before_0_11:
+                if old_form:
                     basis = await self._keyless_bases.with_finder_files(inputs, basis)
                 parts += [basis.task, basis.variables, basis.sources]
             self._digests[key] = self._keyless.of_value([parts, self._plugins])
@@ -279,7 +285,11 @@ class HaltedChanges:
         """The digest misses a source whose name needs the machine, and so would miss its fix."""
         applied = outcome.applied[name]
         tasks = _offline_inputs(self._prepared, self._plans[name], applied)
-        return all(inputs.source_names() == applied[key].files for key, inputs in tasks)
+        # A basis lacks the files of a config that were written during its run.
+        return all(
+            inputs.source_names() == inputs.config_sources() | applied[key].files
+            for key, inputs in tasks
+        )
 
     def _plan(self, name: str) -> TargetPlan | None:
         """Return a machine's plan even if it is not selected, unless it has left the inventory."""

@@ -222,6 +222,7 @@ def module_inputs(
         start=Path(plugin.start or "").absolute(),
         config=configs.get(name, {}),
         config_paths=plugin.config_paths,
+        run_began_at=plugin.run_began_at,
         own_digests=partial(own_digests, plugin.path),
         effects=plugin_effects,
     )

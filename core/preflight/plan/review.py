@@ -12,7 +12,7 @@ from preflight.plan.review_formats import VERSION, Format
 
 _FINGERPRINT = re.compile(
     r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)(?:\.v(\d))?(w?)(b?)(?::([\w-]*):([\w-]*):?(\w*))?"
-    r"(?::([0-9a-f]+))?"
+    r"(?::([0-9a-f]+))?((?:\+\w+=\w+)*)"
 )
 
 
@@ -25,7 +25,8 @@ class Fingerprint(NamedTuple):
     changes of earlier tasks. The *clues* are short digests of single inputs and files. They decide
     nothing, but let a refusal name what differs. ``prunable`` is a digest of the paths from which a
     later result picks what the task deletes, if there are any. ``changing`` has the indexes of
-    the items that were shown as changes; versions before 7 did not record them.
+    the items that were shown as changes; versions before 7 did not record them. ``config``
+    maps each path in a plugin's config that counts to its content, both as digests.
     """
 
     key_id: str
@@ -39,6 +40,7 @@ class Fingerprint(NamedTuple):
     target_clues: str = ""
     prunable: str = ""
     changing: Set[int] = frozenset()
+    config: Mapping[str, str] = {}
 
     @property
     def format(self) -> Format:
@@ -54,7 +56,8 @@ class Fingerprint(NamedTuple):
         flags = ("w" if self.waits else "") + ("b" if self.builds else "")
         clues = f"{self.input_clues}:{self.target_clues}"
         unchecked, changing = _to_bits(self.unchecked), _to_bits(self.changing)
-        return f"{digests}.{unchecked}.v{self.version}{flags}:{clues}:{self.prunable}:{changing}"
+        text = f"{digests}.{unchecked}.v{self.version}{flags}:{clues}:{self.prunable}:{changing}"
+        return text + "".join(f"+{path}={content}" for path, content in self.config.items())
 
     @classmethod
     def parse(cls, text: str) -> Fingerprint | None:
@@ -63,7 +66,7 @@ class Fingerprint(NamedTuple):
         if match is None:
             return None
         key_id, inputs, diff, unchecked, version, waits, builds, *rest = match.groups("")
-        input_clues, target_clues, prunable, changing = rest
+        input_clues, target_clues, prunable, changing, config = rest
         return cls(
             key_id,
             inputs,
@@ -76,6 +79,7 @@ class Fingerprint(NamedTuple):
             target_clues,
             prunable,
             _from_bits(changing),
+            dict(re.findall(r"(\w+)=(\w+)", config)),
         )
 
 

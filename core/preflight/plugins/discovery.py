@@ -68,6 +68,7 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     launcher: tuple[str, ...] = ()
     config_paths: tuple[str, ...] = ()
     """The keys of its config that are declared as paths. Set only for a run and for ``stage``."""
+    run_began_at: float = float("inf")  # in Unix time
     is_unfetched: bool = False
     """Whether it comes from Git, and only needs ``plugin fetch``."""
 

@@ -238,6 +238,13 @@ async def folder_snapshot(folder: Path, snapshots: dict[Path, FolderSnapshot]) -
     return snapshots[folder]
 
 
+async def last_saved(path: Path) -> float:
+    """Return the Unix time of the latest change to a file, or to anything in a folder."""
+    if packed.isdir(path):
+        return (await folder_snapshot(path, {})).saved_at
+    return saved_at(current_signature(path))
+
+
 def _is_large(path: Path) -> bool:
     with suppress(OSError, ValueError):
         status = packed.stat(path)

@@ -356,6 +356,8 @@ def test_config_file_edited_during_a_rollout_goes_no_further(computer, player):
     health = [{"name": "Edit", **edit}]
     with_config_file(laptop, player, targets=["all"], rollout={"waves": 1}, health=health)
     laptop.targets("a", "b")
+    for file in (laptop.folder / "site.yml", laptop.folder / "plugins/preflight-plugin-trust"):
+        file.write_text(file.read_text().replace('"ca"', '"ca_source"'))
     assert "ca.pem" in laptop.run("apply", "site.yml", code=1)
     assert read_tree(player) == {"a": b"bad"}
 
@@ -371,3 +373,55 @@ def test_config_file_is_not_its_namesake_beside_the_task(computer, player):
     shutil.rmtree(laptop.folder)
     colleague.run("apply", "--reviewed", "review.json")  # its plugin has never been started
     assert read_tree(player) == {"here": b"bad"}
+
+
+def with_journal(laptop, player, method, **keys):
+    """The plugin also appends to a declared file, in ``method``."""
+    with_config_file(laptop, player, targets=["all"], **keys).targets("a", "b")
+    plugin, start = "plugins/preflight-plugin-trust", f"def {method}(self, ctx, args, handle):\n"
+    laptop.edit(plugin, '{"ca":', '{"cache": {"format": "controller-path"}, "ca":')
+    append = '        with open(ctx.config["cache"] + "/seen", "a") as file: file.write("x")\n'
+    laptop.edit(plugin, start, start + append)
+    laptop.edit("site.yml", '"login": "token"', '"cache": "cache"')
+    write_tree(laptop.folder, {"cache/seen": b""})
+    return laptop
+
+
+@pytest.mark.parametrize("method", ["check", "apply"])
+@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, method):
+    health = [{"name": "Look", **sh("true")}]
+    laptop = with_journal(computer(version), player, method, rollout={"waves": 1}, health=health)
+    laptop.run("check", "site.yml", "--save", "review.json")
+    if version == TODAY:  # the file that it only reads still counts
+        laptop.write("ca.pem", "unreviewed")
+        assert "ca.pem" in laptop.run("apply", "--reviewed", "review.json", code=3)
+        laptop.write("ca.pem", "bad")
+    laptop.run("apply", "--reviewed", "review.json")
+    assert read_tree(player) == {"a": b"bad", "b": b"bad"}
+    laptop.run("status", "--exit-code")
+
+
+@pytest.mark.parametrize("method", ["check", "apply"])
+def test_writes_of_a_plugin_release_no_held_change(computer, player, method):
+    health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
+    laptop = with_journal(computer(TODAY), player, method, rollout={"waves": 1}, health=health)
+    laptop.apply(code=1)
+    shutil.rmtree(laptop.folder / ".preflight")
+    laptop.write("cache/seen", "as in another checkout")
+    laptop.set_error("rollout_stopped")
+    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
+    outcome = preflight(laptop.folder, "apply", "site.yml")
+    assert "rollout_stopped" in outcome.out + outcome.err
+    assert not (player / "b").exists(), outcome
+
+
+@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+def test_each_operator_may_have_a_file_of_their_own(computer, player, tmp_path, version):
+    laptop = with_config_file(computer(version), player)
+    laptop.edit("site.yml", "{{ 'ca' }}.pem", f"{tmp_path}/own")
+    (tmp_path / "own").write_text("one")
+    laptop.run("check", "site.yml", "--save", "review.json")
+    (tmp_path / "own").write_text("another")
+    laptop.run("apply", "--reviewed", "review.json")
+    assert read_tree(player) == {"here": b"another"}

@@ -9,6 +9,7 @@ again, to notice a late edit.
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -37,6 +38,7 @@ from preflight.sources.digests import (
     ListFolder,
     folder_snapshot,
     hash_source,
+    last_saved,
 )
 from preflight.sources.finder import is_finder_file
 from preflight.system import packed
@@ -68,6 +70,7 @@ class ModuleInputs(NamedTuple):
     start: Path = Path()
     config: Mapping[str, object] = {}
     config_paths: tuple[str, ...] = ()
+    run_began_at: float = float("inf")  # in Unix time
     own_digests: Callable[[], Mapping[str, str]] = dict
     is_command: bool = False  # its params are the user's code
     only_waits: bool = False
@@ -121,10 +124,8 @@ class TaskInputs:
 
     def is_source(self, param: str) -> bool:
         """Return whether a param is meant to name files on the controller."""
-        if param.startswith(_IN_CONFIG):  # the plugin may write to a path such as its log
-            return not DESTINATION_PARAM.search(param.removeprefix(_IN_CONFIG))
         if self.is_plugin:
-            return SOURCE_PARAM.search(param) is not None
+            return SOURCE_PARAM.search(param.removeprefix(_IN_CONFIG)) is not None
         return param in self.module.sources or param in self.module.optional_sources
 
     def resolve(self, name: str) -> Path:
@@ -165,9 +166,25 @@ class TaskInputs:
         for key in filter(self._may_be_source, self.module.config_paths):
             with suppress(PreflightError):  # reported when the task runs
                 for name in texts_in(render(self.module.config.get(key), self.scope.root)):
-                    if _is_file_name(name) and packed.exists(self.resolve_in_config(name)):
+                    may_count = _may_name_source(name, is_source=self.is_source(key))
+                    if may_count and packed.exists(self.resolve_in_config(name)):
                         names.setdefault(_IN_CONFIG + key, []).append(self._name_for_task(name))
         return names
+
+    async def written_config(self) -> set[str]:
+        """Return the keys of :meth:`config_sources` at which something was saved during the run.
+
+        A declared path may be the plugin's own cache or log. Nothing tells its writes from a
+        person's, so the run does not count such a key, unless it is named like a source. Ask after
+        hashing, since the plugin may be at work for another target.
+        """
+        return {
+            key
+            for key, names in self.config_sources().items()
+            if not self.is_source(key)
+            for name in names
+            if self.module.run_began_at <= await last_saved(self.resolve(name)) <= time.time()
+        }
 
     def _name_for_task(self, name: str) -> str:
         """Return a name by which :meth:`resolve` finds a config's file, in any checkout.
@@ -280,13 +297,13 @@ class TaskInputs:
 
     def _exists(self, name: str, *, is_source: bool) -> bool:
         """Return whether a string that need not be a path names something on the controller."""
-        if not _is_file_name(name):
-            return False
-        if not is_source and (os.path.isabs(name) or name.startswith("~")):
+        if not _may_name_source(name, is_source=is_source):
             return False
         may_be_folder = self.is_plugin and (is_source or "/" in name)
         return (packed.exists if may_be_folder else packed.isfile)(self.resolve(name))
 
 
-def _is_file_name(text: str) -> bool:
+def _may_name_source(text: str, *, is_source: bool) -> bool:
+    if not is_source and (os.path.isabs(text) or text.startswith("~")):
+        return False
     return bool(text.strip("./\\~")) and may_be_path(text)

@@ -65,6 +65,7 @@ class BoundInputs:
         self.plugin: list[str] = []  # the digests of a plugin's program, config and own files
         self.sources: dict[str, str] = {}  # digests by name
         self.plugin_sources: set[str] = set()  # those that a plugin opens itself
+        self.config_files: dict[str, str] = {}  # compared one by one, as a run may not count some
         self.parts: dict[str, object] = {}  # each input, under the name that a refusal gives it
 
     async def hash_rendered(self, ctx: TaskContext) -> Self:
@@ -141,7 +142,30 @@ class BoundInputs:
         if names and not self._binds.config_files:
             warn(not_covered(f"the files in the config of plugin {self._inputs.spec.module}"))
             return []
-        return [await self._hash_source(key, name) for key in names for name in names[key]]
+        digests: list[str] = []
+        for key in names:
+            for name in names[key]:
+                if self._inputs.is_source(key):
+                    digests.append(await self._hash_source(key, name))
+                else:
+                    self.config_files[name] = await self._inputs.digest(name, self.coverage)
+        await self.forget_written_config()
+        return digests
+
+    async def forget_written_config(self) -> None:
+        for key in await self._inputs.written_config():
+            for name in self._inputs.config_sources().get(key, ()):
+                self.config_files.pop(name, None)
+
+    def config_digests(self, key: bytes) -> dict[str, str]:
+        files = self.config_files.items()
+        return {keyed_digest(key, name): keyed_digest(key, digest) for name, digest in files}
+
+    def require_same_config(self, expected: Fingerprint, key: bytes) -> None:
+        for name, digest in self.config_files.items():
+            reviewed = expected.config.get(keyed_digest(key, name))
+            if reviewed and reviewed != keyed_digest(key, digest):
+                raise difference([_source_part(name)], CHANGED)
 
     async def _hash_plugin(self, warn: Callable[[NamedWarning], None]) -> None:
         module = self._inputs.module
@@ -215,6 +239,8 @@ def require_same_inputs(
             )
         other = "a fact or result that it uses" if expected.input_clues else "the task or its input"
         raise difference(names or [other], CHANGED)
+    if bound:
+        bound.require_same_config(expected, key)
     return key
 
 

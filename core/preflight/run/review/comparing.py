@@ -85,6 +85,8 @@ class ComparingReview(RecordingReview):
         if self._bound is None and not unchecked:
             self._require_checked()
         key = require_same_inputs(expected, self._bound, self._context)
+        if self._as_written:
+            self._as_written.require_same_config(expected, key)
         is_checked = findings.unchecked <= unchecked
         if not is_checked:
             self._require_checked()

@@ -88,6 +88,8 @@ class RecordingReview(TaskReview):
         )
         if not self._inputs.spec.read_only:
             await self._complete(ctx)
+        if self._bound:
+            await self._bound.forget_written_config()
 
     def finish(self, status: Status, reason: str, name: str) -> None:
         spec, effects = self._inputs.spec, self._findings.effects
@@ -97,7 +99,7 @@ class RecordingReview(TaskReview):
         self._pending.add(spec, effects, self._waits_for, would_change=would_change)
 
     def fingerprint(self) -> str:
-        if self._bound is None and self._as_written is None:
+        if (bound := self._bound or self._as_written) is None:
             return ""
         keys, findings = self._context.review_keys, self._findings
         key = keys[0] if self._hasher.needs_key and keys else b""
@@ -113,6 +115,7 @@ class RecordingReview(TaskReview):
             target_clues=clues_to(key, findings.parts),
             prunable=findings.prunable_digest(key),
             changing=self._forecast.changing.union(uncheckable),
+            config=bound.config_digests(key),
         )
         return str(fingerprint)
 

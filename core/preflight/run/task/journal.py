@@ -70,9 +70,13 @@ class TaskJournal:
 
     async def compare_sources(self) -> None:
         """Mark the result if a source has changed since it was hashed for the basis."""
-        if (basis := self._report.basis) is not None and basis.files:
-            names = chain.from_iterable(basis.files.values())
-            self._report.sources_changed = await self._inputs.source_watch.any_changed(names)
+        inputs, report, bases = self._inputs, self._report, self._context.bases
+        if bases is None or report.basis is None or not (files := report.basis.files):
+            return
+        if written := await inputs.written_config():
+            files = {param: names for param, names in files.items() if param not in written}
+            report.basis = await bases.of(inputs, self._context.host, files)
+        report.sources_changed = await inputs.source_watch.any_changed(chain(*files.values()))
 
     async def note_late_edit(self) -> None:
         """Tell the target if a change has brought it an edit that was saved during the run."""
