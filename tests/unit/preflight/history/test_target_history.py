@@ -1,3 +1,5 @@
+import shutil
+
 import pytest
 
 from preflight.events import (
@@ -10,6 +12,7 @@ from preflight.events import (
     TaskSource,
     encode,
 )
+from preflight.history import target_history
 from preflight.project.inventory.hosts import Host
 from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
 from preflight.status.targets import fleet_status
@@ -87,6 +90,18 @@ def test_a_growing_record_is_counted_once(tmp_path):
         file.write(b'tus":"changed","target":"a","task":"1"}\n' + encode(end))
     result = status(tmp_path).last_result
     assert (result.status, result.changed) == ("ok", 2)
+
+
+def test_a_slow_reader_keeps_the_result_of_a_record_that_came_and_went(tmp_path, monkeypatch):
+    def lock_after_a_refresh(folder):
+        monkeypatch.undo()
+        record(tmp_path, "check", CHANGED)
+        shutil.rmtree(list_runs(tmp_path)[0].record.parent)
+        return target_history.file_lock(folder)
+
+    monkeypatch.setattr(target_history, "file_lock", lock_after_a_refresh)
+    assert record(tmp_path, "check", OK).last_result.changed == 1
+    assert status(tmp_path).last_result.changed == 1
 
 
 def test_a_run_from_the_future_does_not_hide_later_ones(tmp_path):
