@@ -125,12 +125,19 @@ def test_a_slow_line_rests_and_hidden_screens_take_turns():
     schedule, names = Schedule(10), list(map(str, range(1000)))
     assert schedule.due(names, names[:6], 0) == names[:30]
     for name in names[:30]:
-        schedule.begin(name)
+        schedule.begin(name, 0)
     assert not schedule.due(names, names[:6], 50)
     for name in names[:30]:
         schedule.end(name, 60, rest_s=240)
     assert not schedule.due(names, names[:6], 299)
     assert schedule.due(names, names[:6], 300) == names[:6] + names[30:54]
+
+
+def test_hidden_machines_that_hang_give_up_their_places():
+    schedule, names = Schedule(30), list(map(str, range(100)))
+    for name in schedule.due(names, (), 0):
+        schedule.begin(name, 0)
+    assert schedule.due(names, (), 60) == names[24:48]
 
 
 async def test_a_command_and_the_shell_have_the_keys_of_the_list(project):
@@ -144,7 +151,7 @@ async def test_a_command_and_the_shell_have_the_keys_of_the_list(project):
 def test_a_target_that_becomes_due_during_its_refresh_does_not_wait_for_the_rest():
     schedule, names = Schedule(10), ["changed", "other"]
     for name in names:
-        schedule.begin(name)
+        schedule.begin(name, 0)
     schedule.hurry(["changed"])  # as after a run that has changed it
     for name in names:
         schedule.end(name, 20)
@@ -185,3 +192,13 @@ async def test_a_slow_capture_delays_only_its_machine_and_an_absence_none(
             assert not live.pictures.due(["lobby"], ["lobby"], 69 + rest_s)
         live.clock = lambda: 70 + rest_s
         await ui.until(lambda: captured.count("lobby") == 2)
+
+
+async def test_the_preview_catches_up_when_the_wall_closes(project):
+    async with wall() as ui:
+        for name in ui.app.home.chosen_names():
+            add_screenshot(project, name)
+        await ui.app.home.reload()
+        await ui.app.home.assessed()
+        await ui.press("escape")
+        await ui.sees("─ Screen ")

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from PIL import Image
 
 from preflight.errors import Reason
 from preflight.history.target_history import Health
@@ -70,6 +71,26 @@ async def test_the_mark_follows_the_checks_but_no_refusal_or_block_is_repeated(p
         await ui.sees("✓ lobby")
     assert Path("checks").read_text().split() == ["lobby", "lobby"]
     assert len(list_runs(project)) == 1
+
+
+async def test_the_login_for_the_health_also_takes_the_next_picture(project):
+    screen = project / "screen.png"
+    host = {"name": "lobby", "transport": "local", "vars": {"screenshot_display": str(screen)}}
+    Path("preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
+    Image.linear_gradient("L").save(screen)
+    async with wall(is_real=True) as ui:
+        home, kinds = ui.app.home, []
+        await settle(ui)
+        await ui.after(25)
+        carry_out = home.live.refresher.carry_out
+        home.live.refresher.carry_out = lambda order: kinds.append(order.kind) or carry_out(order)
+        Image.linear_gradient("L").resize((99, 99)).save(screen)
+        await ui.after(5)
+        assert home.shots["lobby"].width == 99
+        await ui.after(9)
+        assert kinds == ["health"]
+        await ui.after(1)
+        assert kinds == ["health", "picture"]
 
 
 async def test_a_check_that_needs_a_password_shows_its_age_until_home_has_the_password(project):

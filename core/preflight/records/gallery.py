@@ -27,6 +27,14 @@ def _now() -> str:
     return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
+def _version(path: Path) -> int:
+    try:
+        stat = path.stat()
+    except OSError:
+        return 0
+    return hash((stat.st_mtime_ns, stat.st_ino, stat.st_size))
+
+
 class Screenshot(msgspec.Struct, frozen=True, kw_only=True):
     """The outcome of one capture. ``flat_colour`` is ``#rrggbb`` for a blank screen."""
 
@@ -66,6 +74,7 @@ class Gallery:
         self.folder = folder
         self.sheet = folder / "index.html"
         self._index = folder / "screenshots.json"
+        self._written: dict[str, int] = {}  # the version of each target's picture from ``add``
 
     @classmethod
     def of_project(cls, project: Path, *, is_automatic: bool = False) -> Gallery:
@@ -96,11 +105,7 @@ class Gallery:
 
     def version(self) -> int:
         """Return a number that changes with each capture."""
-        try:
-            stat = self._index.stat()
-        except OSError:
-            return 0
-        return hash((stat.st_mtime_ns, stat.st_ino, stat.st_size))
+        return _version(self._index)
 
     def read(self) -> dict[str, Screenshot]:
         """Return the latest captures by target. A missing or damaged index counts as empty."""
@@ -120,11 +125,24 @@ class Gallery:
             else:
                 make_private_directory(path.parent)
                 atomic_write(path, png)
+                self._written[shot.target] = _version(path)
             if not self._is_automatic:
                 automatic.unlink(missing_ok=True)
-            shots = list((self.read() | {shot.target: shot}).values())
-            atomic_write(self._index, msgspec.json.encode(shots))
-            atomic_write(self.sheet, self._render_sheet(shots))
+            self._write_entry(shot)
+
+    def renew(self, shot: Screenshot) -> Screenshot | None:
+        """Give the picture that was last added the present time. None if it has been replaced."""
+        with file_lock(self.folder):
+            if _version(self.image_path(shot.target)) != self._written.get(shot.target):
+                return None
+            shot = msgspec.structs.replace(shot, taken_at=_now())
+            self._write_entry(shot)
+            return shot
+
+    def _write_entry(self, shot: Screenshot) -> None:
+        shots = list((self.read() | {shot.target: shot}).values())
+        atomic_write(self._index, msgspec.json.encode(shots))
+        atomic_write(self.sheet, self._render_sheet(shots))
 
     def _render_sheet(self, shots: Iterable[Screenshot]) -> bytes:
         ordered = sorted(shots, key=lambda shot: (shot.status == "ok", shot.target))

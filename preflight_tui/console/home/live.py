@@ -60,6 +60,7 @@ class Live:
         self._answering: set[str] = set()  # and those where it has begun
         self._wall: DOMNode | None = None
         self._wall_page: Collection[str] = ()
+        self._quick_screens: Collection[str] = ()
         self._workers: dict[tuple[Schedule, str], Worker[None]] = {}
         self._listings: list[AppsListed] = []
         self._next_reading: asyncio.Event | None = None
@@ -154,14 +155,19 @@ class Live:
                 del self._workers[schedule, name]
         self._announce_new_keys()
 
-    def serve_wall(self, wall: DOMNode, page: Sequence[str], checked: Sequence[str]) -> None:
-        """Refresh those of its page that are ``checked``, unless a job may be working on them."""
-        self._wall, self._wall_page = wall, page
+    def serve_wall(
+        self, wall: DOMNode, page: Sequence[str], checked: Sequence[str], quick: Collection[str]
+    ) -> None:
+        """Refresh those of its page that are ``checked``, unless a job may be working on them.
+
+        The screens that are ``quick`` to capture get their next picture with the same login.
+        """
+        self._wall, self._wall_page, self._quick_screens = wall, page, quick
         if not self._home.jobs.activities:
             self._start_due(wall, checked, checked)
 
     def leave_wall(self) -> None:
-        self._wall, self._wall_page = None, ()
+        self._wall, self._wall_page, self._quick_screens = None, (), ()
         if not self.names:
             self.refresher.close()
         self._home.app.call_later(self._announce_new_keys)
@@ -177,7 +183,7 @@ class Live:
             self._workers.pop((schedule, name), None)
             schedule.end(name, self.clock(), rest_s)
 
-        schedule.begin(name)
+        schedule.begin(name, self.clock())
         self._workers[schedule, name] = owner.run_worker(run, group=_GROUP)
 
     def _start_due(self, owner: DOMNode, among: Collection[str], visible: Collection[str]) -> None:
@@ -204,10 +210,13 @@ class Live:
     async def _refresh(self, name: str, *, is_visible: bool, is_asked: bool) -> float:
         home = self._home
         has_root = is_asked or name not in home.jobs.sudo.outdated
+        if with_picture := name in self._quick_screens and name not in self.pictures.busy:
+            self.pictures.end(name, self.clock())
         order = Order(
             target=name,
             kind="health" if has_root else "login",
             playbooks=[*await due_checks(home, [name], or_first=True)],
+            with_picture=with_picture,
             is_visible=is_visible,
             is_asked=is_asked,
         )

@@ -132,8 +132,9 @@ class Preview(Horizontal):
             # An empty frame of the same size keeps the text still until the picture is read.
             self._extras = Extras(image_lines=self._extras.image_lines)
             self._detail.action_edge(-1)
-        if self._read_for != (status, room.picture, home.gallery_version):
-            self._read_for = status, room.picture, home.gallery_version
+        wanted = status, room.picture, home.gallery_version
+        if self._read_for != wanted and self.screen.is_current:  # the wall may cover it
+            self._read_for = wanted
 
             async def read() -> None:
                 await asyncio.sleep(_SETTLE_S)

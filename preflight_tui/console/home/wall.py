@@ -73,6 +73,7 @@ class WallScreen(Dialog[None]):
         self._chosen = chosen  # until the operator chooses, the worst is selected
         self._enlarged = False
         self._centre: Offset | None = None  # the pixel to look at, at full size
+        self._quick: set[str] = set()  # whose last capture needed no longer rest
         self._blank: set[str] = set()
         self._schedule = home.live.pictures
         self._schedule.hurry(targets)
@@ -142,8 +143,9 @@ class WallScreen(Dialog[None]):
 
     def _start_due(self) -> None:
         live, page = self._home.live, self._page()
-        live.serve_wall(self, page, [name for name in page if self._may_check(name)])
         names = [name for name in self._targets if self._may_capture(name)]
+        checked = [name for name in page if self._may_check(name)]
+        live.serve_wall(self, page, checked, self._quick.intersection(checked, names))
         for name in self._schedule.due(names, page, live.clock()):
             live.begin(self._schedule, name, self, partial(self._capture, name))
 
@@ -172,6 +174,7 @@ class WallScreen(Dialog[None]):
         home, live = self._home, self._home.live
         is_asked, began_at = name in self._asked, live.clock()
         self._asked.discard(name)
+        self._quick.discard(name)
         if not await live.capture(name, is_asked=is_asked):
             self._is_paused |= is_asked
             return _FAILED_REST_S
@@ -183,7 +186,11 @@ class WallScreen(Dialog[None]):
         self._doubt_blank_screen(name)
         if name in home.shots and home.shots[name].error:  # a timeout says nothing about the line
             return _FAILED_REST_S
-        return (live.clock() - began_at) * _REST_FACTOR
+        rest_s = (live.clock() - began_at) * _REST_FACTOR
+        # The health check after an asked capture follows at once, and needs no second picture.
+        if rest_s <= self._schedule.min_rest_s and name in home.shots and not is_asked:
+            self._quick.add(name)
+        return rest_s
 
     def _doubt_blank_screen(self, name: str) -> None:
         """Check health once when a screen goes blank. It may be meant to stay so."""

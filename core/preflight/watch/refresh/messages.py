@@ -13,6 +13,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     target: str
     kind: Literal["health", "picture", "login"]
     playbooks: list[str] = []
+    with_picture: bool = False  # for ``health``, which saves the picture's own login
     is_visible: bool = False
     is_asked: bool = False  # by the operator, and not by the clock
 

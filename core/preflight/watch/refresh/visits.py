@@ -6,6 +6,7 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Callable
 from contextlib import AsyncExitStack, suppress
+from typing import TYPE_CHECKING
 
 from preflight import debug_log
 from preflight.apps import WITHIN_S, failed_listing, list_apps
@@ -29,10 +30,14 @@ from preflight.watch.refresh.checks import remove_abandoned_records, run_unnotic
 from preflight.watch.refresh.messages import AppsListed, Done, Order, Orders
 from preflight.watch.refresh.sources import Sources
 
+if TYPE_CHECKING:
+    from preflight.screenshots.collect import Camera
+
 _CONCURRENCY = 16
 _PATIENCE_S = 10.0  # how long a slow machine may keep another from its turn
 _MAX_CONNECTIONS = 256  # including the slow ones
 _PICTURE_WITHIN_S = 120
+_SHARED_PICTURE_WITHIN_S = 5  # the health checks wait for it
 
 Send = Callable[[AppsListed | Done], None]
 
@@ -52,7 +57,7 @@ class Visits:
         # Visible machines have slots of their own, so that they never queue behind a large fleet.
         self._slots = defaultdict[bool, SlotPool](lambda: SlotPool(_CONCURRENCY, _PATIENCE_S))
         self._connections = asyncio.Semaphore(connections_that_fit(_MAX_CONNECTIONS))
-        self._saving = asyncio.Lock()
+        self._camera: Camera | None = None
 
     def begin(self, orders: Orders) -> None:
         try:
@@ -85,7 +90,8 @@ class Visits:
                     if order.kind == "picture":
                         await self._capture(host, sources)
                     else:
-                        await _Visit(order, host, sources, asker, self._send).run()
+                        camera = self._camera_for(sources) if order.with_picture else None
+                        await _Visit(order, host, sources, asker, self._send).run(camera)
         except (ConfigError, PreflightError, OSError) as exc:
             error = str(exc)
         except Exception as exc:  # the console waits for an answer, and the others must go on
@@ -93,17 +99,22 @@ class Visits:
         self._send(Done(number, debug_log.mask(error), sources.question))
 
     async def _capture(self, host: Host, sources: Sources) -> None:
-        from preflight.screenshots.collect import take_screenshots  # a bundle lacks Pillow
+        last_seen = LastSeenRecorder(sources.project.folder)
+        try:
+            await self._camera_for(sources).take(
+                sources.project, host, last_seen, _PICTURE_WITHIN_S
+            )
+        finally:
+            last_seen.save()
 
-        await take_screenshots(
-            sources.project,
-            [host],
-            Gallery.of_project(sources.project.folder, is_automatic=True),
-            concurrency=1,
-            within_s=_PICTURE_WITHIN_S,
-            retry_blocked=False,
-            saving=self._saving,
-        )
+    def _camera_for(self, sources: Sources) -> Camera:
+        from preflight.screenshots.collect import Camera  # a bundle lacks Pillow
+
+        gallery = Gallery.of_project(sources.project.folder, is_automatic=True)
+        gallery.create()
+        if self._camera is None or self._camera.gallery.folder != gallery.folder:
+            self._camera = Camera(gallery, retry_blocked=False)
+        return self._camera
 
 
 class _Visit:
@@ -119,7 +130,7 @@ class _Visit:
         self._send = send
         self._last_seen = LastSeenRecorder(sources.project.folder)
 
-    async def run(self) -> None:
+    async def run(self, camera: Camera | None) -> None:
         target = None
         async with AsyncExitStack() as stack:
             stack.callback(self._last_seen.save)
@@ -136,6 +147,9 @@ class _Visit:
                     return
             self._asker.deadlines.clear()  # the limit has ended, and each check has its own
             self._last_seen.save()  # now, or it would overwrite what the checks find
+            if camera and not self._asker.has_outdated_password(self._host.name):
+                project = self._sources.project
+                await camera.take_if_quick(project, self._host, target, _SHARED_PICTURE_WITHIN_S)
             await self._check_health(target)
 
     async def _read(self, target: Target) -> None:
