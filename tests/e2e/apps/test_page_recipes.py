@@ -13,7 +13,8 @@ from tests.support.stub_programs import write_program
 
 pytestmark, kiosk, site = keeper.pytestmark, keeper.kiosk, keeper.site
 
-FLAGS = " ".join([*keeper.ARGS, "--use-fake-device-for-media-stream", "--window-position=0,0"])
+CAMERA = ["--use-fake-device-for-media-stream", "--deny-permission-prompts"]  # as in linux-kiosk
+FLAGS = " ".join([*keeper.ARGS, *CAMERA, "--window-position=0,0"])
 BROWSER = f'DISPLAY=:88 TMPDIR=$HOME exec chromium {FLAGS} $(echo "$@" | sed s/=wayland/=x11/)'
 CERTIFICATES = """new='openssl req -x509 -newkey rsa:2048 -nodes'
 $new -subj /CN=Company -keyout ca.key -out ca.pem
