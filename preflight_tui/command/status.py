@@ -10,7 +10,7 @@ from pathlib import Path
 
 from msgspec import Struct, structs
 
-from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING
+from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING, ConfigError
 from preflight.history.findings import Assessment, Uncertainty
 from preflight.history.past_runs import project_runs
 from preflight.plugins.discovery import PluginSearch
@@ -42,12 +42,19 @@ def add_arguments(parser: ArgumentParser) -> None:
         action="store_true",
         help="exit with 4 if changes are pending, else with 1 if a target is unhealthy or unknown",
     )
+    parser.add_argument(
+        "--downtime",
+        metavar="PERIOD",
+        help="show how long watch found each target down, in a period such as 30d or 2027-03",
+    )
     add_plugin_flags(parser)
     add_output_flags(parser, outputs=("text", "json", "csv", "html", "prometheus"))
 
 
 def run(args: Namespace) -> int:
     """Print one row or JSON object for each target."""
+    if args.downtime is not None:
+        return _show_downtime(args)
     from preflight.status.assessment import assess  # slow import
 
     project = find_project(Path.cwd())
@@ -74,6 +81,21 @@ def run(args: Namespace) -> int:
     if not args.exit_code or all(map(_is_sound, targets)):
         return EXIT_OK
     return EXIT_PENDING if any(status.needs_apply for status in targets) else EXIT_FAILED
+
+
+def _show_downtime(args: Namespace) -> int:
+    from preflight_tui.command.shared.formats.downtime import parse_period, print_downtime
+
+    if args.exit_code or args.output in ("html", "prometheus"):
+        flag = "--exit-code" if args.exit_code else f"--output {args.output}"
+        raise ConfigError(f"--downtime only prints text, json or csv: omit it or {flag}")
+    period = parse_period(args.downtime, int(time.time()))
+    project, selectors = find_project(Path.cwd()), [*args.targets, *args.target]
+    hosts = select(project, selectors)
+    # The columns of a group's CSV must not depend on how many machines it has.
+    is_named = len(hosts) == 1 and selectors == [hosts[0].name]
+    print_downtime(project, hosts, period, args.output, lists_outages=is_named)
+    return EXIT_OK
 
 
 def _is_sound(status: TargetStatus) -> bool:

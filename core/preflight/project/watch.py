@@ -59,6 +59,21 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
                     return True
         return False
 
+    def turning_points(self, start: int, end: int) -> Iterator[int]:
+        """Yield the Unix times, in and around a span, at which :meth:`is_open` may change."""
+        from zoneinfo import ZoneInfo
+
+        zone = ZoneInfo(self.timezone)
+        minutes = {each % 1440 for period in self.open for each in _parse_period(period)[1:]}
+        day = datetime.fromtimestamp(start, zone).replace(hour=0, minute=0, second=0, fold=0)
+        while (midnight := int(day.timestamp())) <= end:
+            tomorrow = day + timedelta(1)
+            if day.utcoffset() == tomorrow.utcoffset():
+                yield from (midnight + 60 * minute for minute in minutes)
+            else:  # summer time skips an hour, or repeats it
+                yield from range(midnight, int(tomorrow.timestamp()) + 1, 60)
+            day = tomorrow
+
 
 def _parse_period(text: str) -> tuple[set[int], int, int]:
     """Return a period's weekdays, and its start and end in minutes after their midnight."""
@@ -93,14 +108,14 @@ class WatchConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
 
     def is_open(self, target: str, groups: Sequence[str], at: float) -> bool:
         """Return whether a target is watched at a Unix time. Without hours, it always is."""
-        found = self._hours_of(target, groups)
+        found = self.hours_of(target, groups)
         return not found or any(hours.is_open(at) for hours in found)
 
     def ever_opens(self, target: str, groups: Sequence[str]) -> bool:
-        found = self._hours_of(target, groups)
+        found = self.hours_of(target, groups)
         return not found or any(hours.open for hours in found)
 
-    def _hours_of(self, target: str, groups: Sequence[str]) -> list[Hours]:
+    def hours_of(self, target: str, groups: Sequence[str]) -> list[Hours]:
         """Return a target's own hours, or else those of its groups, or else those of ``all``."""
         own = [f"host:{target}"] if target in (*groups, "all") else [f"host:{target}", target]
         for names in (own, groups, ["all"]):

@@ -25,12 +25,21 @@ def image(source: str, name: str) -> str:
     return f'<img src="{escape(source)}" alt="The screen of {escape(name)}" loading="lazy">'
 
 
-def card(*, name: str, tone: Tone, word: str, detail: str, screen_html: str, time_html: str) -> str:
+def card(
+    *,
+    name: str,
+    tone: Tone,
+    word: str,
+    detail: str,
+    screen_html: str,
+    time_html: str,
+    footer_html: str = "",
+) -> str:
     screen = f'<div class="screen">{screen_html}</div>' if screen_html else ""
     return (
         f'<figure class="{tone}">{screen}<figcaption><h3>{escape(name)}</h3>'
         f'<b class="word">{escape(word)}</b><p>{escape(detail)}</p>'
-        f"<small>{time_html}</small></figcaption></figure>\n"
+        f"<small>{time_html}</small>{footer_html}</figcaption></figure>\n"
     )
 
 

@@ -7,6 +7,7 @@
 2. :mod:`.problems` follows each problem from pass to pass, as a state machine.
 3. :mod:`.alerts` decides who is told what, in the words of :mod:`.messages`.
 4. :mod:`.store` saves all that, and :mod:`.outbox` hands the messages to :mod:`.delivery`.
+5. :mod:`.recording` adds the verdicts to the :mod:`.history`, which :mod:`.downtime` adds up.
 
 :mod:`.metrics` serves those who leave alerting to Prometheus, and :mod:`.refresh` the home screen.
 """

@@ -47,6 +47,7 @@ class Outcome(NamedTuple):
     status: str
     problems: Sequence[Finding] = ()
     news: Observation | None = None
+    failed_check: str = ""  # the first one, if it is unhealthy
 
 
 class Schedule:
@@ -166,7 +167,8 @@ class Schedule:
             status = "newer"
         else:
             status = "ok" if latest.has_playbook else "up"
-        return Outcome(status, found.summary(), news)
+        failed = (it.subject for it in found.examined.values() if it and it.kind == "unhealthy")
+        return Outcome(status, found.summary(), news, next(failed, ""))
 
     def _tell_status(self, hosts: Sequence[Host], options: SurveyOptions) -> None:
         """Store where the health could not be judged, so that no older verdict stands."""

@@ -1,13 +1,10 @@
 """Keep the alerts in ``.preflight/watch/`` across restarts, even while the disk is full.
 
-The state is normally replaced atomically, which needs free space. A second file therefore reserves
-some while there is any, and is overwritten in place when there is none. Each write has a serial
-number, and the newer of the two files counts.
+Each write has a serial number, which tells whether the file or its reserve is newer.
 """
 
 from __future__ import annotations
 
-import os
 from contextlib import suppress
 from pathlib import Path
 
@@ -15,14 +12,12 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.project.watch import Kind
-from preflight.system.atomic import atomic_write
-from preflight.system.paths import ensure_private_directory
 from preflight.watch.alerts import Alert, AlertState, alert_id
 from preflight.watch.observation import LOGIN, Finding
 from preflight.watch.problems import Problem, State
+from preflight.watch.reserve import reserve_of, write_with_reserve
 
 FORMAT = 2
-_MIN_RESERVE_BYTES = 256 * 1024
 
 
 class _Told(msgspec.Struct):
@@ -53,10 +48,6 @@ def state_path(project: Path) -> Path:
     return project / ".preflight" / "watch" / "alerts.json"
 
 
-def _reserve_path(project: Path) -> Path:
-    return state_path(project).with_suffix(".reserve")
-
-
 def read_alert_state(project: Path) -> StoredState:
     """Read the state. Raises ``OSError``, or ``ValueError`` if the file is damaged."""
     try:
@@ -66,40 +57,16 @@ def read_alert_state(project: Path) -> StoredState:
     if state.format == 1:
         _migrate(state)
     with suppress(OSError, ValueError):  # it is blank unless the disk has been full
-        reserve = _decode(_reserve_path(project))
+        reserve = _decode(reserve_of(state_path(project)))
         if reserve.serial > state.serial:
             return reserve
     return state
 
 
 def write_alert_state(project: Path, state: StoredState) -> OSError | None:
-    """Save the state so that it survives a power cut.
-
-    Returns the error if only the reserve could be written, and raises it if nothing could.
-    """
+    """Save the state. See :func:`write_with_reserve` for the errors."""
     state.format, state.serial = FORMAT, state.serial + 1
-    data, reserve = msgspec.json.encode(state), _reserve_path(project)
-    try:
-        ensure_private_directory(reserve.parent)
-        atomic_write(state_path(project), data, durable=True)
-    except OSError as exc:
-        try:
-            _overwrite(reserve, data)
-        except OSError:
-            raise exc from None
-        return exc
-    size = max(_MIN_RESERVE_BYTES, 2 * len(data))
-    with suppress(OSError):
-        if not reserve.exists() or reserve.stat().st_size < size:
-            atomic_write(reserve, b" " * size)
-    return None
-
-
-def _overwrite(path: Path, data: bytes) -> None:
-    with path.open("r+b") as file:
-        file.write(data.ljust(path.stat().st_size))  # JSON ignores the spaces
-        file.flush()
-        os.fsync(file.fileno())
+    return write_with_reserve(state_path(project), msgspec.json.encode(state))
 
 
 def _decode(path: Path) -> StoredState:

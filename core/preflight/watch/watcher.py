@@ -34,6 +34,7 @@ from preflight.watch.delivery import check_address, ping, reveal, send, with_sec
 from preflight.watch.messages import Message, Notice
 from preflight.watch.observation import CHECKOUT, LOGIN, Finding, Observation
 from preflight.watch.outbox import DeliveryError, deliver
+from preflight.watch.recording import record_pass
 from preflight.watch.schedule import Outcome, Schedule
 from preflight.watch.store import StoredState, read_alert_state, state_path, write_alert_state
 from preflight.watch.survey import SurveyOptions
@@ -214,7 +215,7 @@ class Watcher:
         if path.parent.is_dir() and not lock_until_exit(path.parent):
             hint = "stop it first, or see what it has found with: preflight status"
             raise ConfigError(f"another watcher is running in {self._folder}; {hint}")
-        for leftover in path.parent.glob(f".{path.name}.*"):  # of a watcher that was killed
+        for leftover in path.parent.glob(".*.*.*"):  # of a watcher that was killed
             leftover.unlink()
         for folder in runs_folder(self._folder).glob("*"):
             if is_pass(folder) and not exited_cleanly(folder):
@@ -286,6 +287,8 @@ class Watcher:
         self._record(hosts, observations, report, now)
         self._save(report)
         await asyncio.gather(*(self._deliver(name, report) for name in self._state.outbox))
+        if error := record_pass(project, outcomes, int(now), request.every_s):
+            report.errors.append(error)
         # A watcher that cannot do its job must look dead.
         if setup.heartbeat and not report.errors:
             try:

@@ -18,6 +18,7 @@ from preflight.records import sheet
 from preflight.records.gallery import Gallery, Screenshot
 from preflight.status.answers import Condition, condition_of
 from preflight.status.targets import TargetStatus
+from preflight_tui.command.shared.formats.status_strip import LEGEND, strips
 from preflight_tui.command.shared.formats.thumbnails import thumbnails
 from preflight_tui.views.status import fleet
 from preflight_tui.views.text.clock import parse_timestamp
@@ -49,8 +50,10 @@ def status_page(project: Project, targets: Sequence[TargetStatus], now: float) -
     machines = sorted((_judge(project, status, now) for status in targets), key=_urgency)
     screens = _screens(Gallery.of_project(project.folder), targets, now)
     body = [f"<small>Page updated {_time(now)}</small>", _notices(machines, now), _totals(machines)]
+    if days := strips(project, [status.host for status in targets], int(now)):
+        body.append(LEGEND)
     for tone, heading in _HEADINGS.items():
-        if cards := [_card(machine, screens) for machine in machines if machine.tone == tone]:
+        if cards := [_card(machine, screens, days) for machine in machines if machine.tone == tone]:
             body += [f"<h2>{heading}</h2>", sheet.grid(cards)]
     script = files("preflight_tui.command.shared.formats").joinpath("status_page.js")
     body.append(f"<script>\n{script.read_text(encoding='utf-8')}</script>\n")
@@ -78,6 +81,8 @@ def _cause(status: TargetStatus) -> str:
         return "it does not answer" if status.contact == "down" else status.sighting.error
     if (health := status.measured_health) is None:
         return "no health check has run" if status.reachable else ""
+    if health.verdict == "unhealthy" and health.failed_check:
+        return f'The check "{health.failed_check}" failed: {health.cause}'
     return "" if health.verdict == "healthy" else health.reason
 
 
@@ -115,7 +120,7 @@ def _totals(machines: Sequence[_Machine]) -> str:
     return f'<p class="totals">{totals or "No machines"}</p>'
 
 
-def _card(machine: _Machine, screens: dict[str, str]) -> str:
+def _card(machine: _Machine, screens: dict[str, str], days: dict[str, str]) -> str:
     status = machine.status
     times = f"Checked {_time(machine.checked_at)}" if machine.checked_at else "Never checked"
     if status.reachable is False and status.sighting.seen_at:
@@ -128,6 +133,7 @@ def _card(machine: _Machine, screens: dict[str, str]) -> str:
         detail=truncate(one_line(machine.cause), _MAX_CAUSE_CHARS),
         screen_html=screens.get(status.host.name, placeholder),
         time_html=times,
+        footer_html=days.get(status.host.name, ""),
     )
 
 

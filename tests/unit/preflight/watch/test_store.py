@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.watch import store
+from preflight.watch import reserve
 from preflight.watch.store import StoredState, read_alert_state, state_path, write_alert_state
 from tests.support.alerts import LETTERS, Passes, observe
 
@@ -32,7 +32,7 @@ def test_the_reserve_keeps_the_state_while_the_disk_is_full(tmp_path, monkeypatc
     state = StoredState(last_pass_at="before")
     assert write_alert_state(tmp_path, state) is None
     with monkeypatch.context() as patch:
-        patch.setattr(store, "atomic_write", no_space)
+        patch.setattr(reserve, "atomic_write", no_space)
         for state.last_pass_at in ("while it is full", "still"):
             assert write_alert_state(tmp_path, state).errno == errno.ENOSPC
             assert read_alert_state(tmp_path) == state

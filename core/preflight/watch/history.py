@@ -1,0 +1,144 @@
+"""What the passes of 400 days have found, in ``.preflight/watch/history.json``.
+
+A line for each machine and pass would take gigabytes. So two things are stored apart:
+
+- *What* was found. A machine gets an entry only when its verdict or its opening hours change.
+- *When* it was watched. Passes that follow each other closely make one *stretch*, which is shared
+  by all machines of those passes. A nightly pause therefore costs one entry for the whole fleet.
+
+A verdict counts only within a stretch. ``downtime.py`` puts the two together again. All times are
+Unix times, in whole seconds.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Mapping
+from contextlib import suppress
+from operator import itemgetter
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+
+from preflight.project.watch import Hours
+from preflight.watch.reserve import reserve_of, write_with_reserve
+
+KEPT_DAYS = 400
+DAY_S = 86400
+MIN_HOLD_S = 90 * 60
+
+UP, NOT_KNOWN = "up", "unknown"
+"""Every other verdict is the cause of an outage."""
+
+
+class Stretch(NamedTuple):
+    """The first and last of some passes. A verdict of theirs holds for at most ``hold_s``."""
+
+    first: int
+    last: int
+    hold_s: int
+
+    @property
+    def end(self) -> int:
+        return self.last + self.hold_s
+
+
+class Watched(msgspec.Struct):
+    """The stretches in which the passes had exactly these machines."""
+
+    names: frozenset[str]
+    stretches: list[Stretch] = []
+
+
+class Machine(msgspec.Struct):
+    """Each entry has the time from which it applies. Without any ``Hours``, it is always open."""
+
+    verdicts: list[tuple[int, str]] = []
+    hours: list[tuple[int, list[Hours]]] = []
+
+
+class History(msgspec.Struct):
+    format: int = 1
+    same_hold: Stretch = Stretch(0, 0, 0)  # the passes since ``--every`` last changed the hold
+    watched: list[Watched] = []
+    machines: dict[str, Machine] = {}
+
+    @property
+    def last_pass_at(self) -> int:
+        return self.same_hold.last
+
+    def is_up(self, name: str, now: int) -> bool:
+        holds = any(name in each.names and now <= each.stretches[-1].end for each in self.watched)
+        return holds and self.machines[name].verdicts[-1][1] == UP
+
+    def add_pass(
+        self,
+        now: int,
+        verdicts: Mapping[str, str],
+        hours: Mapping[str, list[Hours]],
+        every_s: float | None = None,
+    ) -> None:
+        """Add the latest pass. ``hours`` has all machines, and ``verdicts`` those that it saw."""
+        hold_s = max(MIN_HOLD_S, round(2 * (every_s or 0)))
+        since = self.same_hold.first if hold_s == self.same_hold.hold_s else now
+        self.same_hold = Stretch(since, now, hold_s)
+        for name, own_hours in hours.items():
+            machine = self.machines.setdefault(name, Machine())
+            if not machine.hours or machine.hours[-1][1] != own_hours:
+                machine.hours.append((now, own_hours))
+        for name, verdict in verdicts.items():
+            entries = self.machines[name].verdicts
+            if not entries or entries[-1][1] != verdict:
+                entries.append((now, verdict))
+        if verdicts:
+            self._extend_stretch(frozenset(verdicts))
+        self._forget_before(now - KEPT_DAYS * DAY_S, set(hours))
+
+    def _extend_stretch(self, names: frozenset[str]) -> None:
+        since, now, hold_s = self.same_hold
+        watched = next((each for each in self.watched if each.names == names), None)
+        if watched is None:
+            self.watched.append(watched := Watched(names))
+        stretches = watched.stretches
+        goes_on = stretches and since <= stretches[-1].last and now <= stretches[-1].end
+        stretches.append(Stretch(stretches.pop().first if goes_on else now, now, hold_s))
+
+    def _forget_before(self, oldest: int, inventory: set[str]) -> None:
+        for each in self.watched:
+            each.stretches = [stretch for stretch in each.stretches if stretch.end > oldest]
+        self.watched = [each for each in self.watched if each.stretches]
+        kept = inventory.union(*(each.names for each in self.watched))
+        self.machines = {name: each for name, each in self.machines.items() if name in kept}
+        for machine in self.machines.values():
+            for entries in (machine.verdicts, machine.hours):
+                older = bisect_left(entries, oldest, key=itemgetter(0))
+                del entries[: max(0, older - 1)]  # the last of them still applies
+
+
+def history_path(project: Path) -> Path:
+    return project / ".preflight" / "watch" / "history.json"
+
+
+def read_history(project: Path) -> History:
+    """Raises ``OSError``, or ``ValueError`` if the file is damaged."""
+    path = history_path(project)
+    try:
+        history = _decode(path)
+    except (FileNotFoundError, NotADirectoryError):
+        return History()
+    with suppress(OSError, ValueError):
+        if (reserve := _decode(reserve_of(path))).last_pass_at > history.last_pass_at:
+            return reserve
+    return history
+
+
+def write_history(project: Path, history: History) -> OSError | None:
+    return write_with_reserve(history_path(project), msgspec.json.encode(history))
+
+
+def _decode(path: Path) -> History:
+    try:
+        return msgspec.json.decode(path.read_bytes(), type=History)
+    except msgspec.DecodeError as exc:
+        raise ValueError(str(exc)) from exc

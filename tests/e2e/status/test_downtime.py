@@ -1,0 +1,131 @@
+"""``status --downtime`` and the page's strip, after real and generated passes."""
+
+import csv
+import json
+import re
+import subprocess
+import time
+from datetime import datetime
+
+import pytest
+
+from preflight.project.inventory.loader import find_project
+from preflight.watch.history import DAY_S, UP, History, history_path, read_history, write_history
+from preflight.watch.observation import Finding
+from preflight.watch.recording import record_pass
+from preflight.watch.schedule import Outcome
+from preflight_tui.command.shared.formats.downtime import parse_period
+from tests.support.site import Site, sh
+from tests.support.waiting import wait_until
+
+
+@pytest.fixture
+def site(tmp_path):
+    site = Site(tmp_path)
+    site.targets("a", "b")
+    player = {"name": "Player;=1+1", **sh("test ! -e dark-{{ target.name }}")}
+    site.playbook({"debug": {"msg": "hi"}}, health=[player], targets=["all"])
+    return site
+
+
+def report(site, output, *names, period="30d"):
+    return site.run("status", *names, "--downtime", period, "--output", output)
+
+
+def test_passes_from_cron_without_alerts_make_the_history(site):
+    assert "No pass is recorded" in report(site, "text")
+    site.write("dark-b", "")
+    site.run("watch", code=1)
+    assert "&quot; failed: " in site.run("status", "--output", "html")
+    site.run("watch", "-t", "a")
+    wait_until(lambda: int(time.time()) > read_history(site.folder).last_pass_at)
+    (site.folder / "dark-b").unlink()
+    site.run("watch")
+    wait_until(lambda: int(time.time()) > read_history(site.folder).last_pass_at)
+    worst, best = json.loads(report(site, "json"))
+    assert (worst["name"], worst["commonest_cause"]) == ("b", 'check "Player;=1+1" failed')
+    assert [outage["has_recovered"] for outage in worst["outages"]] == [True]
+    assert worst["up_s"] + worst["down_s"] + worst["unknown_s"] == 30 * DAY_S
+    assert (best["down_s"], best["outages"]) == (0, [])
+    for names in ([], ["b"]):
+        _, row, *_ = csv.reader(report(site, "csv", *names).splitlines())
+        assert row[-1] == 'check "Player;\'=1+1" failed'
+
+
+def test_text_and_strip(site):
+    history = History()
+    noon = int(datetime.now().astimezone().replace(hour=12, minute=0, second=0).timestamp())
+    for hour in range(-5 * 24, -24):
+        verdict = "offline" if hour in (-72, -71) else UP
+        history.add_pass(noon + hour * 3600, {"a": UP, "b": verdict}, {"a": [], "b": []})
+    write_history(site.folder, history)
+    text = report(site, "text", "b")
+    assert re.search(r"b +97.92 % +2 h 00 min +623 h 30 min +1 +offline", text)
+    assert re.search(r":00 .*:00 +2 h 00 min +offline", text)
+    _, strip = re.findall('class="strip">(.*?)</div>', site.run("status", "--output", "html"))
+    days = re.findall(r'class="(\w+)"', strip)
+    assert (len(days), days[0], days[-5:-2]) == (30, "gap", ["up", "down", "up"])
+
+
+def test_month_follows_the_local_summer_time(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("TZ", "Europe/Berlin")
+        time.tzset()
+        periods = [parse_period(month, 2**31) for month in ("2027-03", "2027-12")]
+    time.tzset()
+    limits = "2027-02-28T23Z", "2027-03-31T22Z", "2027-11-30T23Z", "2027-12-31T23Z"
+    assert [*periods[0], *periods[1]] == [datetime.fromisoformat(it).timestamp() for it in limits]
+
+
+@pytest.mark.parametrize(
+    ("args", "error"),
+    [
+        (["401d"], "1d to 400d"),
+        (["2027-13"], "no period"),
+        (["2999-01"], "has not begun"),
+        (["1d", "--exit-code"], "omit it or --exit-code"),
+        (["1d", "--output", "html"], "omit it or --output html"),
+    ],
+)
+def test_bad_input(site, args, error):
+    assert error in site.run("status", "--downtime", *args, code=2)
+
+
+@pytest.mark.parametrize("fault", ["damaged", "cannot save", "in the future"])
+def test_faulty_history_stops_no_alert_and_no_page(site, fault):
+    watch = {"alert_after": 1, "alerts": {"team": {"command": ["touch", "alerted"]}}}
+    inventory = {"hosts": [{"name": "a", "transport": "local"}]}
+    site.write("preflight.yml", json.dumps({"watch": watch, "inventory": inventory}))
+    site.write("dark-a", "")
+    path = history_path(site.folder)
+    record_pass(find_project(site.folder), {}, int(time.time()) + DAY_S, None)
+    if fault == "damaged":
+        path.write_text("{")
+        assert "cannot read" in site.run("status", "--downtime", "1d", code=2)
+    elif fault == "cannot save":
+        path.unlink()
+        path.mkdir()
+    assert "<figure" in site.run("status", "--output", "html")
+    assert fault in site.run("watch", code=1)
+    assert (site.folder / "alerted").exists()
+    assert path.with_suffix(".damaged").exists() == (fault == "damaged")
+
+
+def test_full_disk_loses_no_pass(site):
+    project, folder = find_project(site.folder), history_path(site.folder).parent
+    up, down = {"a": Outcome("ok")}, {"a": Outcome("ok", [Finding("offline", "")])}
+    folder.mkdir(parents=True)
+    if subprocess.call(["mount", "-t", "tmpfs", "-o", "size=1m", "none", folder]):
+        pytest.skip("cannot mount a tmpfs")
+    try:
+        assert record_pass(project, up, 100, None) == ""
+        with pytest.raises(OSError, match="No space"):
+            (folder / "filler").write_bytes(bytes(2**20))
+        assert "No space" in record_pass(project, down, 200, None)
+        assert "No space" in record_pass(project, up, 300, None)
+        (folder / "filler").unlink()
+        assert record_pass(project, down, 400, None) == ""
+        verdicts = read_history(site.folder).machines["a"].verdicts
+    finally:
+        subprocess.run(["umount", folder], check=True)
+    assert verdicts == [(100, UP), (200, "offline"), (300, UP), (400, "offline")]
