@@ -28,6 +28,7 @@ from preflight.errors import ErrorParts, Reason
 from preflight.events import TargetFinished, TaskFinished, TaskStarted
 from preflight.events.types import Basis
 from preflight.history.findings import Cause
+from preflight.interfaces.transfers import CONNECTION_LOST
 
 _MAX_ERROR_CHARS = 1000
 _MAX_BASES = 4  # per task, so that checks with -e do not displace the plain one at once
@@ -206,6 +207,8 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         """Record a task's result. The first branch that applies decides."""
         if event.reason == Reason.TAG_FILTERED:
             self.mark_attempt(run, has_tags=True)
+        if run.is_pass and event.reason in CONNECTION_LOST:
+            return  # as when the machine is switched off, which says nothing about the task
         if event.basis is None:
             self._finish_without_basis(run, event)
             return
