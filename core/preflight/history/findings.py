@@ -83,6 +83,7 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     ``awaited`` lists those whose rollout had a change for the target, but stopped before its wave;
     which tasks differ is not known. ``ignored`` has the failures that ``ignore_errors`` let pass.
     ``in_rollout`` has, for each rollout in progress, whether its change has reached the target.
+    ``folder`` is the project's, with which the paths in errors begin.
     """
 
     playbooks: dict[str, str] = {}
@@ -94,6 +95,7 @@ class Assessment(msgspec.Struct, frozen=True, omit_defaults=True):
     awaited: list[str] = []
     in_rollout: dict[str, bool] = {}
     ignored: list[Uncertainty] = []
+    folder: str = ""
 
     @property
     def has_nothing_pending(self) -> bool:

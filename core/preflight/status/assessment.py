@@ -116,7 +116,9 @@ async def assess(
         if task := history.restart_cause:
             assessor.add(Uncertainty(Cause.RESTART, at=history.restart_at, detail=task))
         superseded = await superseded_health(status.host.name, history, loaded)
-        assessment = replace(assessor.result(), superseded_health=superseded)
+        assessment = replace(
+            assessor.result(), superseded_health=superseded, folder=str(project.folder)
+        )
         change = sighting.last_change
         if change and not is_own(change.run_id):
             assessment = _after_colleagues_apply(assessment, change, checkout)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -309,8 +310,10 @@ def _with_origin(uncertainty: Uncertainty, status: TargetStatus, now: float, is_
     """Describe an uncertainty. Among several playbooks, a failure also says which and when."""
     if is_brief and uncertainty.cause is Cause.FAILED:
         return _detail(uncertainty)
-    text, playbooks = describe(uncertainty, now), (status.assessment or Assessment()).playbooks
-    if uncertainty.cause is Cause.FAILED and uncertainty.at and len(playbooks) > 1:
+    text, assessment = describe(uncertainty, now), status.assessment or Assessment()
+    if uncertainty.cause is Cause.INVALID:  # an absolute path would push the cause off the row
+        return text.replace(f" {assessment.folder}{os.sep}", " ") if assessment.folder else text
+    if uncertainty.cause is Cause.FAILED and uncertainty.at and len(assessment.playbooks) > 1:
         return f"{text} ({uncertainty.playbook}, {ago(uncertainty.at, now)})"
     return text
 

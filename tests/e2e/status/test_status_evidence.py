@@ -81,6 +81,13 @@ def test_exit_codes_for_unchecked_pending_and_in_order(site):
     assert " up to date" in site.run("status", "--exit-code")
 
 
+def test_a_row_names_an_invalid_file_relative_to_the_project(site):
+    site.apply()
+    site.edit("site.yml", '"tasks"', '"tusks"')
+    assert "cannot be loaded: site.yml:1" in site.run("status")
+    assert status(site)["reasons"][0]["detail"].startswith(f"{site.folder}/site.yml:1")
+
+
 def test_a_playbook_in_indented_json_is_found(site):
     site.write("site.yml", json.dumps({"targets": ["here"], "tasks": [PAGE]}, indent=2))
     assert verdict(site) == (None, {"unchecked": ["page"]})
