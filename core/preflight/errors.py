@@ -98,6 +98,7 @@ class PreflightError(Exception):
     """
 
     obstacle: str = ""
+    may_retry: bool = True  # if the reason allows it
     parts: ErrorParts | None = None
     depends_on: tuple[str, ...] | None = None  # if set, only a change of these paths can help
     resources: tuple[tuple[str, ...], ...] = ()  # inspected by the check that failed

@@ -26,6 +26,8 @@ from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_json, print_table, print_warning
 from preflight_tui.views.text.sanitize import plain
 
+_DEFAULT_TIMEOUT_S = 120.0
+
 
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
@@ -36,7 +38,6 @@ def add_arguments(parser: ArgumentParser) -> None:
     add(
         "--timeout",
         type=duration,
-        default="2m",
         metavar="TIME",
         help="time limit for each target (default: 2m)",
     )
@@ -61,7 +62,8 @@ def run(args: Namespace) -> int:
         hosts,
         gallery,
         concurrency=concurrency,
-        within_s=args.timeout,
+        within_s=_DEFAULT_TIMEOUT_S if args.timeout is None else args.timeout,
+        has_own_timeout=args.timeout is not None,
     )
     with announce_new_keys(args):
         shots = run_until_signal(with_sudo_questions(args, taking))

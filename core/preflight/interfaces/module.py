@@ -203,6 +203,7 @@ class PipelineHooks(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
     seconds_left: Callable[[], float] = lambda: float("inf")  # until the task's timeout
     item_output: Callable[[int], Output] | None = None
+    has_own_timeout: bool = False  # from the playbook, unlike the default of a health check
 
 
 class SharedTrip(NamedTuple):

@@ -19,7 +19,7 @@ _TRANSIENT = frozenset(
 
 
 def is_transient(failure: PreflightError | None) -> bool:
-    return failure is not None and failure.reason in _TRANSIENT
+    return failure is not None and failure.may_retry and failure.reason in _TRANSIENT
 
 
 def retry_notice(failure: PreflightError, delay_s: float, attempts_left: int) -> str:

@@ -54,10 +54,11 @@ The task does not notice:
 ## Capturing
 
 The target needs the same [tools and rights](../../guides/fleet.md#capture-methods) as for
-screenshots. If a capture fails, so does the task, and the target's health is unknown.
+screenshots. If a capture fails, so does the task, and the health is unknown. A display has
+30 seconds to answer, without `retries`, or else the task's `timeout`.
 
-A frame above 0.4 MB travels as a JPEG of full size, if the target can make a smaller one. That
-page gives the bytes and packages. A passing check usually takes one frame, or four with `motion`.
+A frame above 0.4 MB travels as a JPEG of full size, if the target can make a smaller one.
+A passing check usually takes one frame, or four with `motion`.
 
 The console shows the latest frame, and a [rollout](../../guides/waves.md#in-the-console) records a
 thumbnail.
@@ -110,7 +111,7 @@ class ScreenParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     like: ControllerPath | _Pictures | None = None
     """A PNG file on the controller that the screen must [resemble](#comparing-with-a-picture), or a
     list of alternatives. It is looked up like the `src` of [file](file.md). Do not name a file in
-    `.preflight/screenshots`, because the next screenshot replaces it. Use a copy."""
+    `.preflight/screenshots`."""
     frames: _Frames = 3
     """How many frames to capture before giving up."""
     interval: Duration = "2s"
@@ -261,12 +262,20 @@ def _read_picture(name: str, path: Path) -> _Picture:
 async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Picture]) -> _Frame:
     try:
         with bind_kill_event(ctx.scope.kill):
-            data = await capture(ctx.target, display=display, become=ctx.become, allow_jpeg=True)
+            data = await capture(
+                ctx.target,
+                display=display,
+                become=ctx.become,
+                allow_jpeg=True,
+                has_own_timeout=ctx.pipeline.has_own_timeout,
+            )
         return await asyncio.to_thread(_measure, data, pictures, ctx)
     except PreflightError as exc:
         # As a timeout, it would be a finding about the screen.
         reason = Reason.TARGET_ERROR if exc.reason is Reason.TIMEOUT else exc.reason
-        raise ModuleError(f"cannot capture the screen: {exc.message}", reason) from exc
+        failure = ModuleError(f"cannot capture the screen: {exc.message}", reason)
+        failure.may_retry = exc.may_retry
+        raise failure from exc
 
 
 def _measure(data: bytes, pictures: Sequence[_Picture], ctx: TaskContext) -> _Frame:

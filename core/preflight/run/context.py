@@ -169,6 +169,7 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     only_checks: bool = False
     """The tasks of an apply stop after their checks, as in a rollout's first check."""
     check_deadline: float = float("inf")  # of a health check, in the loop's time
+    check_has_own_timeout: bool = False
     on_picture: Callable[[bytes], None] | None = None
     on_checked: Callable[[TaskInputs, Sequence[ItemResult]], Awaitable[bool]] | None = None
     """Gets a task's checked items before any is applied. Returns whether it kept them waiting."""

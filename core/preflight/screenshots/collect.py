@@ -26,9 +26,12 @@ _MAX_ERROR_CHARS = 500
 class Camera:
     """Captures screens into one gallery. A screen that has not changed only gets a new time."""
 
-    def __init__(self, gallery: Gallery, *, retry_blocked: bool) -> None:
+    def __init__(
+        self, gallery: Gallery, *, retry_blocked: bool, has_own_timeout: bool = False
+    ) -> None:
         self.gallery = gallery
         self._retry_blocked = retry_blocked
+        self._has_own_timeout = has_own_timeout
         self._saving = asyncio.Lock()  # keeps only one decoded image in memory
         self._saved: dict[str, tuple[bytes, Screenshot]] = {}  # with the digest of the data
 
@@ -67,6 +70,7 @@ class Camera:
             display=str(merge_vars(project, host, {}, ()).get("screenshot_display") or ""),
             become=Become(password=host.sudo_password or host.password),
             retry_blocked=self._retry_blocked,
+            has_own_timeout=self._has_own_timeout,
         )
 
     async def _store(self, name: str, data: bytes) -> Screenshot:
@@ -96,10 +100,11 @@ async def take_screenshots(
     concurrency: int,
     within_s: float,
     retry_blocked: bool = True,
+    has_own_timeout: bool = False,
 ) -> list[Screenshot]:
     """Capture each host within ``within_s``, and save each result as it arrives."""
     gallery.create()
-    camera = Camera(gallery, retry_blocked=retry_blocked)
+    camera = Camera(gallery, retry_blocked=retry_blocked, has_own_timeout=has_own_timeout)
     last_seen = LastSeenRecorder(project.folder)
     slots = asyncio.Semaphore(concurrency)
 

@@ -175,6 +175,17 @@ def test_a_frozen_shell_is_named(gnome):
         assert "may be frozen" in screenshot(gnome)["error"]
 
 
+@pytest.mark.parametrize(("desktop", "program"), [("gnome", "gnome-shell"), ("labwc", "labwc")])
+async def test_a_frozen_desktop_is_given_up(request, monkeypatch, desktop, program):
+    machine = request.getfixturevalue(desktop)
+    monkeypatch.setattr("preflight.modules.capture.ANSWER_WITHIN_S", 2)
+    async with SshTarget(Host(**machine.host("lab"), ssh_config=False)) as target:
+        with frozen(machine, program):
+            with pytest.raises(TargetError, match="did not answer within 2 s"):
+                await capture(target)
+            assert machine.try_run(f"{IS_CAPTURING} || pgrep -x grim").returncode == 1
+
+
 def test_disabled_outputs_are_named(labwc):
     labwc.run("wlr-randr --output HEADLESS-1 --off --output HEADLESS-2 --off", "visitor")
     assert screenshot(labwc)["error"] == "the screen is switched off or unplugged"

@@ -15,7 +15,15 @@ from preflight.modules.capture.blocks import unless_blocked
 MAX_BYTES = 32 * 1024 * 1024
 # JPEG blurs text, which would add content to an error page. Such pages are far smaller than this.
 JPEG_ABOVE_BYTES = 400_000
+ANSWER_WITHIN_S = 30
 _NO_ACCESS = 3  # an exit code of capture.sh
+_NO_ANSWER = 5  # of both scripts
+
+
+class NoAnswerError(TargetError):
+    """The display did not answer in time. Retries would multiply the wait."""
+
+    may_retry = False
 
 
 async def capture(
@@ -25,6 +33,7 @@ async def capture(
     become: Become | None = None,
     retry_blocked: bool = False,
     allow_jpeg: bool = False,
+    has_own_timeout: bool = False,
 ) -> bytes:
     """Return the target's screen as PNG or gzipped XWD. Raises :class:`PreflightError`.
 
@@ -34,10 +43,14 @@ async def capture(
     With ``allow_jpeg``, a frame above ``JPEG_ABOVE_BYTES`` comes as a JPEG of full size, if the
     target can make one and it is smaller. The choice depends only on the picture, so a frozen
     screen always decodes to the same pixels.
+    The target gives its display ``ANSWER_WITHIN_S``, unless the user ``has_own_timeout``.
     """
     if display.endswith(".png"):
         return await target.get_file(display, limit_bytes=MAX_BYTES)
-    env = {"PREFLIGHT_JPEG_ABOVE": str(JPEG_ABOVE_BYTES if allow_jpeg else 0)}
+    env = {
+        "PREFLIGHT_JPEG_ABOVE": str(JPEG_ABOVE_BYTES if allow_jpeg else 0),
+        "PREFLIGHT_ANSWER_S": str(0 if has_own_timeout else ANSWER_WITHIN_S),
+    }
     if target.info.family == "windows":
         return await unless_blocked(
             target, lambda: _capture_windows(target, env), retry=retry_blocked
@@ -106,6 +119,10 @@ def _read(script: str) -> str:
 
 
 def _output(result: ExecResult) -> bytes:
+    if result.exit_code == _NO_ANSWER:
+        hint = result.error_text.strip() or "it may be frozen"
+        message = f"the display did not answer within {ANSWER_WITHIN_S} s, so {hint}"
+        raise NoAnswerError(message, Reason.TIMEOUT)
     if result.exit_code:
         raise TargetError(
             result.error_text.strip() or f"the capture exited with code {result.exit_code}"

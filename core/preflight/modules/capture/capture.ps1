@@ -1,19 +1,30 @@
 # Print the signed-in desktop as a base64 PNG. A remote login cannot see that desktop, so a
 # temporary scheduled task captures it in the user's session and returns it through a named pipe.
 # Unless PREFLIGHT_JPEG_ABOVE is 0, a PNG of more bytes gives way to a smaller JPEG.
+# Unless PREFLIGHT_ANSWER_S is 0, exit with 5 if the desktop does not answer in so many seconds.
 $ErrorActionPreference = 'Stop'
 $startLimitMs = 60000
 $jpegAbove = [int]$env:PREFLIGHT_JPEG_ABOVE
+$answerSeconds = [int]$env:PREFLIGHT_ANSWER_S
 
-# Return the base64 image, or "!" and an error message.
+# Return the base64 image, or "!" and an error message. A hung call into Windows cannot be
+# interrupted, so a timer then writes "?" to $Writer and ends the whole process.
 $capture = {
-    param([int]$JpegAbove)
+    param([int]$JpegAbove, [int]$AnswerSeconds, [IO.TextWriter]$Writer)
+    $timer = $null
     $ErrorActionPreference = 'Stop'
     try {
         Add-Type -AssemblyName System.Drawing
         Add-Type -Namespace Preflight -Name Desktop -MemberDefinition '
             [DllImport("user32.dll")] public static extern IntPtr SetThreadDpiAwarenessContext(IntPtr context);
-            [DllImport("user32.dll")] public static extern int GetSystemMetrics(int index);'
+            [DllImport("user32.dll")] public static extern int GetSystemMetrics(int index);
+            public static IDisposable ExitAfter(int seconds, System.IO.TextWriter writer) {
+                return new System.Threading.Timer(delegate {
+                    try { writer.WriteLine("?"); writer.Flush(); } catch (System.IO.IOException) { }
+                    Environment.Exit(5);
+                }, null, seconds > 0 ? seconds * 1000 : -1, -1);
+            }'
+        $timer = [Preflight.Desktop]::ExitAfter($AnswerSeconds, $Writer)
         # Without per-monitor awareness (-3), a scaled display is cropped.
         [void][Preflight.Desktop]::SetThreadDpiAwarenessContext(-3)
         # Metrics 76 to 79 are the rectangle around all monitors.
@@ -22,6 +33,7 @@ $capture = {
         $graphics = [Drawing.Graphics]::FromImage($bitmap)
         $graphics.CopyFromScreen($left, $top, 0, 0, $bitmap.Size)
         $graphics.Dispose()
+        $timer.Dispose()
         $image = [IO.MemoryStream]::new()
         $bitmap.Save($image, [Drawing.Imaging.ImageFormat]::Png)
         if ($JpegAbove -and $image.Length -gt $JpegAbove) {
@@ -33,6 +45,7 @@ $capture = {
         [Convert]::ToBase64String($image.ToArray())
     }
     catch {
+        if ($timer) { $timer.Dispose() }
         "!cannot read the desktop, which may be locked: $($_.Exception.Message)"
     }
 }
@@ -40,11 +53,11 @@ $capture = {
 # The task's program. Anyone may read a pipe, but only administrators and its owner may write to
 # it, so nothing is captured until the client has written a byte.
 $serve = {
-    param([string]$Name, [scriptblock]$Capture, [int]$JpegAbove)
+    param([string]$Name, [scriptblock]$Capture, [int]$JpegAbove, [int]$AnswerSeconds)
     $pipe = [IO.Pipes.NamedPipeServerStream]::new($Name, 'InOut', 1, 'Byte', 'Asynchronous')
     if ($pipe.WaitForConnectionAsync().Wait(60000) -and $pipe.ReadByte() -eq 1) {
         $writer = [IO.StreamWriter]::new($pipe)
-        $writer.WriteLine((& $Capture $JpegAbove))
+        $writer.WriteLine((& $Capture $JpegAbove $AnswerSeconds $writer))
         $writer.Flush()
         [void]$pipe.ReadByte()
     }
@@ -66,7 +79,7 @@ function Get-ConsoleCapture {
     }
     Remove-AbandonedTasks
     $name = 'preflight-screen-' + [Guid]::NewGuid().ToString('N') + "-$PID"
-    $command = "& {$serve} '$name' {$capture} $jpegAbove" -replace '(?m)^\s+(#.*)?'
+    $command = "& {$serve} '$name' {$capture} $jpegAbove $answerSeconds" -replace '(?m)^\s+(#.*)?'
     $program = (Get-Process -Id $PID).Path
     $arguments = '-NoProfile -NonInteractive -EncodedCommand ' + [Convert]::ToBase64String([Text.Encoding]::Unicode.GetBytes($command))
     if ([Environment]::OSVersion.Version.Build -ge 17763) {
@@ -102,8 +115,9 @@ if ((Get-Process -Id $PID).SessionId -eq 0) {
     $result = "$(Get-ConsoleCapture)"
 }
 else {
-    $result = & $capture $jpegAbove
+    $result = & $capture $jpegAbove $answerSeconds ([IO.TextWriter]::Null)
 }
+if ($result -eq '?') { exit 5 }
 if ($result.StartsWith('!')) {
     [Console]::Error.WriteLine($result.Substring(1))
     exit 1

@@ -1,6 +1,7 @@
 # Write the screen to stdout, as PNG or as gzipped XWD. PREFLIGHT_DISPLAY may name the display.
 # PREFLIGHT_GNOME_JS holds the text of gnome.js.
 # Unless PREFLIGHT_JPEG_ABOVE is 0, a frame of more bytes gives way to a smaller JPEG.
+# Unless PREFLIGHT_ANSWER_S is 0, exit with 5 if the display does not answer in so many seconds.
 # Exit with 3 if root may find a session that this account cannot read, and otherwise fail with 4.
 
 has() { command -v "$1" >/dev/null 2>&1; }
@@ -52,6 +53,25 @@ in_session() {
   esac </dev/null
 }
 
+# Like in_session, but return 124 if the time runs out. The output must not go to the controller,
+# because a slow line would hold the program up.
+in_time() {
+  if [ "$PREFLIGHT_ANSWER_S" -gt 0 ] && has timeout; then
+    set -- timeout "$PREFLIGHT_ANSWER_S" "$@"
+  fi
+  in_session "$@"
+  code=$?
+  [ "$code" != 143 ] || code=124 # BusyBox reports the signal
+  return "$code"
+}
+
+# Capture once without compressing or sending, so that only the display is timed. Sets $error.
+trial() {
+  error=$(in_time "$@" 2>&1 >/dev/null) && return
+  [ $? != 124 ] || fail 5 "it may be frozen, or another console is in front"
+  return 1
+}
+
 # Print the /proc folder of the process named $1 that belongs to the session's owner.
 owners_process() {
   for file in $(grep -lsx "$1" /proc/[0-9]*/comm); do
@@ -79,18 +99,30 @@ try_jpeg() {
   exit
 } 2>/dev/null
 
+# Time a capture that is too costly for a trial. After a failure, its exit code stands between "!".
+send_when_complete() {
+  picture=$({ { in_time "$@" || echo "!$?!" >&8; } | base64 -w 0; } 8>&1)
+  case $picture in
+    *!124!*) return 124 ;;
+    *!*) return 1 ;;
+  esac
+  printf %s "$picture" | base64 -d
+}
+
 # The next two functions exit after a capture. Otherwise they set $cause, if the session still runs.
 capture_gnome() {
   has gjs || fail 4 "gjs is missing: install it to capture GNOME"
   bus=$({ tr '\0' '\n' <"$1/environ"; } 2>/dev/null | sed -n 's/^DBUS_SESSION_BUS_ADDRESS=//p')
   home=$(getent passwd "${owner%:*}" | cut -d: -f6) # has GStreamer's cached list of plugins
-  { error=$(in_session env HOME="$home" DBUS_SESSION_BUS_ADDRESS="${bus:-unix:path=$path/bus}" \
+  { error=$(send_when_complete env HOME="$home" DBUS_SESSION_BUS_ADDRESS="${bus:-unix:path=$path/bus}" \
     gjs -c "$PREFLIGHT_GNOME_JS" 2>&1 >&9); } 9>&1 && exit
+  [ $? != 124 ] || fail 5 "GNOME or PipeWire may be frozen: is wireplumber running?"
   cause=$(printf '%s\n' "$error" | sed -n 's/^cause: //p') # without the libraries' warnings
   cause=${cause:-"cannot capture GNOME: $error"}
 }
 
 capture_wlroots() {
+  trial grim -t ppm - # other failures are explained below
   if has cjpeg; then
     try_jpeg 'grim -' 'grim -t ppm - | cjpeg -baseline -optimize -quality 90'
   elif grim -t jpeg -h >/dev/null 2>&1; then # fails if grim was built without JPEG, as on Debian
@@ -138,17 +170,17 @@ while IFS='|' read -r display owner path; do
     :*)
       [ "$display" = "${main_x:-$display}" ] || continue
       has xwd || fail 4 "xwd is missing: install x11-apps (Debian, Ubuntu) or xwd (Fedora)"
+      if ! trial xwd -root -silent; then # the pipes below hide the exit status of xwd
+        problem="cannot read the X11 display $display: $error"
+        continue
+      fi
       if has xwdtopnm && has pnmtojpeg; then
         # The header has stray bytes. If they counted, a frozen frame could switch formats and "move".
         try_jpeg 'xwd -root -silent | tail -c +4096 | gzip' \
           'xwd -root -silent | xwdtopnm | pnmtojpeg -optimize -quality=90'
       fi
-      # A trial run, because the pipe below hides the exit status of xwd.
-      if error=$(in_session xwd -root -silent 2>&1 >/dev/null); then
-        in_session xwd -root -silent | gzip
-        exit
-      fi
-      problem="cannot read the X11 display $display: $error"
+      in_session xwd -root -silent | gzip
+      exit
       ;;
     *)
       [ "$display" = "${PREFLIGHT_DISPLAY:-$display}" ] && [ -S "$path/$display" ] || continue

@@ -133,7 +133,11 @@ async def _run_check(
     inputs = context.module_inputs(spec.module)
     limit_s = spec.timeout or (None if inputs.only_waits else DEFAULT_TIMEOUT_S)
     if limit_s is not None:
-        context = replace(context, check_deadline=asyncio.get_running_loop().time() + limit_s)
+        context = replace(
+            context,
+            check_deadline=asyncio.get_running_loop().time() + limit_s,
+            check_has_own_timeout=spec.timeout is not None,
+        )
     # A task's own timeout cancels its path for good, and a check may be evaluated again.
     task_run = TaskRun(replace(context, emit=emit), replace(spec, timeout=None), 0)
     try:

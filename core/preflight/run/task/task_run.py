@@ -373,6 +373,7 @@ class TaskRun:
             after_upload=partial(self._journal.note_on_target, is_late=True),
             on_changed=self.report.note_change,
             seconds_left=self._seconds_left,
+            has_own_timeout=self._spec.timeout is not None or self._context.check_has_own_timeout,
             item_output=self.report.output.for_item,
         )
 
