@@ -132,7 +132,7 @@ class HaltedChanges:
         waiting = {name for name in outcome.queued - passed if not outcome.has_broken(name)}
         limit = self._prepared.settings.concurrency or len(plans)
         slots = asyncio.Semaphore(connections_that_fit(limit))
-        untold = set[str]()
+        untold, can_end_halts = set[str](), context.notes.can_end_halts
 
         async def visit(plan: TargetPlan, halts: list[Halt]) -> None:
             if entries := await self._entries_for(plan.host.name, halts, outcome):
@@ -142,7 +142,7 @@ class HaltedChanges:
                         untold.remove(plan.host.name)
 
         async def tell_of_repairs(plan: TargetPlan) -> None:
-            if entries := self._repaired(plan.host.name, outcome):
+            if entries := self._repaired(plan.host.name, outcome, can_end_halts=can_end_halts):
                 async with slots:
                     await _tell(plan, context, partial(with_repairs, entries))
 
@@ -178,7 +178,7 @@ class HaltedChanges:
                 halts.append(replace(halt, origin=origin))
         return halts
 
-    def _repaired(self, name: str, outcome: RolloutOutcome) -> list[Halt]:
+    def _repaired(self, name: str, outcome: RolloutOutcome, *, can_end_halts: bool) -> list[Halt]:
         """Return the entries by which ``name`` still waits for a machine that is healthy again.
 
         A revert changes only the broken machine. Unless the others are told, they would wait for
@@ -187,7 +187,8 @@ class HaltedChanges:
         return [
             halt
             for halt in open_entries({name: self._notes.get(name, EarlierRollouts())})
-            if halt.target in self._notes and outcome.has_left_healthy(halt.target)
+            if (own := self._notes.get(halt.target)) and outcome.has_left_healthy(halt.target)
+            if can_end_halts or not (own.broken_at or own.unproven_at)
             if halt.suspects.isdisjoint(outcome.applied.get(name, ()))  # else it has gone on
         ]
 

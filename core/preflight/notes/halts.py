@@ -3,11 +3,16 @@
 =============================================  ===========================================
 a rollout is about to change a healthy target  its soak is noted as unfinished
 a rollout leaves a healthy target failing      it is noted as broken instead
-an apply finds it healthy                      it is no longer broken
-that apply will not check it again in a soak   its soak is no longer unfinished
+an apply finds it healthy                      it is no longer broken, but owes a soak
+it passes its wave in a rollout                it owes none
+an apply without a soak finds it healthy       it owes none, unless it was broken
 a rollout breaks another target and halts      that adds an entry, with the suspect tasks
 a suspect is about to make a change            it leaves the entry, and the others stay
 =============================================  ===========================================
+
+A restart can make a broken target look healthy for a while. So ``broken_by`` stays in the note
+until the target has passed a soak, and only the time moves from ``broken_at`` to ``unproven_at``.
+Release 0.10 reads that as an interrupted soak, and also begins its next rollout there.
 """
 
 from __future__ import annotations
@@ -24,9 +29,9 @@ MAX_HALTS = 20
 
 
 def earlier_rollouts(note: Note, handlers: Mapping[str, list[str]]) -> EarlierRollouts:
-    broke, starts = Run(note.broken_by, note.broken_at), [run.started_at for run in note.runs]
+    broke, starts = _breaking_run(note), [run.started_at for run in note.runs]
     since = note.runs[note.runs.index(broke) :] if broke in note.runs else note.runs
-    suspect_runs = {broke, *since} if note.broken_at else note.runs[-1:]
+    suspect_runs = {broke, *since} if broke else note.runs[-1:]
     breaking_runs = {run.id for run in suspect_runs if note.broken_at}
     last_pass = starts.index(note.passed_at) if note.passed_at in starts else 0
     ran = {task for task, run in note.changed_by.items() if run == note.broken_by}
@@ -45,6 +50,19 @@ def earlier_rollouts(note: Note, handlers: Mapping[str, list[str]]) -> EarlierRo
         breaking_tasks=frozenset(t for t, by in note.changed_by.items() if by in breaking_runs),
         breaking_handlers=restarts,
     )
+
+
+def was_broken(note: Note) -> bool:
+    """Return whether a rollout broke the target, and it has passed no soak since."""
+    return bool(note.broken_at or (note.broken_by and note.unproven_at))
+
+
+def _breaking_run(note: Note) -> Run | None:
+    """Return the rollout that broke the target, unless the soak that it owes is a later one's."""
+    others = (run.started_at for run in note.runs if run.id != note.broken_by)
+    if note.broken_at or (was_broken(note) and note.unproven_at not in others):
+        return Run(note.broken_by, note.broken_at or note.unproven_at)
+    return None
 
 
 def with_halts(halts: Iterable[Halt], note: Note) -> Note:
@@ -71,24 +89,29 @@ def healthy(settings: NoteSettings, found: Note, note: Note, *, in_rollout: bool
     if in_rollout and not settings.has_tags:
         note = replace(note, passed_at=settings.started_at)
     halts = (_after_pass(settings, found, halt, in_rollout=in_rollout) for halt in note.halts)
-    return replace(not_broken(note), halts=tuple(halts))
+    unproven_at = note.unproven_at or note.broken_at
+    return replace(note, broken_at="", unproven_at=unproven_at, halts=tuple(halts))
 
 
 def broken(settings: NoteSettings, found: Note, note: Note) -> Note:
     gone_on = {halt.key for halt in found.halts if halt.has_gone_on}
+    run, origin = settings.run, settings.origin
+    earlier = next((each for each in note.runs if each.id == note.broken_by), None)
+    if earlier and run not in note.runs:  # this one only repeated the soak
+        run, origin = earlier, note.broken_origin
     return replace(
         note,
-        broken_at=settings.run.started_at,
-        broken_by=settings.run.id,
-        broken_origin=settings.origin,
+        broken_at=run.started_at,
+        broken_by=run.id,
+        broken_origin=origin,
         unproven_at="",
         passed_at=found.passed_at,  # a failed soak takes the pass back
         halts=tuple(replace(halt, has_gone_on=halt.key in gone_on) for halt in note.halts),
     )
 
 
-def not_broken(note: Note) -> Note:
-    return replace(note, broken_at="", broken_by="", broken_origin=None)
+def proven(note: Note) -> Note:
+    return replace(note, broken_at="", broken_by="", broken_origin=None, unproven_at="")
 
 
 def _after_pass(settings: NoteSettings, found: Note, halt: Halt, *, in_rollout: bool) -> Halt:

@@ -110,6 +110,11 @@ class NoteKeeper:
         return recorded if note == Note() or not recorded.is_broken else None
 
     @property
+    def can_prove_recovery(self) -> bool:
+        """Whether a rollout broke the target, and this one has the soak that it owes since."""
+        return self._settings.has_soak and halts.was_broken(self._note)
+
+    @property
     def _name(self) -> str:
         return self._target.name if self._target else ""
 
@@ -177,7 +182,7 @@ class NoteKeeper:
             kept = {task: run for task, run in note.changed_by.items() if run in runs}
             note = replace(note, changed_by=kept | own)
         if self._name in self._settings.unchecked and not self._settings.has_tags:
-            note = replace(halts.not_broken(note), unproven_at="")  # no check would end either
+            note = halts.proven(note)  # no check ever would
         asked = self._handlers_asked
         return restarts.settled(
             self._settings, self._found, note, asked=asked, left=left, statuses=statuses
@@ -199,12 +204,18 @@ class NoteKeeper:
             has_broken = in_rollout and any(each.verdict == "healthy" for each in earlier.values())
             return halts.broken(self._settings, self._found, note) if has_broken else note
         if ends_soak or (health.phase == "after" and not self._settings.has_soak):
-            note = replace(note, unproven_at="")
+            if not halts.was_broken(note) or (in_rollout and self._passes_wave(health)):
+                note = halts.proven(note)
         elif health.phase == "after" and self._has_changed:  # a repair must last through a soak too
             note = replace(note, unproven_at=self._run.started_at)
         if health.verdict is None:
             return note
         return halts.healthy(self._settings, self._found, note, in_rollout=in_rollout)
+
+    def _passes_wave(self, last_check: HealthChecked) -> bool:
+        """A failed task ends the wave for its target before the soak."""
+        has_skipped_soak = self._settings.has_soak and last_check.phase != "soak"
+        return self._settings.can_end_halts and not has_skipped_soak
 
     def _has_apply_since_halt(self) -> bool:
         stop = self._settings.recorded_stops.get(self._name)

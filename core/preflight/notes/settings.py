@@ -35,5 +35,10 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     may_write: bool = False
 
     @property
+    def can_end_halts(self) -> bool:
+        """A rollout with tags and no soak may neither repair the bad change nor see it fail."""
+        return self.has_soak or not self.has_tags
+
+    @property
     def run(self) -> Run:
         return Run(self.run_id, self.started_at)

@@ -105,7 +105,7 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     settled_at: str = ""  # that apply left no other handler due
     passed_at: str = ""  # that rollout left the target healthy
     broken_at: str = ""  # that rollout found it healthy, and left it unhealthy
-    broken_by: str = ""  # the id of that run
+    broken_by: str = ""  # the id of that run; since 0.11 it stays until a soak has passed
     broken_origin: Origin | None = None  # of that run, since 0.9
     unproven_at: str = ""  # that rollout began a change, and has not ended its soak; since 0.10
 

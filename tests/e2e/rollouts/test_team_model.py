@@ -10,6 +10,7 @@ import re
 import shlex
 import shutil
 import tempfile
+from contextlib import contextmanager
 from pathlib import Path
 from random import Random
 
@@ -379,6 +380,86 @@ def test_a_bad_change_and_all_wrong_fixes_break_one_machine(new_team, seed):
     team.switched_off = set()
     team.edit("mends")
     assert team.apply("ci")[0] == 0
+
+
+@contextmanager
+def restarted(team):
+    """Let the dark screens look healthy, until a soak begins."""
+    soak, grace = Rollout._soak, team.folder / "no-harm-yet"
+
+    async def crashing(rollout):
+        grace.unlink(missing_ok=True)
+        await soak(rollout)
+
+    grace.touch()
+    with team.monkeypatch.context() as patch:
+        patch.setattr(Rollout, "_soak", crashing)
+        yield
+    grace.unlink(missing_ok=True)
+
+
+def halt_at_a(team):
+    """An earlier halt, which a fix has ended, is in the notes too."""
+    team.levels, team.page = STRICT, "first"
+    for effect in (f"darkens {NAMES}", "mends", f"darkens {NAMES}"):
+        team.edit(effect)
+        team.apply("laptop")
+    return team
+
+
+LOOKS = ("plain apply", "plain page", "other tags", "page without soak", "check", "health", "none")
+
+
+def look_at_the_machines(team, look, checkout):
+    team.has_waves = not look.startswith("plain")
+    if "page" in look:
+        team.page += " edited"
+    match look:
+        case "plain apply" | "plain page":
+            apply_with(team, by=checkout)
+        case "other tags" | "page without soak":
+            apply_with(team, "--tags", "content", "--soak", "0", by=checkout)
+        case "check" | "health":
+            assert team.command(checkout, look, "site.yml")[0] in (0, 1)
+    team.has_waves = True
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "7"))))
+def test_a_restart_ends_no_halt_whoever_sees_the_machine_healthy(new_team, seed):
+    team, random = halt_at_a(new_team()), Random(seed)
+
+    def anyone():
+        return random.choice(["laptop", "ci", "ci"])
+
+    for looks in ([LOOKS[seed % len(LOOKS)]], [], random.choices(LOOKS, k=2)):
+        with restarted(team):
+            for look in looks:
+                look_at_the_machines(team, look, anyone())
+            flags = random.choice([[], ["--skip-tags", "content"]])
+            code, output = apply_with(team, *flags, by=anyone())
+        assert (code, team.having(team.wanted)) == (1, ["a"]), (looks, flags, output)
+
+    team.wanted = random.choice([team.content("b"), "mended"])
+    assert team.apply(anyone())[0] == 0
+    assert "wave 1" not in team.apply("ci")[1], "a fix or a revert leaves no soak to do"
+
+
+def test_the_others_still_wait_for_a_restarted_machine_that_other_tags_saw_healthy(new_team):
+    team = halt_at_a(new_team())
+    with restarted(team):
+        look_at_the_machines(team, "other tags", "ci")
+    team.switched_off = {"a"}
+    team.edit(f"darkens {NAMES}")
+    apply_with(team)
+    assert team.having(team.wanted) == []
+
+
+def test_a_machine_that_a_rollout_did_not_change_owes_no_soak(new_team):
+    team = new_team()
+    team.edit()
+    (team.folder / "a").write_text(team.wanted)
+    assert "wave 1" in team.apply("ci")[1]
+    assert "wave 1" not in team.apply("ci")[1]
 
 
 @pytest.fixture

@@ -237,7 +237,14 @@ class TargetRun:
     ) -> Ending | None:
         """Finish a target that is up to date. Queue any other for its wave, or else stop it."""
         await first.run()
-        if first.is_up_to_date and (turn is None or await turn.may_finish()):
+        is_done = first.is_up_to_date and (turn is None or await turn.may_finish())
+        health = None
+        if is_done and turn and self._note.can_prove_recovery:
+            # Tags let a broken target skip its wave. But if it looks healthy, nothing holds its
+            # change back from the others, so it must soak.
+            health = await self._evaluate_health(context, "before")
+            is_done = not (health and health.verdict == "healthy")
+        if is_done:
             first.publish()
             self.report.outcomes = first.outcomes
             await self._settle_notes(context)
@@ -246,7 +253,7 @@ class TargetRun:
             return self.report.completed
         if turn is None or (self.report.objection and not first.is_up_to_date):
             return self.report.objected
-        health = await self._evaluate_health(context, "before")
+        health = health or await self._evaluate_health(context, "before")
         await self._report_halts(first, context)
         await turn.queue(first.context, first.outcomes.statuses, health)
         return None
