@@ -70,11 +70,11 @@ class Visitor:
 
     def types_q(self, door):
         self.taps(door)
+        self.hears("click")  # an open keyboard could still type into the last field
         if self.has_keyboard:
             self.sees_keyboard()
             self.machine.tap(*KEY_Q)
         else:
-            self.hears("click")
             self.machine.press("q")
         assert self.hears("typed") == "q"
 
