@@ -1,4 +1,29 @@
-"""Repeat the check of a review silently, and compare all of it before a target's first change."""
+"""Before a reviewed apply changes a target, find out whether the review still holds.
+
+A *review* is a check whose changes an operator has approved. For each approved task it has a
+*fingerprint*: hashes of the task's inputs, and of what its check found. By the time of the apply,
+the playbook, its files or the machine may have changed, so a task could do what nobody approved.
+
+The obvious way is to compare each task just before it runs. But a difference in the fifth task
+then shows only after four have made their changes, which leaves the machine half changed. So the
+apply begins with a *rehearsal*, which repeats the whole check without reporting its tasks:
+
+1. Look for approved tasks that are no longer in the plan. Later tasks may depend on them.
+2. Check each task as the review did, in a dry run. The base class has the loop: for each task, it
+   calls ``_review`` for an object that collects the findings, and then ``_perform``.
+3. Compare the findings with the fingerprint (``review/comparing.py``). A task that the review did
+   not show differs if it has work now. One that was shown but not approved will not be applied.
+4. Return the differences, at most one for each task. If there is any, the caller refuses the target
+   untouched. Otherwise the apply is held to what was found here (``review/enforcing.py``).
+
+*Handlers*, the tasks with ``on_change``, need care. A check passes over a handler unless it is
+*triggered* by a change in this run, or still *due* from an earlier run. Only the controller that
+made that run knows what is due, and the review may come from another one. So:
+
+- A handler whose check was approved is checked again, even if nothing calls for it here.
+- A handler that is due here, but was not shown, is a difference if it has work. Another review from
+  elsewhere would miss it again, so the message says to review on this controller.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +48,7 @@ _ONLY_KNOWN_HERE = f"it is still due from an earlier run{Advice.REVIEW_HERE}"
 
 
 class Rehearsal(SilentPass):
-    """The rehearsal of one target. It leaves what the tasks may do in ``target_review``."""
+    """The rehearsal of one target. It records in ``review`` what each task may do."""
 
     def __init__(self, plan: TargetPlan, context: TargetContext, review: TargetReview) -> None:
         super().__init__(plan, replace(context, dry_run=True))
@@ -63,6 +88,7 @@ class Rehearsal(SilentPass):
     async def _perform(self, task_run: TaskRun, spec: TaskSpec, index: int) -> Status:
         review = self._reviews.pop(spec.key)
         if self.outcomes.skip_reason(spec) is not None:
+            # An approved task cannot be compared if a failed check blocks it. Name that check.
             if (failure := self.failure) and self.context.approval(spec.key) is not None:
                 problem = f"its check now fails ({failure.error}): {CHECK_AGAIN}"
                 self._refuse(failure.task, failure.module, problem)
@@ -92,7 +118,8 @@ class Rehearsal(SilentPass):
             review.compare()
         except ReviewError as refusal:
             message = refusal.message
-            # Without a guard path, any controller's check finds the unfinished work.
+            # An interrupted task may have left its guard path, such as that of ``creates``, so
+            # other controllers take it for done. Without one, any check finds the unfinished work.
             guard = self.context.module_inputs(spec.module).effects(spec.params).guard_path
             is_unfinished = self._half_applied(spec) is not None and guard is not None
             if is_unfinished or (is_due and not was_seen):
@@ -103,6 +130,7 @@ class Rehearsal(SilentPass):
         return status
 
     def _refuse(self, key: str, module: str, message: str) -> None:
+        """Note a task's first difference. A target that the review did not reach gets only one."""
         if (review := self.context.review) and self._plan.host.name in review.unreachable:
             if self._violations:
                 return

@@ -1,9 +1,44 @@
 """Shell scripts that find and kill all processes of an operation on a POSIX target.
 
-They signal single pids, never a group, and only a process that: has a pid above 1; is not this
-shell or one of its ancestors; started no earlier than the operation; and is the operation's leader,
-is in its group, has its id in the environment, or descends from such a process. The start time is
-read again right before each signal, in case the pid was reused. See docs/internals/adr/0006.
+An *operation* is one script that we run on a target, and its *leader* is the process that runs it.
+After a cancel or a lost connection, the leader and all that it has started must end, and nothing
+else. We have no program on the target, so this is done with ``sh`` and ``/proc``.
+
+The obvious ways miss processes:
+
+- Closing the SSH channel stops only those that write to it.
+- A signal to the leader's process group misses those that have left it, as daemons do.
+- Following the leader's children misses orphans, which get a new parent.
+
+So the leader gets the operation's random id in its environment, which even a daemon inherits. A
+process with that id is *marked*. ``pf_kill``, in ``KILL_FUNCTIONS``, takes these steps:
+
+1. List the processes that are no older than the operation (``pf_snapshot``).
+2. Choose the *members*: the leader, its group and the marked processes. Add the children of each
+   member, and the group that it leads, until no more are found (``pf_find``).
+3. Send them SIGTERM, and wait until they have ended or the grace period is over.
+4. Search again, since they may have started others, and send SIGKILL. Do this up to three times.
+5. Report the last signal that was needed, and the members that have survived.
+
+This may run as root, where a wrong signal can stop the machine. So it signals single pids, never
+a group, and never pid 1 or 2, the control shell or its ancestors. A pid can be reused, so a process
+is known by its pid and start time, and ``pf_send`` reads the time again before each signal.
+An orphan that has both left the group and cleared its environment is not found.
+
+Over SSH, the *work shell* that runs an operation is busy waiting for it. So a second one, the
+*control shell*, runs ``_CONTROL_LOOP`` and does the killing:
+
+    controller's requests and heartbeats ──┐
+                                           ├──→ pf_serve ──→ pf_kill
+    a tick at each heartbeat's interval ───┘
+
+A dead line need not close the shell's input, so ``pf_serve`` also counts the ticks since the last
+heartbeat. Once the controller is gone, it kills all running operations. :func:`control_program`
+lists the requests. The local target needs no control shell, and uses ``STANDALONE_FUNCTIONS``.
+
+Plain ``sh`` has no arrays or local variables. Functions therefore leave their results in global
+variables. A list is a string like `` 12 34 ``, which ``case`` searches, and ``IFS=:`` with
+``set --`` splits a record into ``$1``, ``$2`` and so on. See also docs/internals/adr/0006.
 """
 
 from __future__ import annotations
@@ -28,8 +63,10 @@ pf_mark=PREFLIGHT_OP
 pf_newline='
 '
 pf_proc=/proc
+# The pids that are never signalled: init, and the parent of the kernel's threads.
 pf_protected=' 1 2 '
 pf_min_start=0
+# The work shell's pid and start time. All start times are clock ticks since the boot.
 pf_shell=
 pf_shell_start=
 
@@ -53,6 +90,7 @@ pf_fields() {
   case $pf_ppid$pf_pgrp$pf_start in *[!0-9]*) return 1 ;; esac
 }
 
+# Sets pf_state, pf_ppid, pf_pgrp and pf_start for pid $1, or fails if it is gone.
 pf_stat() {
   pf_above_1 "$1" || return 1
   pf_text=
@@ -168,6 +206,7 @@ pf_wait() {
     if sleep "0.0$pf_delay" 2>/dev/null; then
       pf_budget=$((pf_budget - pf_delay - 1))
     else
+      # This sleep accepts only whole seconds.
       sleep 1
       pf_budget=$((pf_budget - 100))
     fi
@@ -213,6 +252,7 @@ pf_kill() {
     pf_wait "$4"
   fi
   for pf_round in 1 2 3; do
+    # A survivor stays a member, even if the parent through which it was found has ended.
     pf_alive
     pf_known="$pf_survivors "
     pf_find "$pf_op" "$pf_op_leader" "$pf_min_start" "$pf_known"
@@ -242,6 +282,7 @@ trap '' HUP INT TERM PIPE
 
 pf_reply() { printf '\036%s %s\n' "$pf_token" "$*"; }
 
+# Protect this shell and its ancestors, such as sshd.
 pf_stat $$ || { pf_reply N; exit 0; }
 pf_own_start=$pf_start
 pf_protected=" 1 2 $$ "
@@ -252,6 +293,7 @@ while pf_stat "$pf_ancestor"; do
 done
 
 # Serves the controller's requests. pf_ops lists registered operations as " op:leader:start".
+# Two verbs come from the end of this script: T is a tick, and Z the end of the controller's input.
 pf_serve() {
   { IFS=' ' read -r pf_self pf_rest; } </proc/self/stat && pf_protected="$pf_protected$pf_self "
   pf_ops= pf_missed=0 pf_quit=
@@ -267,6 +309,7 @@ pf_serve() {
       E) pf_unregister "$pf_arg1" ;;
       K)
         pf_above_1 "$pf_arg3" || pf_arg3=0
+        # In the background, so that heartbeats and a forced kill are read during the grace period.
         {
           pf_above_1 "$pf_arg2" || pf_hang_up
           pf_resolve "$pf_arg1" "$pf_arg2"

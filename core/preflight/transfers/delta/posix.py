@@ -1,4 +1,28 @@
-"""Build files from ranges with ``dd``, and keep chunk lists in the account's cache folder."""
+"""The POSIX target's part of an update: describe the old files, and build new ones from them.
+
+A new file often shares most of its bytes with an old one on the target, and only the rest should
+be sent. rsync does that with a program at both ends, but a target need not have it, and a shell
+loop over bytes is far too slow. So the controller does all the comparing (see ``__init__.py``), and
+the target only reads, hashes and copies ranges. Each step is a method that runs one script:
+
+1. ``survey`` asks whether ``gzip`` and a suitable ``dd`` are there. It also fetches the old files'
+   *chunk lists*: the lengths and hashes of their pieces, which an earlier upload has stored.
+2. ``blocks`` describes an old file that has no list. It divides the file into equal blocks, and
+   reports the *head* (the first bytes) and the *digest* (a shortened SHA-256) of each. The
+   controller first asks for a few heads alone, to see whether the files are alike at all.
+3. ``patch`` builds the new files in the staging folder, with one ``dd`` for each range. A range
+   comes from an old file or from the *payload*, an uploaded file with the bytes that are new.
+4. ``store`` saves the new files' chunk lists in the account's cache folder, for the next update.
+
+Step 2 is the hard one. The obvious ``dd | sha256sum`` starts processes for every block, so it can
+afford only large blocks, which miss most of what two releases of a program share.
+Instead, ``split`` cuts a *batch* of small blocks into temporary files, in memory if possible, and
+one process hashes them all. The obvious way, with *coarse* blocks, remains for a target that lacks
+the tools or a temporary folder, and for a check, which must not write.
+
+Old files are only read. The caller verifies each built file, and sends it whole if it is wrong or
+a script has failed. The scripts are sent as they stand, so their comments are outside the strings.
+"""
 
 from __future__ import annotations
 
@@ -21,12 +45,15 @@ from preflight.transfers.delta.patcher import (
 )
 from preflight.transfers.posix import PROLOGUE
 
+# With these flags, positions and counts are bytes, while dd still copies in large blocks.
 # GNU, uutils and most builds of BusyBox have these flags. BSD and macOS do not.
 # Without fullblock, uutils may write only the start of a block to a pipe.
 _READ = "dd bs=262144 iflag=skip_bytes,count_bytes,fullblock"
 _DD = f"{_READ} oflag=seek_bytes conv=notrunc"
 
-# sudo may have kept another account's HOME, in which nothing must be created.
+# Sets $store to the folder of the chunk lists. sudo may have kept another account's HOME, in which
+# nothing must be created. So the cache folder must be ours (-O), or be missing from a folder that
+# is. enter_store refuses a link, and another account's folder.
 _STORE = r"""
 umask 077
 cache=${XDG_CACHE_HOME:-${HOME:-}/.cache}
@@ -35,6 +62,7 @@ store=$cache/preflight-tui/chunks
 enter_store() { [ ! -L "$store" ] && cd "$store" && [ -O . ]; }
 """
 
+# Prints a line with the usable tools, and then those of the lists in "$@" that exist.
 _SURVEY = rf"""{_STORE}
 {_DD} if=/dev/null of=/dev/null count=1 2>/dev/null && printf 'dd '
 command -v gzip >/dev/null && printf gzip
@@ -42,6 +70,8 @@ echo
 [ $# = 0 ] || ! enter_store || cat "$@" || :
 """
 
+# Unpacks the lists from stdin, dated now (-m). Then it goes from the newest list to the oldest,
+# takes the size of each in whole disk blocks from $room, and removes those that no longer fit.
 _SAVE = r"""
 mkdir -p "$store" && enter_store && tar -xmof - || exit
 LC_ALL=C ls -lnt | while read -r _ _ _ _ size rest; do
@@ -57,8 +87,15 @@ _MAX_COARSE_BLOCKS = 1024
 _BATCH_BLOCKS = 512  # split has 676 names
 _BATCH_BYTES = 16 * 1024 * 1024
 
-# For each file, this prints a line of numbers, and then the heads and digests of batch after batch.
-# A batch is split into temporary files, in memory if possible, so that one process hashes them all.
+# Divides each file in "$@" into $wanted blocks, or into coarse ones. For each file, it prints:
+#
+#   SIZE COUNT BATCH   a line: the bytes in a block, the blocks in the file, and those in a batch
+#   then, for each batch:
+#     its heads        HEAD_BYTES raw bytes each, with nothing between them
+#     its digests      a line each, if $with_digests is 1
+#
+# $work is the folder for split, which names its files xaa, xab and so on. Without that folder, a
+# batch is one block. "part N" prints N bytes of the file $old, from the start of block $number.
 _BLOCKS = rf"""{SUM}
 part() {{ {_READ} if="$old" skip=$((number * size)) count=$1; }}
 least() {{ echo $(($1 < $2 ? $1 : $2)); }}
@@ -97,6 +134,8 @@ done
 ) 2>/dev/null | {join_writes(16384)}
 """
 
+# copy SOURCE START SIZE DEST OFFSET. It writes at a position and never truncates, so a script that
+# outlives its connection cannot cut off what the next attempt has written.
 _PATCH = rf"""
 umask 077
 copy() {{ [ -f "$1" ] && {_DD} if="$1" skip=$2 count=$3 of=$4 seek=$5 2>/dev/null || exit; }}
@@ -130,6 +169,7 @@ class PosixPatcher:
     async def patch(self, staging: str, payload: str, steps: Sequence[Step]) -> None:
         lines = [f"enter {quote(staging)}; new={payload.removesuffix('.gz')}"]
         if payload.endswith(".gz"):
+            # Unlike >, 1<> does not truncate a file that another attempt may be reading.
             lines.append("gzip -dc <$new.gz 1<>$new || exit")
         old = ""
         for step in steps:
@@ -158,7 +198,7 @@ class PosixPatcher:
 
 
 def _parse_blocks(output: io.BytesIO, *, with_digests: bool) -> Blocks:
-    """A report that breaks off gives the blocks before that place."""
+    """Read one file's report from ``_BLOCKS``. If it breaks off, return the blocks so far."""
     size, count, batch = map(int, output.readline().split())
     blocks = Blocks(size)
     for first in range(0, count, batch):
