@@ -150,6 +150,9 @@ def app(tmp_path_factory):
         write_tree(app.dest, {"window.py": WINDOW, "page.py": PAGE})
         write_tree(app.folder, {"held": b""})
         with app.launcher():
+            # The launcher takes a request that it finds at its start for one from before the
+            # sign-in, after which a browser keeps its cache. So no test may send one earlier.
+            app.wait_status(phase="waiting")
             yield app
 
 
