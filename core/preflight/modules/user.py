@@ -178,8 +178,8 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     password_hash: str | None = None
     """POSIX only: the output of `openssl passwd -6`, or `!` to lock the password."""
     group: NameOrId | None = None
-    """POSIX only: the name or ID of the primary group, which must exist. Only a group with the name
-    of a new account is created with it."""
+    """POSIX only: the name or ID of the primary group. It must exist, unless the account is new
+    and the group has the same name."""
     groups: list[GroupName] = []
     """Adds the account to these groups, which must exist. Unlike in Ansible, it also stays in its
     other groups, unless you set `only_groups`."""
