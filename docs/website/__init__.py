@@ -1,1 +1,1 @@
-"""The manual as a site. See ``mkdocs.yml``."""
+"""The manual as a site. Build it with ``python -m docs.website``."""

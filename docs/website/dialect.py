@@ -1,4 +1,4 @@
-"""Translate the manual's GitHub Markdown for Python-Markdown, which MkDocs uses."""
+"""Translate the manual's GitHub Markdown for Python-Markdown, which Zensical uses."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ from collections.abc import Callable
 
 from markdown_it import MarkdownIt
 
-_PARSER = MarkdownIt("commonmark").enable("table").disable("inline")
-_CODE_OR_LINK = re.compile(r"(`+)(?s:.+?)\1|(?<=\]\()(?P<path>[^)\s#:]+)(?=[#)])")
+_PARSER = MarkdownIt("commonmark", {"inline_definitions": True}).enable("table").disable("inline")
+_CODE_OR_LINK = re.compile(r"(`+)(?s:.+?)\1|(?<=\]\()(?P<path>[^)\s#:]+)(?=[#)\s])")
+_DEFINED_PATH = re.compile(r"(?<=\]: )[^\s#:]+(?=[#\s]|$)")
 _KEYWORDS = re.compile(r"<!-- help: (.+) -->")
 
 
@@ -30,7 +31,9 @@ def translate(markdown: str, relink: Callable[[str], str]) -> str:
             block_starts.add(first)
         elif token.type == "html_block":  # the search finds only what is on the page
             lines[first] = _KEYWORDS.sub(r"<small>Keywords: \1</small>\n", lines[first])
-        elif token.type in ("paragraph_open", "tr_open"):
+        elif token.type == "definition":  # [name]: path
+            lines[first] = _DEFINED_PATH.sub(lambda path: relink(path[0]), lines[first])
+        elif token.type in ("heading_open", "paragraph_open", "tr_open"):
             text = "\n".join(lines[first:end])
             lines[first:end] = _inline(text, relink, is_row=token.type == "tr_open").split("\n")
     return "\n".join(

@@ -1,4 +1,4 @@
-"""The manual as a site: built by MkDocs, and searched in real Chromium."""
+"""The manual as a site: built by Zensical, and searched in real Chromium."""
 
 import html
 import re
@@ -24,29 +24,36 @@ RIGHT_PAGES = {
 # Chromium prints this page once it has loaded, and the server holds the image until /done.
 SEARCHER = """<img src="/hold"><iframe src="index.html" width="1300" height="900"></iframe><script>
 document.querySelector("iframe").onload = async () => {
-  const page = frames[0].document, input = page.querySelector(".md-search__input");
-  const hits = () => [...page.querySelectorAll(".md-search-result__item > a:first-child")];
+  const page = frames[0].document;
+  const pause = () => new Promise(resolve => setTimeout(resolve, 50));
+  const dialog = () => [...page.body.children].find(child => child.shadowRoot)?.shadowRoot;
+  while (!dialog()?.querySelector("input")) await pause();
+  page.querySelector(".md-search__button").click();
+  const input = dialog().querySelector("input");
+  const hits = () => [...dialog().querySelectorAll("a[href*='.html']")];
   const type = async (text, isDone) => {
     do {
       input.focus();
       input.value = text;
       input.dispatchEvent(new Event("input"));
-      input.dispatchEvent(new Event("keyup"));
-      await new Promise(resolve => setTimeout(resolve, 50));
+      await pause();
     } while (!isDone());
   };
   for (const query of QUERIES) {
-    await type(query, () => hits().length >= 3);
+    await type(query, () => hits().length > 0);
     document.body.append(`\\n${query}: ${hits().slice(0, 3).map(hit => hit.pathname)}\\n`);
     await type("", () => hits().length === 0);
   }
+  const loaded = frames[0].performance.getEntriesByType("resource");
+  const hosts = new Set(loaded.map(resource => new URL(resource.name).hostname));
+  document.body.append(`\\nhosts: ${[...hosts]}\\n`);
   fetch("/done");
 };
 </script>"""
 
 
 def build(project, output):
-    command = [sys.executable, "-m", "mkdocs", "build", "--site-dir", output]
+    command = [sys.executable, "-m", "docs.website", output]
     return subprocess.run(command, cwd=project, capture_output=True, text=True)
 
 
@@ -55,17 +62,47 @@ def website(tmp_path_factory):
     folder = tmp_path_factory.mktemp("website")
     result = build(ROOT, folder)
     assert result.returncode == 0, result.stderr
-    return folder
+    return folder / "site"
 
 
-@pytest.mark.parametrize("link", ["../absent.py", "README.md#absent"])
-def test_broken_link_fails_the_build(tmp_path, link):
-    shutil.copy(ROOT / "mkdocs.yml", tmp_path)
+@pytest.fixture
+def docs(tmp_path):
+    """The folder of a manual that has no pages yet."""
     shutil.copytree(ROOT / "docs/website", tmp_path / "docs/website")
-    (tmp_path / "docs/README.md").write_text(f"# Manual\n\n[broken]({link})\n")
-    result = build(tmp_path, tmp_path / "out")
+    return tmp_path / "docs"
+
+
+def errors_of_build(docs):
+    result = build(docs.parent, docs.parent / "out")
     assert result.returncode == 1
-    assert link in result.stderr
+    return re.sub(r"\x1b\[[\d;]*m", "", result.stderr)
+
+
+def test_broken_links_fail_the_build(docs):
+    links = ["../absent.py", "absent.md", "absent.png", "absent/", "../..", f"{docs}/README.md"]
+    (docs / "README.md").write_text("\n".join(f"[broken]({link})" for link in links))
+    assert re.findall(r"README.md has a broken link: (\S+)\. ", errors_of_build(docs)) == links
+
+
+def test_each_form_of_link_is_checked(docs):
+    (docs / "README.md").write_text('# [a](a.py)\n\n[b](b.py "title") [c]\n\n[c]: c.py\n')
+    assert re.findall(r"broken link: (\w)", errors_of_build(docs)) == ["a", "b", "c"]
+
+
+def test_broken_anchor_fails_the_build(docs):
+    (docs / "README.md").write_text("# Manual\n\n[broken](README.md#absent)\n")
+    assert "README.md#absent" in errors_of_build(docs)
+
+
+def test_unlisted_page_fails_the_build(docs):
+    (docs / "README.md").write_text("# Manual\n\n[Only linked](extra.md)\n")
+    (docs / "extra.md").write_text("# Extra\n")
+    assert "extra.md is not in the navigation" in errors_of_build(docs)
+
+
+def test_front_page_shows_the_wall(website):
+    (picture,) = re.findall(r'<img [^>]*src="(.+?)"', (website / "index.html").read_text("utf-8"))
+    assert (website / picture).read_bytes() == (ROOT / "screenshots/wall.png").read_bytes()
 
 
 def outline(markup):
@@ -114,6 +151,7 @@ def test_search_has_the_right_page_among_its_first_three(website, tmp_path):
             document = subprocess.check_output(command, text=True, timeout=90)
         finally:
             server.shutdown()
+    assert "\nhosts: 127.0.0.1\n" in document
     found = dict(re.findall(r"^([a-z ]+): (/.*)$", document, re.MULTILINE))
     for query, page in RIGHT_PAGES.items():
         assert page in found[query], found

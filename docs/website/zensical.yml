@@ -1,19 +1,15 @@
-# The manual as a site: `uv run mkdocs build`. docs/website/hooks.py adds the navigation.
+# Zensical's settings. __main__.py copies them into the build folder, and adds the navigation.
 site_name: preflight
-site_dir: build/site
-strict: true
+docs_dir: site-pages
+site_dir: site
 use_directory_urls: false
-hooks: [docs/website/hooks.py]
-exclude_docs: /website/
+extra_css: [site.css]
 
 validation:
-  omitted_files: warn
-  absolute_links: warn
-  unrecognized_links: warn
-  anchors: warn
+  invalid_links: true
+  invalid_link_anchors: true
 
 theme:
-  name: material
   font: false # the default fonts come from another host
   features: [content.code.copy, navigation.footer, navigation.prune, navigation.tabs]
   palette:
@@ -22,8 +18,9 @@ theme:
 
 markdown_extensions:
   - sane_lists
+  - tables
   - pymdownx.superfences:
       preserve_tabs: true
   - toc:
       permalink: true
-      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } } # as on GitHub
+      slugify: { object: pymdownx.slugs.slugify, kwds: { case: lower } } # as on GitHub
