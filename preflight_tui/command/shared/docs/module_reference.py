@@ -1,6 +1,7 @@
-"""Build the reference of the built-in modules from their source files.
+"""Build the reference of the built-in modules and of the actions' inputs from their source files.
 
-Run this file as a module to write the generated parts of the manual.
+Run this file as a module to write the generated parts of the manual. These are each module's page,
+the blocks marked ``<!-- generated: NAME -->``, and the table of inputs in each action's section.
 """
 
 from __future__ import annotations
@@ -18,15 +19,20 @@ from typing import NamedTuple, get_args
 import msgspec
 from msgspec import inspect as types
 
+from preflight.engine.queries import read_action
 from preflight.module_support.builtin import Builtin, Category
 from preflight.module_support.by_runtime import EVERYWHERE, WINDOWS
 from preflight.modules import BUILTINS, reference_text
 from preflight.project.playbook.ansible import equivalents
 from preflight.templating.ansible_names import NAMES
+from preflight.templating.inputs import Input
 
 COMMAND = "python -m preflight_tui.command.shared.docs.module_reference"
 _NOTICE = f"<!-- Generated from the module's source file by: {COMMAND} -->"
 _BLOCK = re.compile(r"<!-- generated: (\w+) -->.*?<!-- end -->", re.DOTALL)
+_SECTION_START = re.compile(r"^(?=##? )", re.MULTILINE)
+_INPUT_TABLE = re.compile(r"^\| input \| default \| description \|(\n\|.*)*", re.MULTILINE)
+_SHARED_TABLES = {"Apps": "preflight/linux-app"}  # it has all the inputs of windows-app too
 _TYPE_NAMES: dict[type[types.Type], str] = {
     types.StrType: "text",
     types.IntType: "number",
@@ -220,13 +226,33 @@ def _fill_block(block: re.Match[str]) -> str:
     return f"<!-- generated: {block[1]} -->\n\n{_BLOCKS[block[1]]()}\n\n<!-- end -->"
 
 
+def input_table(action: str) -> str:
+    """Return the table of a built-in action's inputs, in the order of its ``action.yml``."""
+    inputs = read_action(action, Path()).inputs
+    rows = (_input_row(name, spec) for name, spec in inputs.items())
+    return _table(("input", "default", "description"), rows)
+
+
+def _input_row(name: str, spec: Input) -> tuple[str, str, str]:
+    default = "required" if spec.required else _format_default(spec.default)
+    return f"`{name}`", default, " ".join(spec.description.split())
+
+
+def _fill_input_table(section: str) -> str:
+    """Rewrite a section's table of inputs, if it has one. The heading names the action."""
+    heading = section.partition("\n")[0].lstrip("# ")
+    action = _SHARED_TABLES.get(heading, heading)
+    return _INPUT_TABLE.sub(lambda _: input_table(action), section)
+
+
 def generated_pages(docs: Path) -> dict[Path, str]:
     """Return the correct text of each page in ``docs`` that is generated, wholly or in part."""
     pages = {docs / "reference/modules" / f"{name}.md": page(name) for name in BUILTINS}
     for path in docs.glob("*/*.md"):
-        text, count = _BLOCK.subn(_fill_block, path.read_text(encoding="utf-8"))
-        if count:
-            pages[path] = text
+        text = path.read_text(encoding="utf-8")
+        if _BLOCK.search(text) or _INPUT_TABLE.search(text):
+            sections = _SECTION_START.split(_BLOCK.sub(_fill_block, text))
+            pages[path] = "".join(map(_fill_input_table, sections))
     return pages
 
 

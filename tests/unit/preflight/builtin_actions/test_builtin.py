@@ -1,7 +1,6 @@
 """Tests for the inputs and PowerShell scripts of the built-in actions."""
 
 import json
-import re
 from pathlib import Path
 from typing import Any
 from zipfile import ZipFile
@@ -73,34 +72,14 @@ def read(name: str) -> dict[str, Any]:
 
 
 def test_all_builtin_actions_are_listed() -> None:
-    assert builtin_actions() == sorted(f"preflight/{name}" for name in (*INPUTS, *LINUX_ACTIONS))
+    assert builtin_actions() == sorted(f"preflight/{name}" for name in (*INPUTS, *LINUX_ACTIONS)), (
+        f'add the new action to LINUX_ACTIONS, or for Windows to INPUTS with "", in {__file__}'
+    )
 
 
 @pytest.mark.parametrize("name", INPUTS)
 def test_preflight_1_inputs_are_accepted(name: str) -> None:
     assert set(INPUTS[name].split()) <= set(read(name)["inputs"])
-
-
-@pytest.mark.parametrize("name", [*INPUTS, *LINUX_ACTIONS])
-def test_inputs_are_documented_with_defaults_and_descriptions(name: str) -> None:
-    docs = Path(__file__).parents[4] / "docs/reference"
-    system = "linux" if name in LINUX_ACTIONS else "windows"
-    page = (docs / f"{system}-actions.md").read_text(encoding="utf-8")
-    part = page.partition(f"## preflight/{name}\n")[2].partition("\n## ")[0]
-    if name.endswith("-app"):  # both systems share one table
-        part = (docs / "apps.md").read_text(encoding="utf-8")
-    rows = {
-        key: cells for key, *cells in re.findall(r"^\| `(\w+)` \| (.*?) \| (.*) \|$", part, re.M)
-    }
-    inputs = read(name).get("inputs", {})
-    if name == "windows-app":
-        del rows["desktop"]
-    assert rows.keys() == inputs.keys()
-    for key, spec in inputs.items():
-        default = spec.get("default", "")
-        shown = default if isinstance(default, str) else json.dumps(default)
-        assert rows[key][0].strip("`") == ("required" if spec.get("required") else shown)
-        assert rows[key][1] == spec["description"]
 
 
 @pytest.mark.parametrize("name", INPUTS)
@@ -126,7 +105,11 @@ def test_a_playbook_with_all_windows_actions_is_planned(tmp_path: Path) -> None:
         for name in INPUTS
     ]
     (tmp_path / "play.yml").write_text("tasks:\n" + "\n".join(tasks) + "\n")
-    assert preflight(tmp_path, "validate", "play.yml").code == 0
+    validated = preflight(tmp_path, "validate", "play.yml")
+    assert validated.code == 0, (
+        f"{validated.err}\nGive a new input a default. "
+        f"Add those that a new action requires to required_inputs in {__file__}"
+    )
     planned = preflight(tmp_path, "plan", "play.yml")
     assert planned.code == 0
     assert all(f"preflight/{name} " in planned.out for name in INPUTS)
