@@ -130,7 +130,9 @@ def actions_in(file):
 
 def test_every_builtin_action_for_windows_is_applied():
     expected = {name for name in builtin_actions() if not name.startswith("preflight/linux-")}
-    assert actions_in(HERE / "actions.yml") | actions_in(HERE / "git-sync.yml") == expected
+    assert actions_in(HERE / "actions.yml") | actions_in(HERE / "git-sync.yml") == expected, (
+        "add a task that uses the new action to tests/real_windows/actions.yml"
+    )
 
 
 def replace_programs(monkeypatch, error):

@@ -45,32 +45,54 @@ def undescribed(params: list[Param]) -> Iterator[str]:
         yield from undescribed(param.fields)
 
 
+def test_every_module_is_registered() -> None:
+    folder = DOCS.parent / "core/preflight/modules"
+    declared = {
+        (file.parent.name if file.stem == "__init__" else file.stem).removesuffix("_")
+        for file in folder.rglob("*.py")
+        if "\nBUILTIN = " in file.read_text(encoding="utf-8")
+    }
+    assert declared == set(BUILTINS), f"add the new module to _FILES in {folder}/__init__.py"
+
+
 def test_generated_pages_are_current() -> None:
     stale = [
         path.name
         for path, text in generated_pages(DOCS).items()
         if not path.is_file() or path.read_text(encoding="utf-8") != text
     ]
-    assert stale == [], f"run: {COMMAND}"
-    assert {path.stem for path in (DOCS / "reference/modules").iterdir()} == set(BUILTINS)
+    assert stale == [], f"edit the module or action.yml, not its page, and run: uv run {COMMAND}"
+    assert {path.stem for path in (DOCS / "reference/modules").iterdir()} == set(BUILTINS), (
+        "delete the page of a removed module from docs/reference/modules/"
+    )
 
 
 @pytest.mark.parametrize("name", BUILTINS)
 def test_module_and_params_are_described(name: str) -> None:
-    assert re.fullmatch(r"[A-Z]\w+s\b.*\.", summary(name)), "begin like 'Sets the time zone.'"
-    assert "``" not in reference_text(name).replace("```", ""), "write Markdown"
-    assert list(undescribed(params_of(BUILTINS[name].params))) == []
+    assert re.fullmatch(r"[A-Z]\w+s\b.*\.", summary(name)), (
+        f"begin the docstring of {name}'s file with one line like 'Sets the time zone.'"
+    )
+    assert "``" not in reference_text(name).replace("```", ""), (
+        f"write the docstring of {name}'s file in Markdown, with single backticks"
+    )
+    assert list(undescribed(params_of(BUILTINS[name].params))) == [], (
+        f"add a docstring below each of these fields of {BUILTINS[name].params.__name__}"
+    )
 
 
 @pytest.mark.parametrize("name", BUILTINS)
 def test_example_follows_the_purpose(name: str) -> None:
-    assert reference_text(name).startswith(f"{summary(name)}\n\n```yaml\n")
+    assert reference_text(name).startswith(f"{summary(name)}\n\n```yaml\n"), (
+        f"in the docstring of {name}'s file, put a yaml block directly after the first line"
+    )
 
 
 @pytest.mark.parametrize("name", BUILTINS)
 def test_examples_are_valid(tmp_path: Path, name: str) -> None:
     examples = re.findall(r"^```yaml\n(.*?)^```", reference_text(name), re.MULTILINE | re.DOTALL)
-    assert any(f" {name}:" in example for example in examples), "the docstring needs an example"
+    assert any(f" {name}:" in example for example in examples), (
+        f"add an example task to the docstring of {name}'s file"
+    )
     assert problems_of(tmp_path, "".join(examples)) == []
 
 
@@ -96,7 +118,7 @@ def test_param_hints_lead_to_valid_tasks(tmp_path: Path, name: str) -> None:
 @pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].trial])
 def test_trial_is_described_and_has_valid_params(name: str) -> None:
     make_trial = BUILTINS[name].trial
-    assert make_trial.__doc__
+    assert make_trial.__doc__, f"give {name}'s trial a docstring that names what it creates"
     posix = Machine("pfdoctor-1", False, "systemd", "password", "/tmp/{}".format)
     windows = Machine("pfdoctor-1", True, "", "password", r"C:\Temp\{}".format)
     trials = [trial for trial in map(make_trial, (posix, windows)) if trial]

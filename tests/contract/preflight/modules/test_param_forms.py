@@ -149,10 +149,18 @@ class Recorder:
 
 
 @pytest.mark.parametrize("module", BUILTINS)
-async def test_every_form_of_a_value_gives_the_same_result(module, tmp_path, monkeypatch):
+def test_every_param_has_a_sample(module):
     builtin, valid = BUILTINS[module], samples(module)
     names = builtin.params.__struct_encode_fields__
-    assert [name for name in names if name not in valid] == [], "add an example with these params"
+    assert [name for name in names if name not in valid] == [], (
+        f"add an example with these params to the docstring of {module}'s file, "
+        "or a value in their format to _TEXTS in tests/support/module_samples.py"
+    )
+
+
+@pytest.mark.parametrize("module", BUILTINS)
+async def test_every_form_of_a_value_gives_the_same_result(module, tmp_path, monkeypatch):
+    builtin, valid = BUILTINS[module], samples(module)
     project = Project(module)
     for name, params in valid.items():
         if name not in builtin.expressions:  # written like `when`, not as a value

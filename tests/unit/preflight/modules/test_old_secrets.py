@@ -81,7 +81,10 @@ def shown(name, args, state, **fields):
 
 def test_every_module_is_covered():
     covered = {name for name, _, _ in CASES}
-    assert covered.union(ON_REAL_FILES.split(), WITHOUT_FREE_TEXT.split()) == set(BUILTINS)
+    assert covered.union(ON_REAL_FILES.split(), WITHOUT_FREE_TEXT.split()) == set(BUILTINS), (
+        f"add the new module in {__file__}: to WITHOUT_FREE_TEXT if its diff shows only names, "
+        "paths, numbers and states. Otherwise override its is_free_text, and add it to CASES"
+    )
 
 
 @pytest.mark.parametrize(("name", "args", "state"), CASES)

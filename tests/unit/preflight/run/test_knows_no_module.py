@@ -36,7 +36,10 @@ def test_the_code_names_no_module_and_no_param():
     for file in (*ROOT.glob("run/**/*.py"), *ROOT.glob("status/**/*.py")):
         source = file.read_text(encoding="utf-8")
         allowed = HOMONYMS | ANSIBLE_FACTS if file.parent.name == "ansible_facts" else HOMONYMS
-        assert texts_in(ast.parse(source)) & names <= allowed, file
+        assert texts_in(ast.parse(source)) & names <= allowed, (
+            f"{file} has the name of a module or param. If the word means something else there, "
+            f"add it to HOMONYMS in {__file__}. Otherwise declare the fact in Builtin or Effects"
+        )
         # Not even a homonym is compared with a module's name, or looked up in the params.
         assert not re.search(
             r'''\bmodule (==|!=|in) [("]|\b(params|args)(\[|\.get\()"''', source
