@@ -25,4 +25,7 @@ def test_screen_matches_snapshot(name: str, snap_compare: Callable[..., bool]) -
     async def before(pilot: Pilot[int]) -> None:
         await capture(pilot, shot)
 
-    assert snap_compare(create_app(shot), terminal_size=shot.size, run_before=before)
+    assert snap_compare(create_app(shot), terminal_size=shot.size, run_before=before), (
+        "if the screen should change, as for a new input of the action that it shows, "
+        "run: uv run pytest tests/tui/test_snapshots.py --snapshot-update"
+    )

@@ -25,6 +25,6 @@ def test_every_folder_of_feature_tests_is_named():
 
 def test_the_listed_tests_of_builtins_exist():
     for line in (ROOT / "tests/builtins.txt").read_text("utf-8").splitlines():
-        file, _, name = line.partition("::")
+        file, _, name = line.partition("[")[0].partition("::")
         definition = f"def {name}(" if name else "def test_"
         assert definition in (ROOT / file).read_text("utf-8"), "update tests/builtins.txt"

@@ -29,7 +29,12 @@ def others(module):
 def test_none_counts_as_left_out(module):
     kind, needed = BUILTINS[module].params, NEEDED[module]
     for name in others(module):
-        assert bind({**needed, name: None}, kind) == msgspec.convert(needed, kind)
+        advice = f"if {name} must not treat none as left out, add it to safeguards in {__file__}"
+        try:
+            bound = bind({**needed, name: None}, kind)
+        except ModuleError as error:
+            pytest.fail(f"{error}: {advice}")
+        assert bound == msgspec.convert(needed, kind), advice
 
 
 def test_task_may_leave_out_params_that_exclude_each_other(tmp_path):
