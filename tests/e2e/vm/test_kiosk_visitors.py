@@ -156,6 +156,7 @@ def test_next_visitor_finds_nothing_of_the_last(visitor, machine):
         visitor.taps(door)
         log = "tac /home/kiosk/.local/state/preflight/browser.log | sed '/being watched/q'"
         machine.wait_for(f"[ $({log} | grep -c 'link is blocked') = {count} ]")
+        machine.wait_for("grep '^shown / ' /run/site.log")  # the screen may lag, and still be green
         visitor.sees_only(GREEN)
     assert "/other" not in machine.run("cat /run/site.log")
     visitor.taps("shop")
