@@ -64,7 +64,10 @@ def summarize(findings: Sequence[Finding]) -> Finding:
     first = findings[0]
     subjects = list(dict.fromkeys(found.subject for found in findings if found.subject))
     others = [subject for subject in subjects if subject != first.subject]
-    detail = f"{first.detail}; also: {first_few(others, _MAX_SUBJECTS)}" if others else first.detail
+    detail = first.detail
+    if others:  # by itself, a name such as "The player runs" reads like good news
+        also = "also failed" if first.kind == "unhealthy" else "also"
+        detail += f"; {also}: {first_few(others, _MAX_SUBJECTS)}"
     return Finding(first.kind, detail, first_few(subjects, _MAX_SUBJECTS))
 
 

@@ -75,7 +75,7 @@ def test_a_second_check_gets_its_own_alert_and_the_first_recovery_is_no_all_clea
 def test_checks_that_fail_together_are_one_alert_until_the_last_passes():
     passes = Passes(alert_after=1)
     (alert,) = passes.make({"a": observe(Page="unhealthy", Screen="unhealthy")})
-    assert alert.detail == "Page: broken; also: Screen"
+    assert alert.detail == "Page: broken; also failed: Screen"
     assert passes.make({"a": observe(Page="healthy", Screen="unhealthy")}) == []
     (recovery,) = passes.make({"a": observe(Page="healthy", Screen="healthy")})
     assert (recovery.event, recovery.alert_id) == ("recovery", alert.alert_id)

@@ -74,7 +74,7 @@ def disks(*, ignored=False, **verdicts):
 def test_each_item_of_a_loop_is_a_problem_of_its_own():
     first = disks(c="unhealthy", d="unhealthy", e="unhealthy", f="healthy")
     (found,) = first.summary()
-    assert found.detail == "Disk: item c: full; also: Disk: item d, Disk: item e"
+    assert found.detail == "Disk: item c: full; also failed: Disk: item d, Disk: item e"
     later = disks(c="healthy", d="unhealthy")
     assert later_sightings(first, later) == ["absent", "present", "gone"]
 
