@@ -21,8 +21,8 @@ apply begins with a *rehearsal*, which repeats the whole check without reporting
 made that run knows what is due, and the review may come from another one. So:
 
 - A handler whose check was approved is checked again, even if nothing calls for it here.
-- A handler that is due here, but was not shown, is a difference if it has work. Another review from
-  elsewhere would miss it again, so the message says to review on this controller.
+- A handler that is due here, but was not shown, is a difference if it has work. Only a review on
+  this controller can show it, so the message asks for one.
 """
 
 from __future__ import annotations

@@ -14,8 +14,8 @@ So the leader gets the operation's random id in its environment, which even a da
 process with that id is *marked*. ``pf_kill``, in ``KILL_FUNCTIONS``, takes these steps:
 
 1. List the processes that are no older than the operation (``pf_snapshot``).
-2. Choose the *members*: the leader, its group and the marked processes. Add the children of each
-   member, and the group that it leads, until no more are found (``pf_find``).
+2. Choose the *members*: the leader, its group and the marked processes. Add each member's children,
+   and its group if it leads one. Repeat that until no more are found (``pf_find``).
 3. Send them SIGTERM, and wait until they have ended or the grace period is over.
 4. Search again, since they may have started others, and send SIGKILL. Do this up to three times.
 5. Report the last signal that was needed, and the members that have survived.
@@ -32,7 +32,7 @@ Over SSH, the *work shell* that runs an operation is busy waiting for it. So a s
                                            ├──→ pf_serve ──→ pf_kill
     a tick at each heartbeat's interval ───┘
 
-A dead line need not close the shell's input, so ``pf_serve`` also counts the ticks since the last
+A lost connection may leave the input open, so ``pf_serve`` also counts the ticks since the last
 heartbeat. Once the controller is gone, it kills all running operations. :func:`control_program`
 lists the requests. The local target needs no control shell, and uses ``STANDALONE_FUNCTIONS``.
 

@@ -52,8 +52,8 @@ _READ = "dd bs=262144 iflag=skip_bytes,count_bytes,fullblock"
 _DD = f"{_READ} oflag=seek_bytes conv=notrunc"
 
 # Sets $store to the folder of the chunk lists. sudo may have kept another account's HOME, in which
-# nothing must be created. So the cache folder must be ours (-O), or be missing from a folder that
-# is. enter_store refuses a link, and another account's folder.
+# nothing must be created. So we must own (-O) the cache folder, or its parent if it does not exist
+# yet. enter_store refuses a link, and another account's folder.
 _STORE = r"""
 umask 077
 cache=${XDG_CACHE_HOME:-${HOME:-}/.cache}
