@@ -41,7 +41,14 @@ class Visitor:
         inputs = {"url": "http://localhost/", "keyboard": self.has_keyboard, **inputs}
         self._project.write({"uses": "preflight/linux-kiosk", "with": inputs})
         self._project.run("apply")
-        self.machine.run("preflight-app health browser; : >/run/site.log")
+        self.machine.run("preflight-app health browser")
+
+        def is_painted():  # until then, Chromium discards input
+            _, commonest = max(self.machine.picture().getcolors(1 << 24))
+            return commonest == GREEN
+
+        wait_until(is_painted, timeout_s=180, poll_s=1)
+        self.machine.run(": >/run/site.log")
 
     def hears(self, start):
         """Wait for a report of the page, and return its rest."""
