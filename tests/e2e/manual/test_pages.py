@@ -47,7 +47,6 @@ EXCLUDED = {
     r"uv run pytest": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
     r"uv tool install --python .*": "is for a Mac, and downloads a Python",
-    r"python -m preflight_tui\S+\.(page|module_reference)": "modifies the checkout",
     r"python (tests/bench/|-m tests\.bench\.).*": "slow benchmark",
     r"preflight(-tui)? (--no-ui|exec|fetch|plan|validate)": "incomplete command",
 }
