@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from preflight.project.inventory.loader import Project
 from preflight.system.atomic import replace
 from preflight.watch.history import (
-    MIN_HOLD_S,
     NOT_KNOWN,
     UP,
     History,
@@ -26,8 +25,7 @@ def record_pass(
     try:
         history, error = _read_or_set_aside(project)
         if now < history.last_pass_at:
-            is_minor = history.last_pass_at - now < MIN_HOLD_S  # the last verdicts still hold
-            return "" if is_minor else f"{path} ends in the future: set the clock, or delete it"
+            return ""  # the clock was set back, and entries must stay in order
         hours = {h.name: project.watch.hours_of(h.name, h.groups) for h in project.hosts}
         verdicts = {
             name: verdict_of(outcome, was_up=history.is_up(name, now))

@@ -10,7 +10,15 @@ from datetime import datetime
 import pytest
 
 from preflight.project.inventory.loader import find_project
-from preflight.watch.history import DAY_S, UP, History, history_path, read_history, write_history
+from preflight.watch.history import (
+    DAY_S,
+    NOT_KNOWN,
+    UP,
+    History,
+    history_path,
+    read_history,
+    write_history,
+)
 from preflight.watch.observation import Finding
 from preflight.watch.recording import record_pass
 from preflight.watch.schedule import Outcome
@@ -91,18 +99,18 @@ def test_bad_input(site, args, error):
     assert error in site.run("status", "--downtime", *args, code=2)
 
 
-@pytest.mark.parametrize("fault", ["damaged", "cannot save", "in the future"])
+@pytest.mark.parametrize("fault", ["damaged", "cannot save"])
 def test_faulty_history_stops_no_alert_and_no_page(site, fault):
     watch = {"alert_after": 1, "alerts": {"team": {"command": ["touch", "alerted"]}}}
     inventory = {"hosts": [{"name": "a", "transport": "local"}]}
     site.write("preflight.yml", json.dumps({"watch": watch, "inventory": inventory}))
     site.write("dark-a", "")
     path = history_path(site.folder)
-    record_pass(find_project(site.folder), {}, int(time.time()) + DAY_S, None)
+    record_pass(find_project(site.folder), {}, 1, None)
     if fault == "damaged":
         path.write_text("{")
         assert "cannot read" in site.run("status", "--downtime", "1d", code=2)
-    elif fault == "cannot save":
+    else:
         path.unlink()
         path.mkdir()
     assert "<figure" in site.run("status", "--output", "html")
@@ -129,3 +137,20 @@ def test_full_disk_loses_no_pass(site):
     finally:
         subprocess.run(["umount", folder], check=True)
     assert verdicts == [(100, UP), (200, "offline"), (300, UP), (400, "offline")]
+
+
+def test_clock_that_was_set_back_fails_no_pass_and_keeps_the_history(site):
+    record_pass(find_project(site.folder), {"a": Outcome("busy")}, int(time.time()) + DAY_S, None)
+    before = read_history(site.folder)
+    site.run("watch")
+    assert read_history(site.folder) == before
+
+
+@pytest.mark.parametrize(("pause_s", "verdict"), [(300, UP), (DAY_S, NOT_KNOWN)])
+def test_slow_machine_stays_up_only_while_its_verdict_holds(site, pause_s, verdict):
+    for at, status in ((1, "ok"), (2, "closed"), (pause_s, "checking")):
+        record_pass(
+            find_project(site.folder), {"a": Outcome(status), "b": Outcome("closed")}, at, None
+        )
+    machines = read_history(site.folder).machines
+    assert (machines["a"].verdicts[-1][1], machines["b"].verdicts) == (verdict, [])
