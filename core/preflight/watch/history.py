@@ -22,7 +22,7 @@ from typing import NamedTuple
 import msgspec
 
 from preflight.project.watch import Hours
-from preflight.watch.reserve import reserve_of, write_with_reserve
+from preflight.watch.reserve import read_json, reserve_of, write_with_reserve
 
 KEPT_DAYS = 400
 DAY_S = 86400
@@ -124,21 +124,14 @@ def read_history(project: Path) -> History:
     """Raises ``OSError``, or ``ValueError`` if the file is damaged."""
     path = history_path(project)
     try:
-        history = _decode(path)
+        history = read_json(path, History)
     except (FileNotFoundError, NotADirectoryError):
         return History()
     with suppress(OSError, ValueError):
-        if (reserve := _decode(reserve_of(path))).last_pass_at > history.last_pass_at:
+        if (reserve := read_json(reserve_of(path), History)).last_pass_at > history.last_pass_at:
             return reserve
     return history
 
 
 def write_history(project: Path, history: History) -> OSError | None:
     return write_with_reserve(history_path(project), msgspec.json.encode(history))
-
-
-def _decode(path: Path) -> History:
-    try:
-        return msgspec.json.decode(path.read_bytes(), type=History)
-    except msgspec.DecodeError as exc:
-        raise ValueError(str(exc)) from exc

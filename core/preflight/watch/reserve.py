@@ -11,15 +11,27 @@ import math
 import os
 from contextlib import suppress
 from pathlib import Path
+from typing import TypeVar
+
+import msgspec
 
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 
+_T = TypeVar("_T")
 _STEP_BYTES = 256 * 1024
 
 
 def reserve_of(path: Path) -> Path:
     return path.with_suffix(".reserve")
+
+
+def read_json(path: Path, kind: type[_T]) -> _T:
+    """Read a file or its reserve. Raises ``OSError``, or ``ValueError`` if it is damaged."""
+    try:
+        return msgspec.json.decode(path.read_bytes(), type=kind)
+    except msgspec.DecodeError as exc:
+        raise ValueError(str(exc)) from exc
 
 
 def write_with_reserve(path: Path, data: bytes) -> OSError | None:

@@ -15,7 +15,7 @@ from preflight.project.watch import Kind
 from preflight.watch.alerts import Alert, AlertState, alert_id
 from preflight.watch.observation import LOGIN, Finding
 from preflight.watch.problems import Problem, State
-from preflight.watch.reserve import reserve_of, write_with_reserve
+from preflight.watch.reserve import read_json, reserve_of, write_with_reserve
 
 FORMAT = 2
 
@@ -51,13 +51,13 @@ def state_path(project: Path) -> Path:
 def read_alert_state(project: Path) -> StoredState:
     """Read the state. Raises ``OSError``, or ``ValueError`` if the file is damaged."""
     try:
-        state = _decode(state_path(project))
+        state = read_json(state_path(project), StoredState)
     except (FileNotFoundError, NotADirectoryError):
         state = StoredState(format=FORMAT)
     if state.format == 1:
         _migrate(state)
     with suppress(OSError, ValueError):  # it is blank unless the disk has been full
-        reserve = _decode(reserve_of(state_path(project)))
+        reserve = read_json(reserve_of(state_path(project)), StoredState)
         if reserve.serial > state.serial:
             return reserve
     return state
@@ -67,13 +67,6 @@ def write_alert_state(project: Path, state: StoredState) -> OSError | None:
     """Save the state. See :func:`write_with_reserve` for the errors."""
     state.format, state.serial = FORMAT, state.serial + 1
     return write_with_reserve(state_path(project), msgspec.json.encode(state))
-
-
-def _decode(path: Path) -> StoredState:
-    try:
-        return msgspec.json.decode(path.read_bytes(), type=StoredState)
-    except msgspec.DecodeError as exc:
-        raise ValueError(str(exc)) from exc
 
 
 def _migrate(state: StoredState) -> None:
