@@ -10,8 +10,10 @@ from textual import events
 from textual.widgets import Input
 
 from preflight.project.inventory.loader import find_project
+from preflight.records.gallery import Gallery
 from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
+from preflight.watch.refresh.messages import Order
 from preflight_tui.console.actions.store_sudo import SudoStore
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.fetch_files import ask_path
@@ -224,3 +226,21 @@ async def test_a_new_playbook_is_valid_and_overwrites_nothing(project, monkeypat
         await ui.press("N", *"no", "enter")
         await ui.sees("Cannot create no.yml")
     assert (project / "no.yml").read_text() == "tasks: []\n"
+
+
+async def test_a_refresh_tries_no_capture_after_sudo_has_refused_its_password(servers, project):
+    server = servers.isolated("SetEnv PATH=/etc/bin:/usr/bin:/bin")  # it has its own /etc
+    (server.folder / "etc/bin").mkdir()
+    (server.folder / "etc/bin/preflight-app").symlink_to("/bin/true")  # listing apps takes sudo
+    write_project(project, server, one="asks", two="asks", free="free")
+    store_old_password(project)
+    config = project / "preflight.yml"
+    config.write_text(config.read_text().replace("inventory:", "inventory:\n  vars_dir: ."))
+    (project / "group_vars").mkdir()
+    (project / "group_vars/all.yml").write_text("screenshot_display: /missing.png\n")
+    async with open_app(ConsoleApp()) as ui:
+        await ui.sees("Machines (3)")
+        for name in ("one", "free"):
+            order = Order(target=name, kind="health", with_picture=True)
+            assert not (await ui.app.home.live.refresher.carry_out(order)).error
+    assert [*Gallery.of_project(project).read()] == ["free"]
