@@ -308,7 +308,7 @@ async def test_sigkill_follows_an_ignored_sigterm(exec_target: TargetFixture) ->
         reports = await cancel_when_ready(target, stubborn)
         assert sleepers(seconds) == []
         assert [(report.how, report.survivors) for report in reports] == [("SIGKILL", [])]
-        assert reports[0].elapsed_ms > 900
+        assert reports[0].elapsed_ms >= 1000
 
 
 IGNORES_SIGTERM = "trap 'echo stays' TERM; echo ready; while :; do sleep 0.05; done"

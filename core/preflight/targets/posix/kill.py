@@ -204,7 +204,7 @@ pf_wait() {
   while pf_alive; do
     [ "$pf_budget" -gt 0 ] || return 1
     if sleep "0.0$pf_delay" 2>/dev/null; then
-      pf_budget=$((pf_budget - pf_delay - 1))
+      pf_budget=$((pf_budget - pf_delay))
     else
       # This sleep accepts only whole seconds.
       sleep 1
@@ -259,7 +259,7 @@ pf_kill() {
     [ -n "$pf_members" ] || break
     pf_signal=SIGKILL
     for pf_row in $pf_members; do pf_send KILL "$pf_row"; done
-    pf_wait 70
+    pf_wait 55
   done
   pf_alive
   pf_reply D "$pf_op" "$pf_signal$pf_survivors"

@@ -204,3 +204,14 @@ def test_selection_matches_the_model(
         call = f"pf_kill {OP} {leader} {oldest} 0"
         lines = run_on_proc(["sh"], proc, call, setup=f"pf_protected=' 1 2 {own} '")
     assert signalled(lines) == _expected(everything, leader, oldest, {1, 2, own})
+
+
+@pytest.mark.parametrize("grace", [10, 100, 300])
+def test_a_fast_machine_gives_the_whole_grace_period(tmp_path: Path, grace: int) -> None:
+    proc = write_proc(tmp_path, MACHINE + OPERATION)
+    setup = 'sleep() { echo "sleep $1"; }'
+    call = f"pf_kill {OP} 100 500 {grace}"
+    lines = run_on_proc(["sh"], proc, call, stubborn="101:TERM", setup=setup)
+    before = lines[: lines.index("signal KILL 101")]
+    slept_s = sum(float(line.split()[1]) for line in before if line.startswith("sleep "))
+    assert round(slept_s * 100) == grace
