@@ -45,6 +45,7 @@ warnings:
   lost_backslashes: error
   never_tag: error
   newer_commit: error
+  plugin_config_changed: error
   private_source: error
   rollout_stopped: error
   secret_as_text: error

@@ -288,7 +288,7 @@ class HaltedChanges:
         tasks = _offline_inputs(self._prepared, self._plans[name], applied)
         # A basis lacks the files of a config that were written during its run.
         return all(
-            inputs.source_names() == inputs.config_sources() | applied[key].files
+            inputs.source_names() == applied[key].files | inputs.config_sources()
             for key, inputs in tasks
         )
 

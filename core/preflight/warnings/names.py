@@ -170,6 +170,7 @@ class Warn(StrEnum):
     FROM_PLUGIN = auto()
     PLUGIN_BAD_SCHEMA = auto()
     PLUGIN_CLEANUP_FAILED = auto()
+    PLUGIN_CONFIG_CHANGED = auto()
     PLUGIN_FILES_UNPINNED = auto()
     PLUGIN_LARGE_MESSAGE = auto()
     PLUGIN_LEFT_PROCESSES = auto()

@@ -3,6 +3,7 @@
 Each has a checkout of its own, so they learn of each other only through the targets' notes.
 """
 
+import re
 import shutil
 import subprocess
 import sys
@@ -350,16 +351,49 @@ def test_change_with_a_config_file_is_held(computer, player, version):
         assert (player / "b").read_text() == "good"
 
 
-def test_config_file_edited_during_a_rollout_goes_no_further(computer, player):
-    laptop = computer(TODAY)
+def with_edit_after_the_first_wave(laptop, player):
     edit = sh(f"test ! -e {player}/a || echo untested > {laptop.folder}/ca.pem")
     health = [{"name": "Edit", **edit}]
     with_config_file(laptop, player, targets=["all"], rollout={"waves": 1}, health=health)
     laptop.targets("a", "b")
-    for file in (laptop.folder / "site.yml", laptop.folder / "plugins/preflight-plugin-trust"):
-        file.write_text(file.read_text().replace('"ca"', '"ca_source"'))
-    assert "ca.pem" in laptop.run("apply", "site.yml", code=1)
+    return laptop
+
+
+@pytest.mark.parametrize(
+    "args", [["site.yml"], ["site.yml", "--processes", "2"], ["--reviewed", "review.json"]]
+)
+def test_config_file_edited_during_a_rollout_goes_no_further(computer, player, args):
+    laptop = with_edit_after_the_first_wave(computer(TODAY), player)
+    laptop.set_error("plugin_config_changed")
+    laptop.run("check", "site.yml", "--save", "review.json")
+    assert "ca.pem" in laptop.run("apply", *args, code=1)
     assert read_tree(player) == {"a": b"bad"}
+
+
+@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+def test_config_file_edited_during_a_rollout_only_warns_by_default(computer, player, version):
+    laptop = with_edit_after_the_first_wave(computer(version), player)
+    assert laptop.run("apply", "site.yml").count("[plugin_config_changed]") == (version == TODAY)
+    assert read_tree(player) == {"a": b"bad", "b": b"untested\n"}
+
+
+@pytest.mark.parametrize("is_added", [True, False])
+def test_config_file_that_comes_or_goes_after_a_review(computer, player, is_added):
+    laptop = with_config_file(computer(TODAY), player)
+    many = '{"more": {"items": {"format": "controller-path"}}, "ca":'
+    laptop.edit("plugins/preflight-plugin-trust", '{"ca":', many)
+    laptop.edit("site.yml", '"login": "token"', '"more": ["token", "extra"]')
+    laptop.set_error("plugin_config_changed")
+    laptop.run("check", "site.yml", "--save", "review.json")
+    if is_added:
+        laptop.write("extra", "unreviewed")
+    else:
+        (laptop.folder / "token").unlink()
+    assert "plugin_config_changed" in laptop.run("apply", "--reviewed", "review.json", code=1)
+    assert not read_tree(player)
+    laptop.run("check", "site.yml", "--save", "review.json")
+    laptop.run("apply", "--reviewed", "review.json")
+    assert read_tree(player) == {"here": b"bad"}
 
 
 def test_config_file_is_not_its_namesake_beside_the_task(computer, player):
@@ -375,7 +409,7 @@ def test_config_file_is_not_its_namesake_beside_the_task(computer, player):
     assert read_tree(player) == {"here": b"bad"}
 
 
-def with_journal(laptop, player, method, **keys):
+def with_journal(laptop, player, method, key="cache", **keys):
     """The plugin also appends to a declared file, in ``method``."""
     with_config_file(laptop, player, targets=["all"], **keys).targets("a", "b")
     plugin, start = "plugins/preflight-plugin-trust", f"def {method}(self, ctx, args, handle):\n"
@@ -383,15 +417,20 @@ def with_journal(laptop, player, method, **keys):
     append = '        with open(ctx.config["cache"] + "/seen", "a") as file: file.write("x")\n'
     laptop.edit(plugin, start, start + append)
     laptop.edit("site.yml", '"login": "token"', '"cache": "cache"')
+    for file in (laptop.folder / plugin, laptop.folder / "site.yml"):
+        file.write_text(re.sub(r'"cache"(?=[]:])', f'"{key}"', file.read_text()))
     write_tree(laptop.folder, {"cache/seen": b""})
     return laptop
 
 
 @pytest.mark.parametrize("method", ["check", "apply"])
 @pytest.mark.parametrize("version", ["0.10.0", TODAY])
-def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, method):
+@pytest.mark.parametrize("key", ["cache", "source_cache"])
+def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, method, key):
     health = [{"name": "Look", **sh("true")}]
-    laptop = with_journal(computer(version), player, method, rollout={"waves": 1}, health=health)
+    laptop = with_journal(
+        computer(version), player, method, key, rollout={"waves": 1}, health=health
+    )
     laptop.run("check", "site.yml", "--save", "review.json")
     if version == TODAY:  # the file that it only reads still counts
         laptop.write("ca.pem", "unreviewed")
@@ -400,6 +439,11 @@ def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, met
     laptop.run("apply", "--reviewed", "review.json")
     assert read_tree(player) == {"a": b"bad", "b": b"bad"}
     laptop.run("status", "--exit-code")
+
+
+def test_config_file_saved_during_the_change_itself_warns(computer, player):
+    laptop = with_journal(computer(TODAY), player, "apply")
+    assert "[plugin_config_changed]" in laptop.run("apply", "site.yml", "-t", "a")
 
 
 @pytest.mark.parametrize("method", ["check", "apply"])

@@ -125,7 +125,7 @@ class TaskInputs:
     def is_source(self, param: str) -> bool:
         """Return whether a param is meant to name files on the controller."""
         if self.is_plugin:
-            return SOURCE_PARAM.search(param.removeprefix(_IN_CONFIG)) is not None
+            return SOURCE_PARAM.search(param) is not None
         return param in self.module.sources or param in self.module.optional_sources
 
     def resolve(self, name: str) -> Path:
@@ -163,7 +163,7 @@ class TaskInputs:
     def config_sources(self) -> dict[str, list[str]]:
         """Return the names of what exists at the declared paths of a plugin's config, by key."""
         names: dict[str, list[str]] = {}
-        for key in filter(self._may_be_source, self.module.config_paths):
+        for key in self.module.config_paths:
             with suppress(PreflightError):  # reported when the task runs
                 for name in texts_in(render(self.module.config.get(key), self.scope.root)):
                     may_count = _may_name_source(name, is_source=self.is_source(key))
@@ -172,16 +172,15 @@ class TaskInputs:
         return names
 
     async def written_config(self) -> set[str]:
-        """Return the keys of :meth:`config_sources` at which something was saved during the run.
+        """Return the names in :meth:`config_sources` at which something was saved during the run.
 
-        A declared path may be the plugin's own cache or log. Nothing tells its writes from a
-        person's, so the run does not count such a key, unless it is named like a source. Ask after
-        hashing, since the plugin may be at work for another target.
+        A declared path may be the plugin's own cache or log, and nothing tells its writes from a
+        person's. So the run warns about such a path, and does not count it. Ask after hashing,
+        since the plugin may be at work for another target.
         """
         return {
-            key
-            for key, names in self.config_sources().items()
-            if not self.is_source(key)
+            name
+            for names in self.config_sources().values()
             for name in names
             if self.module.run_began_at <= await last_saved(self.resolve(name)) <= time.time()
         }

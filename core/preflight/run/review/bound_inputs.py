@@ -37,7 +37,7 @@ from preflight.sources.digests import Coverage, hash_source
 from preflight.system.threads import run_in_thread
 from preflight.templating.secret_names import secret_names
 from preflight.templating.template import render
-from preflight.warnings import NamedWarning
+from preflight.warnings import NamedWarning, Warn
 
 
 class BoundInputs:
@@ -73,7 +73,7 @@ class BoundInputs:
         inputs, hasher = self._inputs, self._hasher
         await self._hash_plugin(ctx.warn)
         self.digests = [*self._definition(ctx.become), *self.plugin]
-        self.digests += await self._hash_config_sources(ctx.warn)
+        await self._hash_config_sources(ctx.warn)
         for index, args in inputs.items.runnable():
             self.items.add(index)
             self.digests.append(hasher.digest(index, args))
@@ -137,25 +137,17 @@ class BoundInputs:
             self.plugin_sources.add(name)
         return self.sources[name]
 
-    async def _hash_config_sources(self, warn: Callable[[NamedWarning], None]) -> list[str]:
-        names = self._inputs.config_sources()
+    async def _hash_config_sources(self, warn: Callable[[NamedWarning], None]) -> None:
+        names = texts_in(self._inputs.config_sources())
         if names and not self._binds.config_files:
             warn(not_covered(f"the files in the config of plugin {self._inputs.spec.module}"))
-            return []
-        digests: list[str] = []
-        for key in names:
-            for name in names[key]:
-                if self._inputs.is_source(key):
-                    digests.append(await self._hash_source(key, name))
-                else:
-                    self.config_files[name] = await self._inputs.digest(name, self.coverage)
+            return
+        self.config_files = {name: await self._inputs.digest(name, self.coverage) for name in names}
         await self.forget_written_config()
-        return digests
 
     async def forget_written_config(self) -> None:
-        for key in await self._inputs.written_config():
-            for name in self._inputs.config_sources().get(key, ()):
-                self.config_files.pop(name, None)
+        for name in await self._inputs.written_config():
+            self.config_files.pop(name, None)
 
     def config_digests(self, key: bytes) -> dict[str, str]:
         files = self.config_files.items()
@@ -166,6 +158,18 @@ class BoundInputs:
             reviewed = expected.config.get(keyed_digest(key, name))
             if reviewed and reviewed != keyed_digest(key, digest):
                 raise difference([_source_part(name)], CHANGED)
+
+    async def warn_of_unreviewed_config(self, expected: Fingerprint, ctx: TaskContext) -> None:
+        """Warn if the review lists other files of the config than count now."""
+        keys = b"", *self._context.review_keys
+        is_same = any(self.config_digests(key).keys() == expected.config.keys() for key in keys)
+        if not is_same and not await self._inputs.written_config():  # that has its own warning
+            ctx.warn(
+                Warn.PLUGIN_CONFIG_CHANGED.saying(
+                    f"a file in the config of plugin {self._inputs.spec.module} was added, deleted "
+                    f"or saved after the review's check began: {CHECK_AGAIN}"
+                )
+            )
 
     async def _hash_plugin(self, warn: Callable[[NamedWarning], None]) -> None:
         module = self._inputs.module

@@ -88,6 +88,7 @@ class EnforcingReview(TaskReview):
             raise difference(self._findings.changed_names(), UNSEEN, self._findings.effects)
         if self._expected is not None:
             self._compare_inputs(self._expected)
+            await self._bound.warn_of_unreviewed_config(self._expected, ctx)
         await self._compare_findings(self._rehearsed, ctx)
         for name in self._bound.sources:
             if await self._has_changed(name):

@@ -56,8 +56,7 @@ async def _hash_checks(
         inputs = TaskInputs(spec, Scopes(scope).of(spec), module, context.playbook)
         binds = CURRENT._replace(excluded_sources=True)  # the same digest in every version
         if context.review:
-            saved = context.review.oldest_format
-            binds = binds._replace(finder_files=saved.finder_files, config_files=saved.config_files)
+            binds = binds._replace(finder_files=context.review.oldest_format.finder_files)
         bound = await BoundInputs(inputs, context, hasher, binds).hash_as_written()
         digests.append(bound.digests)
         parts |= bound.parts

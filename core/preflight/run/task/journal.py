@@ -26,6 +26,7 @@ from preflight.run.state.model import PartialApply
 from preflight.run.state.recorder import INTERRUPTED
 from preflight.run.state.triggers import keeps_due_items
 from preflight.run.task.task_report import TaskReport
+from preflight.warnings import Warn
 
 _ABSOLUTE = re.compile(r"[/\\~]|[A-Za-z]:")
 
@@ -47,6 +48,7 @@ class TaskJournal:
         self._half_made = frozenset(earlier.incomplete_paths or () if earlier else ())
         self._needed_changes: dict[int, int] = {}  # a hash of each queued item's changes
         self._failed_items: list[int] = []
+        self._written_config: set[str] = set()
 
     def is_half_applied(self, index: int) -> bool:
         """Return whether an earlier run may have left an item incomplete."""
@@ -74,9 +76,23 @@ class TaskJournal:
         if bases is None or report.basis is None or not (files := report.basis.files):
             return
         if written := await inputs.written_config():
-            files = {param: names for param, names in files.items() if param not in written}
+            files = dict(files)
+            for key in files.keys() & inputs.config_sources():
+                files[key] = [name for name in files[key] if name not in written]
             report.basis = await bases.of(inputs, self._context.host, files)
         report.sources_changed = await inputs.source_watch.any_changed(chain(*files.values()))
+
+    async def warn_of_written_config(self, ctx: TaskContext) -> None:
+        """Warn once of each file in a plugin's config that was saved during the run."""
+        for name in sorted(await self._inputs.written_config() - self._written_config):
+            self._written_config.add(name)
+            ctx.warn(
+                Warn.PLUGIN_CONFIG_CHANGED.saying(
+                    f"{name}, in the config of plugin {self._inputs.spec.module}, was saved during "
+                    "this run, so machines may get different content: start again, or ignore "
+                    "this warning if the plugin itself writes there"
+                )
+            )
 
     async def note_late_edit(self) -> None:
         """Tell the target if a change has brought it an edit that was saved during the run."""

@@ -70,8 +70,10 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
         if self.to_apply:
             await self.review.authorize(self.ctx)
+            await self._guard_plugin_config()
         if await self.tell_rollout(self.checks):
             self.scheduler.outdate_checks()
+            await self._guard_plugin_config()
         if to_apply := sorted(self.to_apply):
             await self.journal.begin_apply(to_apply)
             try:
@@ -91,8 +93,13 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         if self.changed:
             await self.journal.note_on_target()  # a large file may have needed no upload
             await self.journal.note_late_edit()
+            await self.journal.warn_of_written_config(self.ctx)
         self._fail_for_warnings()
         return self.reporter.finish()
+
+    async def _guard_plugin_config(self) -> None:
+        await self.journal.warn_of_written_config(self.ctx)
+        self._fail_for_warnings()
 
     def _target_with_old_shells(self) -> KeepsSudoShells | None:
         """Return the target if later tasks, and their checks, need new shells on it."""
