@@ -444,6 +444,9 @@ def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, met
 def test_config_file_saved_during_the_change_itself_warns(computer, player):
     laptop = with_journal(computer(TODAY), player, "apply")
     assert "[plugin_config_changed]" in laptop.run("apply", "site.yml", "-t", "a")
+    laptop.set_error("plugin_config_changed")
+    laptop.edit("site.yml", '"module":', '"ignore_warnings": ["plugin_config_changed"], "module":')
+    assert "plugin_config_changed" not in laptop.run("apply", "site.yml", "-t", "b")
 
 
 @pytest.mark.parametrize("method", ["check", "apply"])

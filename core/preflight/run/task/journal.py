@@ -89,8 +89,7 @@ class TaskJournal:
             ctx.warn(
                 Warn.PLUGIN_CONFIG_CHANGED.saying(
                     f"{name}, in the config of plugin {self._inputs.spec.module}, was saved during "
-                    "this run, so machines may get different content: start again, or ignore "
-                    "this warning if the plugin itself writes there"
+                    "the run: start again, or use ignore_warnings if the plugin itself writes there"
                 )
             )
 
