@@ -3,6 +3,7 @@
 Each has a checkout of its own, so they learn of each other only through the targets' notes.
 """
 
+import json
 import re
 import shutil
 import subprocess
@@ -375,6 +376,21 @@ def test_config_file_edited_during_a_rollout_only_warns_by_default(computer, pla
     laptop = with_edit_after_the_first_wave(computer(version), player)
     assert laptop.run("apply", "site.yml").count("[plugin_config_changed]") == (version == TODAY)
     assert read_tree(player) == {"a": b"bad", "b": b"untested\n"}
+
+
+def test_config_file_edited_while_a_task_waits_goes_no_further(computer, player):
+    """Only the second wave turns out to need the file, so one machine waits for the other."""
+    laptop, name = computer(TODAY), "{{ target.name }}"
+    edit = sh(f"test ! -e {player}-{name} || echo untested > {laptop.folder}/ca.pem")
+    health, rollout = [{"name": "Edit", **edit}], {"waves": [1, "rest"]}
+    with_config_file(laptop, player, targets=["all"], rollout=rollout, health=health)
+    lose = {"name": "Lose", **sh(f"test {name} = a || mv {player}/{name} {player}-{name}")}
+    laptop.edit("site.yml", '"tasks": [', f'"tasks": [{json.dumps(lose)}, ')
+    laptop.targets("a", "b", "c")
+    laptop.set_error("plugin_config_changed")
+    write_tree(player, dict.fromkeys("abc", b"bad"))
+    assert "ca.pem" in laptop.run("apply", "site.yml", code=1)
+    assert list(read_tree(player).values()) == [b"bad", b"bad"]
 
 
 @pytest.mark.parametrize("is_added", [True, False])
