@@ -145,6 +145,7 @@ function describePage() {
   return {
     state: "shown",
     isDrawn: isPainted || globalThis.preflightFrames === "drawn" || (isParsed && document.hidden),
+    fillsScreen: screen.width - outerWidth <= 1 && screen.height - outerHeight <= 1, // a scale rounds them
     status: performance.getEntriesByType("navigation")[0]?.responseStatus,
     offlineOrigin: navigator.serviceWorker?.controller ? location.origin : null,
   };
@@ -406,6 +407,14 @@ async function hideAddressBar(windowId) {
   await chrome.windows.update(windowId, { state: "fullscreen" });
 }
 
+// A pop-up that goes to full screen while it opens can keep its small size. Asking again cures that.
+async function enlargePopUp(windowId) {
+  const { type, state } = await chrome.windows.get(windowId);
+  if (kiosk.keyboard || type !== "popup" || state !== "fullscreen") return;
+  await chrome.windows.update(windowId, { state: "normal" });
+  await chrome.windows.update(windowId, { state: "fullscreen" });
+}
+
 // A new tab has no way back. From an app window, it even opens a whole browser, which labwc closes.
 async function openInSameWindow({ sourceTabId, tabId, url }) {
   if (url === "about:blank") return; // its opener is about to fill it
@@ -498,6 +507,7 @@ async function lookAt(tab, windowNumber) {
   const memory = memoryOf(tab.id);
   await keepPage(tab, page, memory);
   if (windowNumber === 0) await reportHealth(tab, judgeHealth(tab, page, memory));
+  if (kiosk && page.isDrawn && !page.fillsScreen) await enlargePopUp(tab.windowId);
   if (kiosk) await hideAddressBar(tab.windowId);
   if (!idleS && !refreshS) return;
   if ((await hasUnseenInput(tab, page)) || (await isVisitorListening(tab))) setUsedAt(clock());
