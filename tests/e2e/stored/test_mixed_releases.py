@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import sys
 import zipfile
-from functools import partial
+from functools import cache, partial
 from itertools import permutations
 from pathlib import Path
 
@@ -34,7 +34,7 @@ class Computer(Site):
 
     def __init__(self, commands, parent, version, name="laptop"):
         super().__init__(parent / f"{name}-{version}" / "museum")
-        self.version, self._command = version, commands[version]
+        self.version, self._command = version, commands(version)
         (self.folder / "home").symlink_to(parent / "home")
 
     def run(self, *args, code=0):
@@ -65,8 +65,13 @@ class Computer(Site):
 
 @pytest.fixture(scope="module")
 def commands(tmp_path_factory):
-    earlier = {each: Release(each, tmp_path_factory.mktemp("release")) for each in COMMITS}
-    return {TODAY: preflight} | {each: release.preflight for each, release in earlier.items()}
+    @cache
+    def command_of(version):
+        if version == TODAY:
+            return preflight
+        return Release(version, tmp_path_factory.mktemp("release")).preflight
+
+    return command_of
 
 
 @pytest.fixture
