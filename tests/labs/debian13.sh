@@ -9,6 +9,7 @@ packages=(
   gstreamer1.0-tools gstreamer1.0-pipewire gstreamer1.0-plugins-good
   labwc xwayland grim libjpeg-turbo-progs wlopm wlr-randr x11-xserver-utils libgl1-mesa-dri
   chromium firefox-esr fonts-dejavu-core
+  mpv apache2-bin media-types pipewire-pulse pipewire-alsa wl-clipboard tzdata
 )
 lab=${PREFLIGHT_LABS:-$HOME/.cache/preflight-labs}/debian13
 root=$lab/root
