@@ -10,6 +10,7 @@ from typing import Annotated, Literal, TypeAlias, cast
 import msgspec
 from msgspec import Meta
 
+from preflight.parsing.periods import PERIOD, PERIOD_HINT, parse_period
 from preflight.parsing.suggest import did_you_mean
 from preflight.project.schema import Violation
 from preflight.project.selection import is_pattern, matches_any
@@ -20,15 +21,7 @@ from preflight.templating.scope import REFERENCE
 Kind: TypeAlias = Literal["offline", "no_login", "unhealthy", "unknown", "check_failed", "drift"]
 """What can be wrong with a target, the most important kind first."""
 
-_DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
-_DAY = "(?:" + "|".join(f"[{day[0].upper()}{day[0]}]{day[1:]}" for day in _DAYS) + ")"
-_DAY_RANGE = f"{_DAY}(?:-{_DAY})?"
-_TIME = r"(?:[01]?[0-9]|2[0-3]):[0-5][0-9]"
-_PERIOD = rf"^(?:({_DAY_RANGE}(?:, ?{_DAY_RANGE})*) +)?({_TIME}) ?- ?({_TIME}|24:00)$"
-
-_Period = Annotated[
-    str, Meta(pattern=_PERIOD, description="days and times such as 'tue-fri,sun 09:30-18:00'")
-]
+_Period = Annotated[str, Meta(pattern=PERIOD, description=PERIOD_HINT)]
 _Date = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\d$", description="a date such as 2027-12-25")]
 _Passes = Annotated[int, Meta(ge=1, description="a positive number of passes")]
 
@@ -51,7 +44,7 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         now = datetime.fromtimestamp(at, ZoneInfo(self.timezone))
         minute = now.hour * 60 + now.minute
         for period in self.open:
-            weekdays, start, end = _parse_period(period)
+            weekdays, start, end = parse_period(period)
             for days_ago in (0, 1):
                 day = now.date() - timedelta(days_ago)
                 starts = day.weekday() in weekdays and day.isoformat() not in self.closed
@@ -64,7 +57,7 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         from zoneinfo import ZoneInfo
 
         zone = ZoneInfo(self.timezone)
-        minutes = {each % 1440 for period in self.open for each in _parse_period(period)[1:]}
+        minutes = {each % 1440 for period in self.open for each in parse_period(period)[1:]}
         day = datetime.fromtimestamp(start, zone).replace(hour=0, minute=0, second=0, fold=0)
         while (midnight := int(day.timestamp())) <= end:
             tomorrow = day + timedelta(1)
@@ -73,17 +66,6 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
             else:  # summer time skips an hour, or repeats it
                 yield from range(midnight, int(tomorrow.timestamp()) + 1, 60)
             day = tomorrow
-
-
-def _parse_period(text: str) -> tuple[set[int], int, int]:
-    """Return a period's weekdays, and its start and end in minutes after their midnight."""
-    days, *times = re.findall(_PERIOD, text)[0]
-    weekdays: set[int] = set()
-    for part in (days or "mon-sun").lower().replace(" ", "").split(","):
-        first, last = _DAYS.index(part[:3]), _DAYS.index(part[-3:])
-        weekdays.update((first + step) % 7 for step in range((last - first) % 7 + 1))
-    start, end = (int(time[:-3]) * 60 + int(time[-2:]) for time in times)
-    return weekdays, start, end if end > start else end + 1440
 
 
 class Destination(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -3,9 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import NamedTuple
 
 from preflight.parsing.nested import texts_in
 from preflight.templating.scope import FindSecret
+
+
+class TakenApart(NamedTuple):
+    """A filter's input and its pieces. A secret that spans two is recognised in neither."""
+
+    text: str
+    pieces: tuple[str, ...]
 
 
 class DerivedSecrets:
@@ -25,8 +33,16 @@ class DerivedSecrets:
 
     def mask_derived(self, source: object, result: object) -> None:
         """Mask every string in ``result`` if ``source`` is a secret."""
-        if isinstance(source, str) and source.strip() in self._values:
+        if self._is_secret(source):
             for text in texts_in(result):
                 if text.strip() and text.strip() not in self._values:
                     self._values.add(text.strip())
                     self._hide(text)
+
+    def _is_secret(self, source: object) -> bool:
+        if isinstance(source, TakenApart):
+            return self._is_secret(source.text) or any(
+                value in source.text and not any(value in piece for piece in source.pieces)
+                for value in self._values
+            )
+        return isinstance(source, str) and source.strip() in self._values

@@ -18,6 +18,7 @@ from jinja2.utils import Namespace
 from jinja2.visitor import NodeTransformer
 
 from preflight.templating import like_ansible as ansible
+from preflight.templating.action_filters import ACTION_FILTERS
 from preflight.templating.ansible_vars import WITH_OWN_ERRORS
 from preflight.templating.calls import CALL_FILTERS
 from preflight.templating.errors import explaining_arguments
@@ -110,7 +111,7 @@ class Dialect(ImmutableSandboxedEnvironment):
         filters.update(allowed, **FILTERS, bool=truth, string=as_text, _str=str)
         filters.update(_truth=truth, _counted=counted, _metered=metered, _bounded=bounded)
         filters.update(CALL_FILTERS, _or_else=or_else, _listed=listed, _chomped=_chomped)
-        filters.update(_piece=_piece)
+        filters.update(ACTION_FILTERS, _piece=_piece)
         tests = cast("dict[str, object]", self.tests)
         tests.update(TESTS, _compare=compare)
         if like_ansible:
