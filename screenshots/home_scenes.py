@@ -291,7 +291,7 @@ class _FixedLive(Live):
         super().__init__(home)
         self.refresher.carry_out = lambda order: asyncio.sleep(0, Done(0))
 
-    async def capture(self, name: str, *, is_asked: bool) -> bool:
+    async def capture(self, name: str, *, is_asked: bool, may_wake: bool) -> bool:
         """Contact nothing."""
         return True
 

@@ -1,4 +1,4 @@
-"""The built-in actions, one folder each. The two that install a launcher are in ``launchers``."""
+"""The built-in actions, one folder each. Those that only serve the others are in ``launchers``."""
 
 from pathlib import Path
 

@@ -249,11 +249,15 @@ class Engine:
         """Ask ``operator`` for sudo passwords that the inventory lacks. By default nobody is."""
         self._context.sudo.operator = operator
 
-    def borrow(self, host: Host, target: Target, asker: SudoAsker) -> None:
+    def borrow(
+        self, host: Host, target: Target, asker: SudoAsker, *, may_wake_screen: bool = True
+    ) -> None:
         """Let a run of health checks use an open connection, and the source of its passwords."""
         self.ask_for_sudo(asker.operator)
         asker.mask_with(self.bus.hide)
-        self._context = replace(self._context, borrowed=(host, target), sudo=asker)
+        self._context = replace(
+            self._context, borrowed=(host, target), sudo=asker, may_wake_screen=may_wake_screen
+        )
 
     async def _serve_sudo(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if isinstance(operator := self._context.sudo.operator, Consoles):

@@ -191,6 +191,7 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     gallery: Gallery | None = None  # keeps the latest picture of each screen
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
+    may_wake_screen: bool = True  # false in a console's refresh that nobody asked for
     call_builtin: RunBuiltin = _no_builtins  # for plugins
 
 

@@ -57,6 +57,9 @@ The target needs the same [tools and rights](../../guides/fleet.md#capture-metho
 screenshots. If a capture fails, so does the task, and the health is unknown. A display has
 30 seconds to answer, without `retries`, or else the task's `timeout`.
 
+Outside a kiosk's [`screen_hours`](../../guides/opening-hours.md), the task wakes the
+screen for five minutes, without sound.
+
 A frame above 0.4 MB travels as a JPEG of full size, if the target can make a smaller one.
 A passing check usually takes one frame, or four with `motion`.
 
@@ -268,6 +271,7 @@ async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Pictur
                 become=ctx.become,
                 allow_jpeg=True,
                 has_own_timeout=ctx.pipeline.has_own_timeout,
+                may_wake=ctx.run.may_wake_screen,
             )
         return await asyncio.to_thread(_measure, data, pictures, ctx)
     except PreflightError as exc:

@@ -138,6 +138,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     digests: Digests | None = None
     bases: BasisDigests | None = None
     gallery: Gallery | None = None
+    may_wake_screen: bool = True
     state: StateStore | None = None
     notes: NoteSettings | None = None
     are_edited: AreEdited | None = None

@@ -36,7 +36,13 @@ class Camera:
         self._saved: dict[str, tuple[bytes, Screenshot]] = {}  # with the digest of the data
 
     async def take(
-        self, project: Project, host: Host, last_seen: LastSeenRecorder, within_s: float
+        self,
+        project: Project,
+        host: Host,
+        last_seen: LastSeenRecorder,
+        within_s: float,
+        *,
+        may_wake: bool = False,
     ) -> Screenshot:
         """Log in, and store the picture or the failure."""
         try:
@@ -44,7 +50,7 @@ class Camera:
                 asyncio.timeout(within_s) as limit,
                 connect(host, last_seen, limit) as target,
             ):
-                data = await self._capture(project, host, target)
+                data = await self._capture(project, host, target, may_wake=may_wake)
             return await self._store(host.name, data)
         except PreflightError as exc:
             return await self._store_failure(host, exc.reason, exc.message)
@@ -64,13 +70,16 @@ class Camera:
         except TimeoutError:
             return
 
-    async def _capture(self, project: Project, host: Host, target: Target) -> bytes:
+    async def _capture(
+        self, project: Project, host: Host, target: Target, *, may_wake: bool = False
+    ) -> bytes:
         return await capture(
             target,
             display=str(merge_vars(project, host, {}, ()).get("screenshot_display") or ""),
             become=Become(password=host.sudo_password or host.password),
             retry_blocked=self._retry_blocked,
             has_own_timeout=self._has_own_timeout,
+            may_wake=may_wake,
         )
 
     async def _store(self, name: str, data: bytes) -> Screenshot:
@@ -110,7 +119,7 @@ async def take_screenshots(
 
     async def take(host: Host) -> Screenshot:
         async with slots:
-            return await camera.take(project, host, last_seen, within_s)
+            return await camera.take(project, host, last_seen, within_s, may_wake=True)
 
     try:
         with unwrap_exception_group():

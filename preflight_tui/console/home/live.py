@@ -219,6 +219,7 @@ class Live:
             with_picture=with_picture,
             is_visible=is_visible,
             is_asked=is_asked,
+            may_wake=is_asked,
         )
         await self._carry_out(order, "The machines were not refreshed")
         self._answering.discard(name)
@@ -226,10 +227,12 @@ class Live:
             home.redraw()
         return 0
 
-    async def capture(self, name: str, *, is_asked: bool) -> bool:
+    async def capture(self, name: str, *, is_asked: bool, may_wake: bool) -> bool:
         """Capture a screen into the gallery. Return whether that could be tried."""
         is_visible = name in self._wall_page
-        order = Order(target=name, kind="picture", is_visible=is_visible, is_asked=is_asked)
+        order = Order(
+            target=name, kind="picture", is_visible=is_visible, is_asked=is_asked, may_wake=may_wake
+        )
         return await self._carry_out(order, "The screens were not captured")
 
     async def _carry_out(self, order: Order, failure_title: str) -> bool:

@@ -78,6 +78,7 @@ class WallScreen(Dialog[None]):
         self._schedule = home.live.pictures
         self._schedule.hurry(targets)
         self._asked = set(targets)  # their next capture may ask for passwords
+        self._to_wake: set[str] = set()  # by the key for a capture, not by opening the wall
         home.live.ask_again()
         self._captured: set[str] = set()
         self._toggled_at = -math.inf
@@ -173,9 +174,11 @@ class WallScreen(Dialog[None]):
         """Capture a screen, and return how long its machine should rest."""
         home, live = self._home, self._home.live
         is_asked, began_at = name in self._asked, live.clock()
+        may_wake = name in self._to_wake
+        self._to_wake.discard(name)
         self._asked.discard(name)
         self._quick.discard(name)
-        if not await live.capture(name, is_asked=is_asked):
+        if not await live.capture(name, is_asked=is_asked, may_wake=may_wake):
             self._is_paused |= is_asked
             return _FAILED_REST_S
         if is_asked:  # the operator is waiting for it
@@ -290,6 +293,7 @@ class WallScreen(Dialog[None]):
         names = self._page() if self._enlarged else self._order
         self._schedule.hurry(names)
         self._asked.update(names)
+        self._to_wake.update(names)
         self._home.live.ask_again()
         self._captured.difference_update(names)  # their health is checked after the capture
         await self.tick()

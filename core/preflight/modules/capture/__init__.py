@@ -34,6 +34,7 @@ async def capture(
     retry_blocked: bool = False,
     allow_jpeg: bool = False,
     has_own_timeout: bool = False,
+    may_wake: bool = False,
 ) -> bytes:
     """Return the target's screen as PNG or gzipped XWD. Raises :class:`PreflightError`.
 
@@ -44,6 +45,7 @@ async def capture(
     target can make one and it is smaller. The choice depends only on the picture, so a frozen
     screen always decodes to the same pixels.
     The target gives its display ``ANSWER_WITHIN_S``, unless the user ``has_own_timeout``.
+    ``may_wake`` first switches on a kiosk's screen that is dark because of its ``screen_hours``.
     """
     if display.endswith(".png"):
         return await target.get_file(display, limit_bytes=MAX_BYTES)
@@ -60,7 +62,11 @@ async def capture(
             f"screenshots are not supported on {target.info.family}, only on Windows and Linux",
             Reason.UNSUPPORTED_ON_RUNTIME,
         )
-    env |= {"PREFLIGHT_DISPLAY": display, "PREFLIGHT_GNOME_JS": _read("gnome.js")}
+    env |= {
+        "PREFLIGHT_DISPLAY": display,
+        "PREFLIGHT_GNOME_JS": _read("gnome.js"),
+        "PREFLIGHT_WAKE": str(int(may_wake)),
+    }
     result = await _run(target, "capture.sh", env)
     if result.exit_code == _NO_ACCESS and target.account.uid != 0:
         try:

@@ -2,6 +2,7 @@
 # PREFLIGHT_GNOME_JS holds the text of gnome.js.
 # Unless PREFLIGHT_JPEG_ABOVE is 0, a frame of more bytes gives way to a smaller JPEG.
 # Unless PREFLIGHT_ANSWER_S is 0, exit with 5 if the display does not answer in so many seconds.
+# If PREFLIGHT_WAKE is 1, wake a kiosk's screen that is dark because of its screen_hours.
 # Exit with 3 if root may find a session that this account cannot read, and otherwise fail with 4.
 
 has() { command -v "$1" >/dev/null 2>&1; }
@@ -109,6 +110,14 @@ send_when_complete() {
   printf %s "$picture" | base64 -d
 }
 
+wake_kiosk() {
+  [ "$PREFLIGHT_WAKE" = 1 ] && [ -e /etc/preflight/kiosk/timetable ] && [ -e "$path/preflight-kiosk.pid" ] || return
+  trial /etc/preflight/kiosk/hours.sh wake
+}
+
+# Without a monitor, the kiosk's labwc draws on a virtual output, which nobody sees.
+has_only_fallback() { [ "$(in_time wlopm 2>/dev/null | cut -d ' ' -f 1)" = NOOP-fallback ]; }
+
 # The next two functions exit after a capture. Otherwise they set $cause, if the session still runs.
 capture_gnome() {
   has gjs || fail 4 "gjs is missing: install it to capture GNOME"
@@ -122,7 +131,12 @@ capture_gnome() {
 }
 
 capture_wlroots() {
+  wake_kiosk
   trial grim -t ppm - # other failures are explained below
+  if has_only_fallback; then
+    cause="the screen is switched off or unplugged"
+    return
+  fi
   if has cjpeg; then
     try_jpeg 'grim -' 'grim -t ppm - | cjpeg -baseline -optimize -quality 90'
   elif grim -t jpeg -h >/dev/null 2>&1; then # fails if grim was built without JPEG, as on Debian
@@ -138,7 +152,9 @@ capture_wlroots() {
   case $error in
     *'no wl_output'*) cause="the screen is switched off or unplugged" ;;
     *'failed to copy output'*)
-      if in_session wlopm 2>/dev/null | grep -q ' off$'; then cause="the screen is switched off"
+      if [ "$PREFLIGHT_WAKE" != 1 ] && [ -e "$path/preflight-darkened" ]; then
+        cause="the screen is dark outside its screen_hours"
+      elif in_session wlopm 2>/dev/null | grep -q ' off$'; then cause="the screen is switched off"
       else cause="the screen gives no picture, so it may be switched off: $error"
       fi
       ;;

@@ -363,6 +363,7 @@ class TaskRun:
             warning_gate=context.warning_gate,
             gallery=context.gallery,
             on_picture=context.on_picture,
+            may_wake_screen=context.may_wake_screen,
             call_builtin=partial(_run_builtin, context.modules),
         )
 

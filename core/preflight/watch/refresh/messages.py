@@ -16,6 +16,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     with_picture: bool = False  # for ``health``, which saves the picture's own login
     is_visible: bool = False
     is_asked: bool = False  # by the operator, and not by the clock
+    may_wake: bool = False  # a screen outside its screen_hours; opening the wall does not
 
 
 class Orders(msgspec.Struct, frozen=True, tag=True):

@@ -88,7 +88,7 @@ class Visits:
                 host = sources.host(order)
                 with asking_for_sudo(self._make_operator()) as asker:
                     if order.kind == "picture":
-                        await self._capture(host, sources)
+                        await self._capture(order, host, sources)
                     else:
                         camera = self._camera_for(sources) if order.with_picture else None
                         await _Visit(order, host, sources, asker, self._send).run(camera)
@@ -98,11 +98,11 @@ class Visits:
             error = f"internal error: {type(exc).__name__}: {exc}"
         self._send(Done(number, debug_log.mask(error), sources.question))
 
-    async def _capture(self, host: Host, sources: Sources) -> None:
+    async def _capture(self, order: Order, host: Host, sources: Sources) -> None:
         last_seen = LastSeenRecorder(sources.project.folder)
         try:
             await self._camera_for(sources).take(
-                sources.project, host, last_seen, _PICTURE_WITHIN_S
+                sources.project, host, last_seen, _PICTURE_WITHIN_S, may_wake=order.may_wake
             )
         finally:
             last_seen.save()
@@ -180,7 +180,9 @@ class _Visit:
                 break
             try:
                 if engine := sources.health_run(playbook, name):
-                    engine.borrow(self._host, target, self._asker)
+                    engine.borrow(
+                        self._host, target, self._asker, may_wake_screen=self._order.may_wake
+                    )
                     await run_unnoticed(engine, name, sources.applies)
             except (ConfigError, PreflightError) as exc:  # the other playbooks still count
                 failure = exc

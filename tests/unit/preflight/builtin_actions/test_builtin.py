@@ -60,6 +60,7 @@ LINUX_ACTIONS = (
     "linux-browser",
     "linux-desktop",
     "linux-git-sync",
+    "linux-hours",
     "linux-kiosk",
     "linux-network",
     "linux-screen",
