@@ -13,7 +13,13 @@ from tests.support.command import Outcome, environment
 from tests.support.preloaded import ROOT
 from tests.support.waiting import TIMEOUT_S
 
-COMMITS = {"0.7.0": "0c8820c", "0.8.0": "76811d0", "0.9.0": "0e942b5", "0.10.0": "0bde79c"}
+COMMITS = {
+    "0.7.0": "0c8820c",
+    "0.8.0": "76811d0",
+    "0.9.0": "0e942b5",
+    "0.10.0": "0bde79c",
+    "0.11.0": "1db43fb",
+}
 _MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"
 
 
