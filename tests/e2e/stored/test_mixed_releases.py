@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 import zipfile
 from functools import cache, partial
 from itertools import permutations
@@ -15,10 +16,12 @@ from pathlib import Path
 
 import pytest
 
+from preflight.watch.history import read_history
 from tests.support.command import environment, preflight
 from tests.support.folders import read_tree, write_tree
 from tests.support.releases import COMMITS, Release
 from tests.support.site import Site, sh
+from tests.support.waiting import wait_until
 
 TODAY = "today"
 VERSIONS = (*COMMITS, TODAY)
@@ -238,15 +241,15 @@ def with_page(laptop, dest, **keys):
     return laptop
 
 
-@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", TODAY])
 def test_review_with_finder_files_applies_as_shown(computer, player, version):
     laptop = with_page(computer(version), player)
     laptop.run("check", "site.yml", "--save", "review.json")
-    if version == TODAY:
+    if version != "0.10.0":
         laptop.write("page/.DS_Store", "looked at")
     outcome = preflight(laptop.folder, "apply", "--reviewed", "review.json")
     assert outcome.code == 0, outcome
-    assert read_tree(player) == {"page": b"bad"} | ({} if version == TODAY else FINDER_FILES)
+    assert read_tree(player) == {"page": b"bad"} | (FINDER_FILES if version == "0.10.0" else {})
 
 
 @pytest.mark.parametrize(("stages", "applies"), list(permutations(["0.10.0", TODAY])))
@@ -338,7 +341,7 @@ def test_only_a_declared_config_file_is_bundled(computer, player):
     assert read_tree(player) == {"here": b"bad"}
 
 
-@pytest.mark.parametrize("version", ["0.10.0", TODAY])
+@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", TODAY])
 def test_change_with_a_config_file_is_held(computer, player, version):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
     laptop = computer(version)
@@ -493,3 +496,27 @@ def test_each_operator_may_have_a_file_of_their_own(computer, player, tmp_path, 
     (tmp_path / "own").write_text("another")
     laptop.run("apply", "--reviewed", "review.json")
     assert read_tree(player) == {"here": b"another"}
+
+
+def test_review_of_version_9_covers_a_config_file(computer, player):
+    laptop = with_config_file(computer("0.11.0"), player)
+    laptop.run("check", "site.yml", "--save", "review.json")
+    laptop.write("ca.pem", "unreviewed")
+    outcome = preflight(laptop.folder, "apply", "--reviewed", "review.json")
+    assert (outcome.code, read_tree(player)) == (3, {}), outcome
+    laptop.write("ca.pem", "bad")
+    outcome = preflight(laptop.folder, "apply", "--reviewed", "review.json")
+    assert (outcome.code, read_tree(player)) == (0, {"here": b"bad"}), outcome
+
+
+def test_outage_that_0_11_saw_ends_after_the_upgrade(computer):
+    laptop = computer("0.11.0")
+    health = [{"name": "Player", **sh("test -e mended")}]
+    laptop.playbook({"debug": {"msg": "hello"}}, health=health, targets=["all"])
+    laptop.run("watch", code=1)
+    wait_until(lambda: int(time.time()) > read_history(laptop.folder).last_pass_at)
+    laptop.write("mended", "")
+    assert preflight(laptop.folder, "watch").code == 0
+    report = preflight(laptop.folder, "status", "--downtime", "2d", "--output", "json")
+    (outage,) = json.loads(report.out)[0]["outages"]
+    assert (outage["cause"], outage["has_recovered"]) == ('check "Player" failed', True)
