@@ -96,7 +96,8 @@ echo Exec=gnome-session >/usr/share/wayland-sessions/gnome.desktop
 
 _PRETEND_TO_BE_BOOTED = """\
 mkdir -p /run/systemd/system
-for package in kbd pipewire-pulse fonts-noto-color-emoji squeekboard; do
+fonts='fonts-noto-color-emoji fonts-liberation fonts-noto-core fonts-wqy-microhei'
+for package in kbd squeekboard va-driver-all $fonts; do
   dpkg -s $package || printf '%s\\n' "Package: $package" 'Status: install ok installed' \\
     'Version: 1' 'Architecture: all' 'Maintainer: lab' 'Description: none' '' >>/var/lib/dpkg/status
 done
@@ -228,7 +229,7 @@ class Debian13:
             self.run("install -D -m 644 /dev/null /etc/gdm3/daemon.conf")
 
     def stand_in_for_systemd(self) -> None:
-        """Let ``linux-kiosk`` start its session, without the packages for consoles and sound."""
+        """Let ``linux-kiosk`` start its session, without the packages for consoles and fonts."""
         script = Path(__file__).with_name("kiosk_systemctl.sh")
         (self.root / "usr/bin/systemctl").write_text(script.read_text())
         self.run(_PRETEND_TO_BE_BOOTED)

@@ -15,6 +15,9 @@ from preflight.templating.derived import TakenApart
 from preflight.templating.filters import ON_DERIVED
 from preflight.templating.values import Missing, as_text
 
+_KIOSK_SITE = "http://127.0.0.1:28417/"  # as in linux-kiosk/server.conf
+_NO_EXTENSION = re.compile(r"--incognito$|--disable-extensions($|-except)")
+
 
 @pass_context
 def _address(context: Context, value: object) -> dict[str, object]:
@@ -25,6 +28,25 @@ def _address(context: Context, value: object) -> dict[str, object]:
     private = [address.url, address.without_login, address.host, address.login]
     context[ON_DERIVED](TakenApart(text, (address.login, address.without_login)), private)
     return address._asdict()
+
+
+@pass_context
+def _kiosk_pages(
+    context: Context, url: object, next_urls: list[object], args: list[object]
+) -> dict[str, object]:
+    """Return the ``url`` and ``next_urls`` for a kiosk's browser. No ``url`` means its own site.
+
+    Every account can read these two. So addresses that have a login lose it there, and are listed
+    in ``logins`` for the browser's extension, unless ``args`` turn that off.
+    """
+    pages = [as_text(url) or _KIOSK_SITE, *next_urls]
+    logins: list[object] = []
+    if not any(_NO_EXTENSION.match(str(arg)) for arg in args):
+        for index, page in enumerate(pages):
+            if (address := _address(context, page))["login"]:
+                logins.append(address["url"])
+                pages[index] = address["without_login"]
+    return {"url": pages[0], "next_urls": pages[1:], "logins": logins}
 
 
 def _hours(value: object) -> dict[str, object]:
@@ -41,4 +63,8 @@ def _hours(value: object) -> dict[str, object]:
     return {"timetable": timetable(periods), "problem": ""}
 
 
-ACTION_FILTERS: Mapping[str, object] = {"_address": _address, "_hours": _hours}
+ACTION_FILTERS: Mapping[str, object] = {
+    "_address": _address,
+    "_hours": _hours,
+    "_kiosk_pages": _kiosk_pages,
+}

@@ -31,6 +31,7 @@ from preflight.templating.scope import has_template
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_ITEMS = 1000  # compared per loop
+_KIOSK = "preflight/linux-kiosk"
 
 
 class Conflicts(NamedTuple):
@@ -60,7 +61,7 @@ def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Con
         groups.setdefault(id(plan.tasks), []).append(plan)
     reported: set[str] = set()
     for group in groups.values():
-        for task, is_error, message in _conflicts(group, plugins):
+        for task, is_error, message in (*_rivals_of_kiosk(group), *_conflicts(group, plugins)):
             if task.key not in reported:
                 reported.add(task.key)
                 if is_error:
@@ -90,6 +91,30 @@ def _conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Iterato
             _remember(aspects, claim, task, block)
         if found:
             yield max(found, key=lambda conflict: conflict.is_error)
+
+
+def _rivals_of_kiosk(plans: Sequence[TargetPlan]) -> Iterator[_Conflict]:
+    """Yield the user's apps that have the name of the app with which a kiosk shows its folder.
+
+    The kiosk itself can only refuse an app that is already on the machine.
+    """
+    tasks = [task for _, task in _tasks_in_blocks(plans[0]) if _writes_app_settings(task)]
+    ours = [task for task in tasks if any(each.ref == _KIOSK for each in task.actions)]
+    if not 0 < len(ours) < len(tasks):
+        return
+    renderer = OfflineRenderer.shared_by(plans)
+
+    def files(task: TaskSpec) -> set[tuple[object, ...]]:
+        return {claim.subject for claim in _claims(task, BUILTINS["file"], renderer)}
+
+    for task in tasks:
+        if task not in ours and any(files(task) & files(each) for each in ours):
+            problem = "linux-kiosk shows its folder with an app of the same name"
+            yield _Conflict(task, True, f"{problem}: rename your app, or delete its task")
+
+
+def _writes_app_settings(task: TaskSpec) -> bool:
+    return task.params.get("dest") == "/etc/preflight/apps/{{ name }}/next/settings"
 
 
 def _tasks_in_blocks(plan: TargetPlan) -> Iterator[tuple[int, TaskSpec]]:

@@ -164,6 +164,7 @@ class Warn(StrEnum):
     BROWSER_PAGE_MISSING = auto()
     DESKTOP_MISSING = auto()
     DESKTOP_WILL_CLOSE = auto()
+    KIOSK_EXTRAS_MISSING = auto()
     POINTER_STAYS_VISIBLE = auto()
 
     # Plugins

@@ -1,7 +1,11 @@
 """The inputs of linux-kiosk, and the warning of the other actions that leads to it."""
 
+import json
+from zipfile import ZipFile
+
 import pytest
 
+from tests.support.command import preflight
 from tests.support.kiosk import Kiosk, needs_namespaces
 
 pytestmark = needs_namespaces
@@ -17,12 +21,65 @@ PAGE = {"url": "http://127.0.0.1/"}
         ({**PAGE, "allowed_urls": "example.org"}, "are lists"),
         ({"allowed_urls": ["example.org"]}, "need url"),
         ({**PAGE, "forget_visitors": True, "idle_minutes": 0}, "needs idle_minutes"),
+        ({**PAGE, "media_folder": "srv"}, "set only one of"),
+        ({"media_folder": "."}, "a folder of their own"),
+        ({"media_folder": "srv", "refresh_seconds": 9}, "need url or site_folder"),
+        ({"args": ["--mute"]}, "args need url"),
     ],
 )
 def test_bad_input_is_refused(tmp_path, inputs, message):
     kiosk = Kiosk(tmp_path)
     kiosk.write("linux-kiosk", inputs)
     assert message in kiosk.preflight("check", 1)
+
+
+def write_project(folder, inputs, *tasks):
+    host = {"name": "pc", "address": "127.0.0.1", "platform": {"os": "linux", "arch": "amd64"}}
+    kiosk = {"uses": "preflight/linux-kiosk", "with": inputs}
+    (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": [host]}}))
+    (folder / "play.yml").write_text(json.dumps({"become": True, "tasks": [kiosk, *tasks]}))
+    (folder / "site/dist").mkdir(parents=True)
+    (folder / "site/dist/index.html").write_text("Hello")
+    (folder / "site/dist/a.png").write_text("a")
+
+
+@pytest.mark.parametrize(
+    ("inputs", "missing"),
+    [
+        ({"site_folder": "site"}, "site/index.html"),
+        ({"site_folder": "typo"}, "typo"),
+        ({"media_folder": "typo"}, "typo"),
+    ],
+)
+def test_missing_content_is_found_without_a_machine(tmp_path, inputs, missing):
+    write_project(tmp_path, inputs)
+    outcome = preflight(tmp_path, "validate", "play.yml")
+    assert f"{missing} [missing_source]" in outcome.err
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "is_refused"),
+    [
+        ("media_folder", "player", True),
+        ("media_folder", "clock", False),
+        ("site_folder", "player", False),
+    ],
+)
+def test_own_app_cannot_share_the_name_of_the_kiosks(tmp_path, kind, name, is_refused):
+    app = {"name": name, "username": "kiosk", "command": "mpv"}
+    write_project(tmp_path, {kind: "site/dist"}, {"uses": "preflight/linux-app", "with": app})
+    outcome = preflight(tmp_path, "validate", "play.yml")
+    assert outcome.code == (2 if is_refused else 0)
+    assert ("rename your app" in outcome.err) == is_refused
+
+
+@pytest.mark.parametrize("kind", ["site_folder", "media_folder", "url"])
+def test_bundle_has_the_folder(tmp_path, kind):
+    write_project(tmp_path, {kind: "site/dist"})
+    outcome = preflight(tmp_path, "stage", "play.yml")
+    assert (outcome.code, "warning" in outcome.err) == (0, False), outcome.err
+    with ZipFile(tmp_path / outcome.out.strip()) as bundle:
+        assert any(name.endswith("dist/a.png") for name in bundle.namelist()) == (kind != "url")
 
 
 @pytest.mark.parametrize("starter", [None, "profile", "display manager"])

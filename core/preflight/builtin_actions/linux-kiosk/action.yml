@@ -1,21 +1,29 @@
 name: preflight/linux-kiosk
-description: Shows a page or an app with no desktop behind it, so that visitors cannot leave.
+description: Shows a page, a folder or an app with no desktop behind it, so that visitors cannot leave.
 
 inputs:
-  url: {type: string, default: "", description: "the page; leave it out for linux-app"}
-  username: {type: string, default: kiosk, description: the account}
-  allowed_urls: {default: [], description: "the sites that visitors may open; defaults to all"}
-  forget_visitors: {type: bool, default: false, description: clear cookies and storage at the idle return}
+  url: {type: string, default: "", description: "the address of the page to show; for your own app, set no url and no folder"}
+  site_folder: {type: string, default: "", description: "a folder on your computer with an index.html, to show as a website"}
+  media_folder: {type: string, default: "", description: "a folder on your computer with films and pictures, to play in a loop"}
+  screen_hours: {default: [], description: "when picture and sound are on, such as ['tue-sun 09:30-18:00']; defaults to always"}
+  username: {type: string, default: kiosk, description: "the account that runs the kiosk; it is created if it is missing"}
+  allowed_urls: {default: [], description: "the sites that visitors may open besides the start page's; defaults to all"}
+  forget_visitors:
+    type: bool
+    default: false
+    description: clear a visitor's logins, storage, cache and clipboard when the start page returns
   keyboard: {type: bool, default: false, description: show a keyboard when a text field is tapped}
-  idle_minutes: {type: int, default: 3, description: as for linux-browser}
-  refresh_seconds: {type: int, default: 0, description: as for linux-browser}
-  next_urls: {default: [], description: as for linux-browser}
-  args: {default: [], description: as for linux-browser}
-  rotate: {type: int, default: 0, choices: [0, 90, 180, 270], description: "as for linux-screen; touch turns too"}
-  hide_pointer: {type: bool, default: false, description: as for linux-screen}
-  state: {type: string, default: present, choices: [present, absent], description: present or absent}
+  idle_minutes: {type: int, default: 3, description: "the minutes from a visitor's last touch until the start page returns; 0 is off"}
+  refresh_seconds: {type: int, default: 0, description: "the seconds after which an untouched screen loads its page afresh; 0 is off"}
+  next_urls: {default: [], description: "a list of further pages; each refresh takes the next one"}
+  args: {default: [], description: "a list of further flags for Chromium, or with media_folder for mpv"}
+  rotate: {type: int, default: 0, choices: [0, 90, 180, 270], description: "turn picture and touch clockwise by 0, 90, 180 or 270 degrees"}
+  hide_pointer: {type: bool, default: false, description: make the mouse pointer invisible}
+  state: {type: string, default: present, choices: [present, absent], description: "present, or absent to give the screen back"}
 
 tasks:
+  # --- Whatever can be refused comes first, while the screen still shows what it did.
+
   - name: Check the inputs
     when: &present state == 'present'
     assert: {that: item.valid, fail_msg: "{{ item.name }}"}
@@ -24,12 +32,24 @@ tasks:
         valid: '{{ username is match("[A-Za-z_][A-Za-z0-9._-]*\\Z") }}'
       - name: allowed_urls, next_urls and args are lists, such as [example.org]
         valid: "{{ [allowed_urls, next_urls, args] | select('sequence') | reject('string') | reject('mapping') | length == 3 }}"
-      - name: allowed_urls, forget_visitors, refresh_seconds, next_urls and args need url
-        valid: "{{ url != '' or not (allowed_urls or forget_visitors or refresh_seconds or next_urls or args) }}"
+      - name: a kiosk shows one thing, so set only one of url, site_folder and media_folder
+        valid: "{{ [url, site_folder, media_folder] | select | length <= 1 }}"
+      - name: site_folder and media_folder take a folder of their own, such as dist or films, and not the whole project
+        valid: "{{ (site_folder ~ media_folder) is not match('[./]+$') }}"
+      - name: allowed_urls, forget_visitors, refresh_seconds and next_urls need url or site_folder
+        valid: "{{ url ~ site_folder != '' or not (allowed_urls or forget_visitors or refresh_seconds or next_urls) }}"
+      - name: args need url, site_folder or media_folder
+        valid: "{{ url ~ site_folder ~ media_folder != '' or not args }}"
       - name: url is a web address or a full path, such as https://example.org or /srv/kiosk/index.html
         valid: "{{ url is match('(?i)https?://|file:/') or url is not match('[A-Za-z]+:/') }}"
       - name: forget_visitors needs idle_minutes
         valid: "{{ idle_minutes != 0 or not forget_visitors }}"
+
+  - name: Check the hours
+    when: *present
+    assert:
+      that: (screen_hours | _hours).problem == ''
+      fail_msg: "screen_hours: {{ (screen_hours | _hours).problem }}"
 
   # This is no file, because a check must be able to run it on a bare machine.
   - name: Look at the machine
@@ -38,10 +58,14 @@ tasks:
     register: machine
     shell: &look
       cmd: sh
-      env: {ACCOUNT: "{{ username }}", HAS_PAGE: "{{ url != '' }}"}
+      env:
+        ACCOUNT: "{{ username }}"
+        HAS_PAGE: "{{ url ~ site_folder != '' }}"
+        FORGETS: "{{ forget_visitors }}"
+        APP: &app "{{ 'player' if media_folder else 'kiosk-site' if site_folder else '' }}"
       args:
         - -c
-        # Prints the account's group and any sound server, or "refused" and the reason.
+        # Prints "refused" and the reason, or else the account's group and a line for each finding.
         - |
           export LC_ALL=C
           refuse() { printf 'refused\n%s\n' "$*"; exit 0; }
@@ -78,13 +102,41 @@ tasks:
           fi
 
           id -g "$ACCOUNT" 2>/dev/null || echo "$ACCOUNT"
-          ! command -v pulseaudio >/dev/null || echo pulseaudio
+
+          extras='fonts-liberation fonts-noto-core fonts-wqy-microhei'
+          if command -v pulseaudio >/dev/null; then echo pulseaudio; else extras="$extras pipewire-alsa"; fi
+          [ "$FORGETS" = false ] || extras="$extras wl-clipboard"
+          if [ "$APP" = player ] && grep -qsxE '0x(8086|1002)' /sys/class/drm/renderD*/device/vendor; then
+            extras="$extras va-driver-all" # for the GPUs of Intel and AMD
+          fi
+          for package in $extras; do
+            dpkg-query -Wf '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed || echo "lacks $package"
+          done
+
+          case $APP in
+            player) command -v mpv >/dev/null || echo program-missing ;;
+            kiosk-site) [ -x /usr/sbin/apache2 ] && [ -e /etc/mime.types ] || echo program-missing ;;
+          esac
+          for app in player kiosk-site; do
+            settings=/etc/preflight/apps/$app/next/settings
+            if grep -qs '^set -- .*/etc/preflight/kiosk/' $settings; then [ $app = "$APP" ] || echo former-app
+            elif [ -e $settings ] && [ $app = "$APP" ]; then echo name-taken
+            fi
+          done
 
   - name: Check that it can be a kiosk
     when: *present
     assert:
       that: machine.stdout_lines[0] != 'refused'
       fail_msg: "{{ machine.stdout_lines[-1] }}"
+
+  - name: Check that the app's name is free
+    when: &has_folder state == 'present' and site_folder ~ media_folder != ''
+    assert:
+      that: "'name-taken' not in machine.stdout_lines"
+      fail_msg: >-
+        the kiosk would replace your own app {{ 'player' if media_folder else 'kiosk-site' }}:
+        first remove that, with 'state: absent' in its linux-app task
 
   - name: Install the session
     when: *present
@@ -94,11 +146,32 @@ tasks:
         {{ ['labwc', 'xwayland', 'libpam-systemd', 'dbus-user-session', 'kbd', 'procps', 'grim', 'libjpeg-turbo-progs',
         'wlopm', 'wlr-randr', 'fonts-dejavu-core', 'fonts-noto-color-emoji']
         + ([] if 'pulseaudio' in machine.stdout_lines | default([]) else ['pipewire-pulse', 'wireplumber'])
-        + (['squeekboard', 'librsvg2-common'] if keyboard else []) }}
+        + (['squeekboard', 'librsvg2-common'] if keyboard else [])
+        + (['mpv'] if media_folder else ['apache2-bin', 'media-types'] if site_folder else []) }}
 
+  # A kiosk works without these, and may have no network.
+  - name: Install fonts and drivers
+    when: [*present, "machine.stdout_lines | default([]) | select('match', 'lacks ') | length > 0"]
+    tags: [packages]
+    ignore_errors: true
+    register: extras
+    system_package:
+      packages: &extras "{{ machine.stdout_lines | select('match', 'lacks ') | map('replace', 'lacks ', '') | list }}"
+
+  - name: Warn of missing fonts and drivers
+    when: [*present, extras.failed]
+    tags: [packages]
+    read_only: true
+    shell:
+      args: *extras
+      script: >-
+        echo "preflight-warning: kiosk_extras_missing: the kiosk runs without $*:
+        apply again when the machine can reach its package sources" >&2
+
+  # A Raspberry Pi decodes films in hardware only for the group video.
   - name: Account
     when: *present
-    user: {name: "{{ username }}"}
+    user: {name: "{{ username }}", groups: "{{ ['video'] if media_folder else [] }}"}
 
   - name: Look again
     when: *present
@@ -112,9 +185,36 @@ tasks:
       that: prepared.stdout_lines[0] != 'refused'
       fail_msg: "{{ prepared.stdout_lines[-1] }}"
 
+  - name: Check that the folder can be shown
+    when: *has_folder
+    assert:
+      that: "'program-missing' not in prepared.stdout_lines"
+      fail_msg: >-
+        {{ 'media_folder needs the package mpv' if media_folder else 'site_folder needs the packages apache2-bin and media-types' }}:
+        install what is missing, or apply without --skip-tags packages
+
+  # --- A folder is uploaded while the old content shows. Its app is closed only for the swap.
+
+  # Nothing reads this copy. The task is here because it fails without its source, also in a bundle.
+  - name: Check that site_folder has an index.html
+    when: &has_site state == 'present' and site_folder != ''
+    file: {src: "{{ site_folder }}/index.html", dest: /var/lib/preflight-kiosk/first-index.html, create_only: true, show_diff: false}
+
+  - name: Copy site_folder
+    when: *has_site
+    ignore_warnings: [app_unknown] # it is set up below
+    sync: {src: "{{ site_folder }}", dest: /var/lib/preflight-kiosk/site, app: browser, build: true}
+
+  - name: Copy media_folder
+    when: state == 'present' and media_folder != ''
+    ignore_warnings: [app_unknown]
+    sync: {src: "{{ media_folder }}", dest: /var/lib/preflight-kiosk/media, app: player, delete: true, backup: true}
+
+  # --- The session, and what runs in it.
+
   - name: Write the scripts
     when: *present
-    for_each: [control.sh, labwc.sh]
+    for_each: [control.sh, labwc.sh, system.sh]
     file: {dest: "/etc/preflight/kiosk/{{ item }}", src: "{{ item }}", mode: "0755", owner: root}
 
   - name: Write the settings
@@ -122,26 +222,62 @@ tasks:
     for_each: [settings, rc.xml]
     file: {dest: "/etc/preflight/kiosk/{{ item }}", content_template: "{{ item }}.j2", mode: "0644", owner: root}
 
+  - name: Write the logins
+    when: *present
+    file:
+      dest: /etc/preflight/kiosk/logins.json
+      content: |
+        {{ (url | _kiosk_pages(next_urls, args)).logins | to_json }}
+      mode: "0400"
+      owner: "{{ username }}"
+
   - name: Write the service
     when: *present
     file: {dest: /etc/systemd/system/preflight-kiosk.service, content_template: service.j2}
 
+  - name: Hours
+    uses: preflight/linux-hours
+    with: {screen_hours: "{{ screen_hours }}", state: "{{ state }}"}
+
+  - name: Write how the folder is shown
+    when: *has_folder
+    for_each: "{{ ['player.sh', 'player.lua'] if media_folder else ['server.conf'] }}"
+    file:
+      dest: /etc/preflight/kiosk/{{ item }}
+      src: "{{ item }}"
+      mode: "{{ '0755' if item == 'player.sh' else '0644' }}"
+      owner: root
+
+  # player.lua explains the player's probe.
+  - name: Player or server
+    when: *has_folder
+    uses: preflight/linux-app
+    with:
+      name: *app
+      username: "{{ username }}"
+      folder: /var/lib/preflight-kiosk/{{ 'media' if media_folder else 'site' }}
+      command: "{{ '/etc/preflight/kiosk/player.sh' if media_folder else '/usr/sbin/apache2' }}"
+      args: "{{ args if media_folder else ['-DFOREGROUND', '-f', '/etc/preflight/kiosk/server.conf'] }}"
+      probe: "{{ ['sh', '-c', 'rm $XDG_RUNTIME_DIR/preflight-playing'] if media_folder else 'http://127.0.0.1:28417/' }}"
+      desktop: labwc
+
   - name: Browser
-    when: &has_page state == 'present' and url != ''
+    when: &has_page state == 'present' and url ~ site_folder != ''
     uses: preflight/linux-browser
     with:
       username: "{{ username }}"
-      url: "{{ url }}"
+      url: "{{ (url | _kiosk_pages(next_urls, args)).url }}"
       desktop: labwc
       idle_minutes: "{{ idle_minutes }}"
       refresh_seconds: "{{ refresh_seconds }}"
-      next_urls: "{{ next_urls }}"
+      next_urls: "{{ (url | _kiosk_pages(next_urls, args)).next_urls }}"
       # Unlike the start page, --app needs a complete address. rc.xml.j2 says why it is there.
       # Despite the policy, a PDF's button would open the print preview, which leads to the printers' settings.
       args: >-
         {{ ['--force-app-mode', '--disable-pinch', '--deny-permission-prompts', '--disable-features=Translate,PdfSaveToDrive',
-        '--disable-print-preview', '--ozone-platform=wayland'] + args + (['--app=' ~
-        ('file://' if url is match('/') else '' if url is match('(?i)[a-z+-]+:(?![0-9])') else 'http://') ~ url] if keyboard else []) }}
+        '--disable-print-preview', '--ozone-platform=wayland'] + args
+        + (['--preflight-logins'] if (url | _kiosk_pages(next_urls, args)).logins else [])
+        + (['--app=' ~ ((url | _kiosk_pages(next_urls, args)).url | _address).url] if keyboard else []) }}
 
   # Chromium skips a policy that it cannot read, so other accounts do not get this one.
   - name: Lock the browser
@@ -154,11 +290,32 @@ tasks:
       mode: "0640"
 
   - name: Remove the page
-    when: state == 'present' and url == ''
+    when: state == 'present' and url ~ site_folder == ''
     shell:
       cmd: &control /etc/preflight/kiosk/control.sh
       args: [remove-page]
       unless: [sh, -c, '[ ! -e "$0" ] || { echo "the browser would close"; exit 1; }', *policy]
+
+  # An app is ours if its command names one of our files. The uploaded folders stay.
+  - name: Remove the former player or server
+    when: state == 'absent' or 'former-app' in machine.stdout_lines
+    shell:
+      cmd: sh
+      env: {APP: *app, STATE: "{{ state }}"}
+      unless:
+        - sh
+        - -c
+        - &remove_former |
+          for app in player kiosk-site; do
+            [ $app != "$APP" ] || [ "$STATE" = absent ] || continue
+            grep -qs '^set -- .*/etc/preflight/kiosk/' /etc/preflight/apps/$app/next/settings || continue
+            [ "$0" = apply ] || { echo "the app $app would be removed"; exit 1; }
+            rm -f /etc/xdg/autostart/preflight-app-$app.desktop
+            [ $app = player ] || rm -f /etc/preflight/apps/browser/build # status would still name the site
+            /usr/local/bin/preflight-app remove $app || exit
+          done
+        - check
+      args: [-c, *remove_former, apply]
 
   - name: Screen
     when: *present
@@ -167,7 +324,16 @@ tasks:
 
   - name: Start the session afresh
     when: *present
-    on_change: [Write the scripts, Write the settings, Write the service, Browser, Lock the browser, Screen]
+    on_change:
+      - Write the scripts
+      - Write the settings
+      - Write the logins
+      - Write the service
+      - Hours
+      - Write how the folder is shown
+      - Browser
+      - Lock the browser
+      - Screen
     shell: {cmd: *control, args: [start]}
 
   - name: Keep it started

@@ -1,0 +1,28 @@
+#!/bin/bash
+# Written by preflight/linux-kiosk. The command of the app "player", which loops the files below the
+# working directory. Its arguments go to mpv, where they override ours.
+
+# player.lua creates this file again and again, and the app's probe deletes it.
+export PREFLIGHT_PLAYING=$XDG_RUNTIME_DIR/preflight-playing
+rm -f "$PREFLIGHT_PLAYING"
+
+# Given a folder, mpv would silently leave out extensions that it does not list, such as a camera's .MTS.
+# The hidden files include those of an upload that is under way.
+mapfile -d '' files < <(find . -name '.?*' -prune -o -xtype f -print0 | LC_ALL=C sort -zfV)
+if [ ${#files[@]} = 0 ]; then
+  echo "there is nothing to play: put films or pictures into media_folder, and apply" >&2
+  exit 1
+fi
+
+options=(
+  --no-config --script=/etc/preflight/kiosk/player.lua --quiet --msg-color=no
+  '--msg-level=all=error,ffmpeg=fatal,vaapi=fatal,player=info' # those two complain of each decoder that is absent
+  --loop-playlist=inf --image-display-duration=10
+  --access-references=no --ytdl=no # a playlist or an archive in the folder is not opened
+  --hwdec=auto-safe --profile=fast --audio-fallback-to-null=yes
+  --gpu-sw=yes # without a GPU, the output wlshm of mpv 0.40 can crash when its window opens
+  # One window stays open, with nothing in it but the picture.
+  --fullscreen --force-window=yes --background=color --osc=no --osd-level=0 --cursor-autohide=always
+  --input-default-bindings=no --input-vo-keyboard=no --input-cursor=no --input-terminal=no --window-dragging=no
+)
+exec mpv "${options[@]}" "$@" -- "${files[@]}"
