@@ -16,12 +16,14 @@ session_id() {
   if has_display; then stat -c '%i %y' "$socket" | tr -cd 0-9; else echo "$PPID"; fi
 }
 
-session_lasts() { [ "$(session_id)" = "$PREFLIGHT_SESSION" ]; }
+# The id holds a local time, so a new time zone changes it. A launcher that began before 0.12.0 has no other.
+utc_session_id() (export TZ=UTC0 && session_id)
+session_lasts() { [ "$(utc_session_id)" = "${PREFLIGHT_UTC_SESSION-}" ] || [ "$(session_id)" = "$PREFLIGHT_SESSION" ]; }
 
 # Exit if the named script already runs in this session. The lock is on descriptor 9.
 claim_session() {
-  PREFLIGHT_SESSION=$(session_id)
-  export PREFLIGHT_SESSION
+  PREFLIGHT_SESSION=$(session_id) PREFLIGHT_UTC_SESSION=$(utc_session_id)
+  export PREFLIGHT_SESSION PREFLIGHT_UTC_SESSION
   [ -w "$XDG_RUNTIME_DIR" ] || return 0
   exec 9>"$XDG_RUNTIME_DIR/preflight-$1-$PREFLIGHT_SESSION.lock"
   flock -n 9 || [ $? != 1 ] || exit 0
