@@ -267,6 +267,7 @@ async def automatic_orders(ui, *names):
 
     async def carry_out(order):
         assert not order.is_asked
+        assert not order.may_wake
         kinds[order.target] = order.kind
         return Done(0)
 

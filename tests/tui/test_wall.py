@@ -89,6 +89,22 @@ async def test_refreshes_while_visible_but_repeats_no_block_or_rejected_login(pr
         assert await ui.after(900) == ["cinema"]
 
 
+async def test_only_the_key_wakes_dark_screens(project):
+    woken = []
+
+    async def capture(name, *, may_wake, **_):
+        if name == "lobby":
+            woken.append(may_wake)
+        return True
+
+    async with wall(capture) as ui:
+        await ui.after(0)
+        await ui.press("r")
+        await ui.after(0)
+        await ui.after(900)
+    assert woken == [False, True, False]
+
+
 async def test_problems_come_first_and_closing_cancels_the_capture(project):
     cancelled = []
 

@@ -121,6 +121,7 @@ async def test_only_the_visible_machines_are_checked_and_at_the_pace_of_home():
     async def carry_out(order):
         nonlocal now
         assert not order.is_asked
+        assert not order.may_wake
         checked.append(order.target)
         now += takes_s
         return Done(0)

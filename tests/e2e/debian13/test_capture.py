@@ -247,3 +247,15 @@ def test_the_timer_fails_without_its_tool_or_a_session(labwc):
         switched = switch_screen(labwc, state)
         assert switched.returncode == 1
         assert f"cannot switch the screen {state}" in switched.stderr
+
+
+def test_fallback_output_is_no_monitor(tmp_path):
+    with Debian13(tmp_path) as machine:
+        write_inventory(tmp_path, lab=machine)
+        setting = "LABWC_FALLBACK_OUTPUT=NOOP-fallback"
+        machine.run(f"echo {setting} | install -D /dev/stdin /etc/xdg/labwc/environment")
+        machine.sign_in()
+        assert picture(machine).size == SCREEN_SIZE
+        machine.run("wlr-randr --output HEADLESS-1 --off", "visitor")
+        machine.wait_for("grim -o NOOP-fallback /dev/null", "visitor")
+        assert "unplugged" in screenshot(machine)["error"]

@@ -1,0 +1,136 @@
+"""``screen_hours`` with the real labwc and PipeWire. ``vm/test_kiosk_hours.py`` adds the boot."""
+
+import asyncio
+import json
+import time
+from contextlib import chdir
+
+import pytest
+
+from preflight.plugins.discovery import PluginSearch
+from preflight.records.gallery import Gallery
+from preflight.run.sudo.messages import Nobody
+from preflight.watch.refresh.messages import Done, Order, Orders
+from preflight.watch.refresh.visits import Visits
+from tests.e2e.debian13.test_kiosk import apply, machine
+from tests.support.debian13 import TIMEOUT_S
+from tests.support.readme import run
+from tests.support.waiting import wait_until
+
+__all__ = ["machine"]
+
+pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
+
+# The lab has no clock of its own, so its time zone makes the night.
+HOURS = [f"{(time.gmtime().tm_hour - 2) % 24}:00-{(time.gmtime().tm_hour + 8) % 24}:00"]
+DAY, NIGHT = (f"ln -sf /usr/share/zoneinfo/Etc/{zone} /etc/localtime" for zone in ("UTC", "GMT-12"))
+IS_DARK, IS_LIT = "wlopm | grep ' off$'", "wlopm | grep ' on$'"
+WOKEN = "$XDG_RUNTIME_DIR/preflight-woken"
+START_SOUND = """
+dbus-daemon --session --fork --address="$DBUS_SESSION_BUS_ADDRESS"
+pipewire &
+until pw-cli info 0; do sleep 0.1; done
+wireplumber
+"""
+
+
+def sinks(machine):
+    return {
+        each["info"]["props"]["node.name"]: each["id"]
+        for each in json.JSONDecoder().raw_decode(machine.run("pw-dump", "kiosk"))[0]
+        if each["type"].endswith(":Node")
+    }
+
+
+def plug_in(machine, name, *, mute):
+    kind = "factory.name=support.null-audio-sink media.class=Audio/Sink audio.position=[FL FR]"
+    settings = f"{kind} object.linger=true node.name={name}"
+    machine.wait_for(f"pw-cli create-node adapter '{{ {settings} }}'", "kiosk")
+    # Until a virtual sink has played, PipeWire 1.4 reports its first volume.
+    machine.wait_for(f"head -c 40000 /dev/zero | pw-play --raw --target {name} -", "kiosk")
+    number = sinks(machine)[name]
+    machine.wait_for(f"wpctl set-volume {number} 0.4; wpctl set-mute {number} {mute:d}", "kiosk")
+
+
+def volume(machine, name):
+    return machine.run(f"wpctl get-volume {sinks(machine)[name]}", "kiosk").removeprefix("Volume: ")
+
+
+def test_morning_restores_only_what_the_night_switched_off(tmp_path, machine):
+    apply(tmp_path, screen_hours=HOURS)
+    run(tmp_path, "preflight check site.yml --exit-code")
+    machine.start(START_SOUND, "kiosk")
+    for name in ("spare", "tv", "speaker"):
+        plug_in(machine, name, mute=name == "spare")
+    machine.run(IS_LIT, "kiosk")
+
+    machine.run(NIGHT)
+    wait_until(lambda: volume(machine, "tv") == volume(machine, "speaker") == "0.40 [MUTED]")
+    machine.run(f"{IS_DARK}; pw-cli destroy tv", "kiosk")
+
+    machine.run(DAY)
+    wait_until(lambda: volume(machine, "speaker") == "0.40")
+    machine.run(IS_LIT, "kiosk")
+    plug_in(machine, "tv", mute=True)
+    wait_until(lambda: volume(machine, "tv") == "0.40")
+    assert volume(machine, "spare") == "0.40 [MUTED]"
+
+    machine.run("wlopm --off '*'", "kiosk")
+    machine.run(NIGHT)
+    wait_until(lambda: volume(machine, "speaker") == "0.40 [MUTED]")
+    assert "switched off" in run(tmp_path, "preflight screenshot", 1)
+
+
+def refresh(folder, **order):
+    """Do what the home screen or the wall would order."""
+
+    async def carry_out():
+        replies = asyncio.Queue()
+        visits = Visits(PluginSearch(), replies.put_nowait, Nobody)
+        visits.begin(Orders({0: Order(target="first", playbooks=["site.yml"], **order)}, {}, {}))
+        while not isinstance(reply := await replies.get(), Done):
+            continue
+        return reply
+
+    with chdir(folder):
+        assert asyncio.run(carry_out()) == Done(0)
+
+
+def test_only_a_check_or_a_request_wakes_the_screen(tmp_path, machine):
+    def end_the_wake():
+        machine.run(f"{IS_LIT}; cut -d. -f1 /proc/uptime >{WOKEN}", "kiosk")
+        machine.wait_for(IS_DARK, "kiosk")
+
+    machine.run(f"{NIGHT}; echo '<hr size=300 color=red>' >/srv/a.html")
+    inputs = {"url": "/srv/a.html", "screen_hours": HOURS, "rotate": 90}
+    health = [{"screen": {"min_content": "5%", "frames": 30}}]
+    assert "health: healthy" in apply(tmp_path, **inputs, health=health)
+    machine.wait_for("wlr-randr | grep 'Transform: 270'", "kiosk")
+    end_the_wake()
+
+    refresh(tmp_path, kind="picture", is_asked=True)
+    refresh(tmp_path, kind="health", with_picture=True)
+    machine.run(IS_DARK, "kiosk")
+    assert "outside its screen_hours" in Gallery.of_project(tmp_path).read()["first"].error
+
+    for kind in ("picture", "health"):
+        refresh(tmp_path, kind=kind, may_wake=True)
+        end_the_wake()
+    run(tmp_path, "preflight screenshot")
+    end_the_wake()
+
+
+def test_without_hours_nothing_is_switched(tmp_path, machine):
+    machine.run(NIGHT)
+    apply(tmp_path, screen_hours=HOURS)
+    machine.wait_for(IS_DARK, "kiosk")
+    apply(tmp_path, screen_hours=[])
+    machine.wait_for("! pgrep -x hours.sh")
+    machine.run(f"{IS_LIT}; wlopm --off '*'", "kiosk")
+    assert "switched off" in run(tmp_path, "preflight screenshot", 1)
+
+
+def test_bad_hours_fail_before_any_change(tmp_path, machine):
+    machine.run("touch /run/before")
+    assert "'mon 9-17' is not a period" in apply(tmp_path, screen_hours=["mon 9-17"], code=1)
+    assert machine.run("find /etc -newer /run/before -type f") == ""
