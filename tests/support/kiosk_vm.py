@@ -21,12 +21,17 @@ class KioskMachine(VirtualMachine):
         super().__init__(require_lab("kiosk") / disk, folder, resume=False)
         self.boot_options = ""
         """What a technician adds to the kernel's command line, from the next boot."""
+        self.devices: list[str] = []
+        """Further hardware, by its names in QEMU, from the next boot."""
 
     def press(self, *chords: str) -> None:
         """Press keys, such as "ctrl-alt-f2", by their names in QEMU."""
         for chord in chords:
             keys = [{"type": "qcode", "data": name} for name in chord.split("-")]
             self._qmp("send-key", keys=keys, **{"hold-time": 20})
+
+    def press_power_button(self) -> None:
+        self._qmp("system_powerdown")
 
     def plug_in_touch_screen(self) -> None:
         """Add a touch screen, until the next boot."""
@@ -55,4 +60,6 @@ class KioskMachine(VirtualMachine):
         command[command.index("-accel") + 1] = "tcg,tb-size=2047"  # room for all of Chromium
         command[command.index("-append") + 1] += f" {self.boot_options}"
         screen = "VGA,xres={},yres={}".format(*SCREEN_SIZE)
+        for device in self.devices:
+            command += ["-device", device]
         return [*command, "-device", screen, "-audio", "none,model=hda,id=silent"]

@@ -112,7 +112,7 @@ wait_for_session() {
 }
 
 is_started() {
-  [ -e $enabled ] && [ -e $no_sysrq ] && systemctl -q is-active $unit || return
+  [ -e $enabled ] && [ -e $no_sysrq ] && systemctl -q is-active $unit && $folder/system.sh is-current || return
   for rival in $(list_rivals); do [ -e "$units/$rival.d/preflight-kiosk.conf" ] || return; done
 }
 
@@ -124,6 +124,7 @@ turn_off_sysrq() {
 
 take_over() {
   turn_off_sysrq
+  $folder/system.sh apply # the kiosk also works without these settings
   for_apps hold # so that they can save before they lose their display
   stop_rivals && systemctl daemon-reload && { end_sessions; systemctl restart $unit; }
   code=$?
@@ -137,6 +138,7 @@ give_back() {
   unlock_console
   rm -f $no_sysrq $units/*.d/preflight-kiosk.conf
   [ ! -e $folder/old-sysrq ] || sysctl -qep $folder/old-sysrq
+  $folder/system.sh remove
   systemctl daemon-reload
   [ ! -e $folder/stopped-units ] || xargs systemctl start <$folder/stopped-units
   rm -f $folder/stopped-units

@@ -60,7 +60,10 @@ activate() {
 case $1 in
   is-current) is_current ;;
   apply)
-    for file in $files; do mkdir -p "${file%/*}" && print_file "$file" >"$file"; done
+    for file in $files; do
+      text=$(print_file "$file")
+      mkdir -p "${file%/*}" && printf '%s\n' "$text" >"$file"
+    done
     if has_default_reboot_keys; then touch $folder/masked-reboot-keys && ln -sf /dev/null $reboot_keys; fi
     activate ;;
   remove)
