@@ -35,7 +35,7 @@ def test_health_follows_the_report(kiosk):
     kiosk.shorten(PAGE_S=3, PATIENCE_S=0, REPAIR_S=0)
     assert kiosk.control("health", "browser")[0] == 0
     assert verdict(kiosk) == ("healthy", "page not watched")
-    report = kiosk.home / ".local/state/preflight/browser.page"
+    report = kiosk.reports / "browser.page"
     for line, expected in {
         "1 shown": ("healthy", None),
         "1 loading": ("unhealthy", "has not drawn its page"),

@@ -89,7 +89,7 @@ class BrowserKiosk(Exhibit):
 
     def report(self):
         """Return the extension's last report of the page, with its time."""
-        file = self.home / ".local/state/preflight/browser.page"
+        file = self.reports / "browser.page"
         return file.read_text().partition("\n")[0] if file.exists() else ""
 
     def wait_for_report(self, text):

@@ -48,6 +48,8 @@ class Exhibit(Kiosk):
         self.home, self.dest = folder / "srv/home", folder / "srv/it's a show"
         self.saved = self.dest.with_suffix(".saved")
         self.home.mkdir()
+        home = self.home.stat()
+        self.reports = Path(f"/dev/shm/preflight-{UID}-{home.st_dev}-{home.st_ino}")
         os.chown(self.home, UID, UID)
         with (self.etc / "passwd").open("a") as accounts:
             accounts.write(f"kiosk:x:{UID}:{UID}::/srv/home:/bin/sh\n")
@@ -73,6 +75,7 @@ class Exhibit(Kiosk):
             self.desktop = None
         for lock in self.home.glob(".local/state/preflight/*.lock"):
             self.run("flock", str(lock), "true")
+        shutil.rmtree(self.reports, ignore_errors=True)
 
     def build(self, version, name="build", **files):
         files = {"start": STUB, "app": APP, "version": version.encode(), **files}
@@ -921,7 +924,8 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
 
 
 @pytest.mark.parametrize(
-    ("release", "separators"), [("0c8820c", 4), ("76811d0", 5), ("0e942b5", 5), ("0bde79c", 5)]
+    ("release", "separators"),
+    [("0c8820c", 4), ("76811d0", 5), ("0e942b5", 5), ("0bde79c", 5), ("1db43fb", 5)],
 )
 def test_launcher_since_0_7_keeps_its_app_and_is_replaced_at_a_restart(
     exhibit, release, separators

@@ -260,7 +260,7 @@ tasks:
   - name: Install the extension that keeps the page
     when: *has_keeper
     register: extension
-    for_each: [keeper.js, touches.js, host.sh, name-worker.sh]
+    for_each: [keeper.js, touches.js, waiting.html, waiting.js, host.sh, name-worker.sh]
     file:
       dest: /etc/preflight/page-keeper/{{ item }}
       src: page-keeper/{{ item }}

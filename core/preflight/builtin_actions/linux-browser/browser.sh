@@ -34,6 +34,8 @@ case $browser in
     set -- --kiosk --no-first-run --no-default-browser-check --noerrdialogs --password-store=basic \
       --disable-session-crashed-bubble --hide-crash-restore-bubble --disable-features=Translate \
       --disable-search-engine-choice-screen
+    # On a small Raspberry Pi, the start script would wait for a click. Chromium itself ignores this.
+    set -- "$@" --no-memcheck
     # Otherwise a film with sound waits for a touch. Firefox has a policy for this.
     set -- "$@" --autoplay-policy=no-user-gesture-required
     case $private:$browser in
@@ -49,6 +51,8 @@ if [ -r /etc/chromium/policies/managed/preflight-kiosk.json ]; then
   . /etc/preflight/kiosk/settings
   export PREFLIGHT_KIOSK="{\"keyboard\": $keyboard, \"forget_visitors\": $forget_visitors}"
   if $keyboard; then shift; fi # without --kiosk, since the keyboard would stay behind a full screen
+  # The extension can empty the clipboard, but not the selection, which the middle button pastes.
+  if $forget_visitors; then set -- "$@" --blink-settings=selectionClipboardBufferAvailable=false; fi
 fi
 
 # Chromium locks its profile with a link to "<host name>-<pid>". It clears a stale lock itself,
@@ -153,7 +157,9 @@ announce_report() {
     case $flag in --incognito | --disable-extensions | --disable-extensions-except=*) return ;; esac
   done
   read_clock
-  echo "$now awaited" >"$PREFLIGHT_REPORT"
+  # On a desktop, the browser may be one that cannot load the extension. An earlier launcher cannot tell.
+  if [ -n "$PREFLIGHT_KIOSK" ] && [ -n "$PREFLIGHT_ALIVE" ]; then report=required; else report=awaited; fi
+  echo "$now $report" >"$PREFLIGHT_REPORT"
 }
 
 # A server on this machine may have a new build, which the browser's cache would hide.
@@ -195,6 +201,7 @@ else
     echo "$host:$port answers now: starting the browser again"
     kill $!
     wait
+    rm -f "$PREFLIGHT_ALIVE" # the silence that follows is no freeze
     unset PREFLIGHT_PAGE # an apply may have chosen another browser
     exec /bin/sh "$0" show
   done

@@ -20,6 +20,7 @@
 #   not-running   it has no launcher, usually because its account is not signed in
 #
 # The browser is also starting until it has drawn its page, and unhealthy while that has failed.
+# Its extension keeps reporting that it is alive. Those reports take the place of a probe.
 #
 # The desktop starts one launcher for each app, with "run". Root never talks to a launcher. It
 # changes these files in /etc/preflight/apps/NAME, which the launcher polls:
@@ -35,6 +36,7 @@
 #
 # The launcher keeps its log, its status, a lock and the desktop's variables in the account's
 # ~/.local/state/preflight. Root reads none of them. The count of crashes ends with the launcher.
+# The browser's reports are in /dev/shm, where they need no free disk and wear no SD card.
 #
 # An app's processes are recognised by a mark: their limit of file locks, which Linux hands down to
 # every child but does not enforce. Other marks get lost: a stub's child changes its parent, a daemon
@@ -59,6 +61,8 @@ TRY_S=5           # between two tries of the probe, and the limit of each
 HOLD_S=300
 PATIENCE_S=120    # for a launcher or an app to come up
 PAGE_S=120        # for the browser's first report, and from that to a page
+SILENT_LOOKS=30   # of a second each, without a report from the browser, until that is a fault
+UPDATE_LOOKS=20   # between two looks for a new version of the browser
 REPAIR_S=30       # for a failed page to return, before a health check fails
 BOOT_S=600        # up to this uptime, a sign-in may still be on its way
 LOG_BYTES=2000000
@@ -383,6 +387,18 @@ follow_probe() {
   probe_pid=$! probe_tried=$now
 }
 
+# Set $probe_failed if the browser's reports have stopped. Count looks, since the clock also runs
+# during a suspend. Before the first report there is no file, and a restart would cure nothing.
+follow_reports() {
+  if read -r alive_at 2>/dev/null <"$PREFLIGHT_ALIVE" && [ "$alive_at" = "$last_alive_at" ]; then
+    silent_looks=$((silent_looks + 1))
+  else
+    last_alive_at=$alive_at silent_looks=0 probe_failed=''
+  fi
+  [ $silent_looks -ge $SILENT_LOOKS ] || return 0
+  probe_failed=${probe_failed:-$now} never_passed=false probe_fault="has stopped answering" probe_cause="it froze"
+}
+
 # Set $grade for a fault. Takes its beginning if any, its limit, and whether a slow start explains it.
 grade_fault() {
   if [ -z "$1" ]; then grade=none
@@ -401,11 +417,31 @@ find_fault() {
   for phase in overdue lasting slow brief; do
     case $phase in
       "$window_grade") fault="has no window" fault_cause=$window_cause; return ;;
-      "$grade") fault=$probe_fault fault_cause="its probe failed"; return ;;
+      "$grade") fault=$probe_fault fault_cause=$probe_cause; return ;;
     esac
   done
   phase=running fault=
 }
+
+# --- Updates of the browser
+
+# Succeed if another file has taken the place of the program that browser.sh has started.
+is_browser_replaced() {
+  for pid in $(processes); do
+    if ! read_process "$pid" || [ "$parent" != "$command_pid" ]; then continue; fi
+    executable=$(readlink "/proc/$pid/exe")
+    if [ ! -e "$executable" ] && [ -x "${executable% (deleted)}" ]; then return 0; fi
+  done
+  return 1
+}
+
+# Only root can open these locks, but the kernel lists the inodes of all that are held.
+is_installing() {
+  stat -c ':%i ' /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/rpm/.rpm.lock 2>/dev/null |
+    grep -qFf - /proc/locks
+}
+
+is_update_ready() { [ $((ticks % UPDATE_LOOKS)) = 0 ] && is_browser_replaced && ! is_installing && ! is_blocked; }
 
 # --- Crashes, and the status file
 
@@ -563,6 +599,13 @@ enter_session() {
 is_my_app() { read_settings "$app" && { [ -z "$account" ] || [ "$(id -un)" = "$account" ]; }; }
 has_launcher() { [ -e "$state/$name.lock" ] && ! flock -ns "$state/$name.lock" true; }
 
+# Set $reports to the folder for the browser's reports. Another account could have taken its name.
+find_reports() {
+  reports=/dev/shm/preflight-$(id -u)-$(stat -Lc %d-%i "$HOME") # containers may share /dev/shm
+  [ "$name" != browser ] || mkdir -m 700 "$reports" 2>/dev/null
+  if [ ! -O "$reports" ] || [ -L "$reports" ]; then reports=$state; fi
+}
+
 clean_up() {
   end_probe
   end_processes processes
@@ -602,7 +645,8 @@ has_stopped_working() { [ -n "$window_lost" ] || { [ -n "$probe_failed" ] && ! $
 # Look at the app once a second, until it has ended or a fault has lasted too long.
 watch_app() {
   code='' cause='' handed_over=false had_own_window=false handover_from=''
-  probe_tried=0 never_passed=true probe_fault="fails its probe" probe_failed=''
+  probe_tried=0 never_passed=true probe_fault="fails its probe" probe_cause="its probe failed" probe_failed=''
+  last_alive_at='' silent_looks=0
   [ -z "$probe$probe_command" ] || probe_failed=$now
   forget_window
   while true; do
@@ -620,7 +664,14 @@ watch_app() {
     is_up || return
     [ ! -e "$PREFLIGHT_WAITING" ] || started=$now
     if has_lasted "$started" $HEALTHY_S; then early_exits=0; fi
-    [ "$name" = browser ] || follow_window # its script ends with its window
+    if [ "$name" != browser ]; then # whose script ends with its window
+      follow_window
+    elif is_update_ready; then
+      log "an update has replaced the browser, so it is restarted"
+      return
+    else
+      follow_reports
+    fi
     [ -z "$probe$probe_command" ] || follow_probe
     has_stopped_working || follow_change "$token_before_look"
   done
@@ -648,7 +699,10 @@ run_once() {
   [ -n "$first_start" ] || note_first_start
   reopen_log
   open_terminal
-  rm -f "$PREFLIGHT_WAITING" "$PREFLIGHT_CRASHES" "$PREFLIGHT_REPORT"
+  find_reports # each time, since logind removes it when the account's previous session has ended
+  export PREFLIGHT_REPORT="$reports/$name.page" PREFLIGHT_ALIVE="$reports/$name.alive"
+  export PREFLIGHT_CRASHES="$reports/$name.crashes"
+  rm -f "$PREFLIGHT_WAITING" "$PREFLIGHT_CRASHES" "$PREFLIGHT_REPORT" "$PREFLIGHT_ALIVE" "$state/$name.page"
   log "starting $program"
   read_clock
   started=$now awaited=''
@@ -676,8 +730,7 @@ supervise() {
   served=$(print_request) signed_in=$1 token=$(print_token)
   delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid='' forgiven=0 changed_at=0
   export PREFLIGHT_WAITING="$state/$name.waiting" # browser.sh creates it while it waits for its server
-  export PREFLIGHT_CRASHES="$state/$name.crashes" PREFLIGHT_RESTARTED="$state/$name.restarted"
-  export PREFLIGHT_REPORT="$state/$name.page"
+  export PREFLIGHT_RESTARTED="$state/$name.restarted"
   forget_crashes
   remember_session
   is_my_app || exit 0
@@ -745,11 +798,14 @@ END
 # Judge a running browser by its extension's report: an uptime, a state since then, and any cause.
 # Set $page to "shown", "failed", "unwatched", or "due" while there is reason to wait for it.
 assess_page() {
-  read -r page_since page page_cause 2>/dev/null <"$state/$name.page"
-  case $page in awaited | loading) has_lasted "$page_since" $PAGE_S || page=due ;; esac
+  if [ -e "$state/$name.page" ]; then reports=$state; else find_reports; fi # an earlier launcher uses the disk
+  read -r page_since page page_cause 2>/dev/null <"$reports/$name.page"
+  if [ "$page" = required ] && [ -e "$reports/$name.alive" ]; then page=awaited; fi
+  case $page in required | awaited | loading) has_lasted "$page_since" $PAGE_S || page=due ;; esac
   case $page in
     shown) ;;
     due) verdict=starting problem="has not drawn its page yet" ;;
+    required) verdict=unhealthy problem="has not reported since its start: look at its screen and its log" page=failed ;;
     loading) verdict=unhealthy problem="has not drawn its page" page=failed ;;
     failed) verdict=unhealthy problem="shows an error instead of its page ($page_cause)" ;;
     *) page=unwatched ;;
@@ -1112,7 +1168,11 @@ release_if_held() { [ ! -e "$app/held" ] || release; }
 start_launcher() {
   [ -z "$(old_loops)" ] && as_account lacks-launcher || return 0
   if [ -S /run/systemd/private ]; then
-    as_account join systemd-run --quiet --collect --description="Launcher of $name" || exit
+    set -- systemd-run --quiet --collect --description="Launcher of $name"
+    # What a kiosk's session cannot start, this launcher must not start either.
+    if hidden=$(grep -s ^InaccessiblePaths= /etc/systemd/system/preflight-kiosk.service); then set -- "$@" -p "$hidden"; fi
+    # If the kernel kills the app for memory, systemd would end the launcher too. Before 243, it lacks this option.
+    as_account join "$@" -p OOMPolicy=continue 2>/dev/null || as_account join "$@" || exit
   else
     as_account join setsid -f </dev/null >/dev/null 2>&1
   fi

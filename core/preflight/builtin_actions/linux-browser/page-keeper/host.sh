@@ -36,11 +36,10 @@ report_crash() {
   [ -z "$PREFLIGHT_CRASHES" ] || echo "$((now - $1)) its page $2" >>"$PREFLIGHT_CRASHES"
 }
 
-# Takes the page's state, for assess_page in preflight-app. Writing in place also works on a full
-# disk, and a reader never finds the file empty.
-report_page() {
+# Takes a file that preflight-app reads, and any words. In place, so a reader never finds it empty.
+report() {
   IFS=. read -r now _ </proc/uptime
-  [ -z "$PREFLIGHT_REPORT" ] || echo "$now $1" 1<>"$PREFLIGHT_REPORT"
+  [ -z "$1" ] || echo "$now $2" 1<>"$1"
 }
 
 # A browser from before an upgrade calls this file too, and lacks the newer variables.
@@ -57,8 +56,11 @@ $(read_bytes "$length" | cut -d '"' -f 4)
 END
 case $verb in
   settings) reply "$(print_settings)" ;;
-  page) report_page "$words" ;;
+  logins) reply "{\"urls\": $(cat /etc/preflight/kiosk/logins.json)}" ;;
+  alive) report "$PREFLIGHT_ALIVE" ;;
+  page) report "$PREFLIGHT_REPORT" "$words" ;;
   busy) reply "{\"pids\": [$(busy_renderers | paste -sd,)]}" ;;
+  monitors) [ "$(timeout 5 wlopm 2>/dev/null | cut -d ' ' -f 2 | sort -u)" != off ] || reply '{"areOff": true}' ;;
   kill) kill -KILL "$words" ;;
   reset-keyboard) pkill -x -U "$(id -u)" squeekboard ;; # a visitor may have left it on emoji. linux-kiosk restarts it
   crash) report_crash "${words% *}" "${words#* }" ;;

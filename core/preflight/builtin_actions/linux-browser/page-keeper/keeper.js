@@ -9,10 +9,15 @@
 
 const LOOK_S = 2; // between two looks, and for a page to answer
 const RETRY_S = 10; // between two tries of the start page, and for its server to answer
+const ALIVE_S = 10; // between two signs of life. The launcher restarts a browser whose signs stop
 const HANG_LOOKS = 10; // without an answer: about 40 seconds
 const BUSY_LOOKS = 7; // of those. Even a hanging process sleeps while its garbage is collected
+const ENLARGE_TRIES = 3;
 const INPUT_S = 15; // the shortest time for which Chromium can tell whether the desktop had input
 const QUIET_S = 180; // after a touch, until the visitor has gone, unless idle_minutes says otherwise
+
+const BLOCKED = "net::ERR_BLOCKED_BY_ADMINISTRATOR";
+const WAITING_PAGE = chrome.runtime.getURL("waiting.html");
 
 let startPages; // "url", then "next_urls"
 let idleS;
@@ -20,6 +25,7 @@ let refreshS;
 let kiosk; // the settings of linux-kiosk, or null on a desktop
 let usedAt = null; // null while nobody has touched the start page
 const tabs = new Map(); // what we remember of each tab, by its ID
+const enlargements = new Map(); // the tries so far, by the ID of a window that is too small
 
 // This part outlives the worker, which Chromium may end at any time.
 const session = {
@@ -142,10 +148,13 @@ function describePage() {
     requestAnimationFrame(() => requestAnimationFrame(note));
   }
   const isPainted = performance.getEntriesByName("first-contentful-paint").length > 0;
+  // A scale rounds the sizes. With --force-device-scale-factor on Wayland, that of the screen is not scaled.
+  const spans = (whole, outer, inner) => whole - outer <= 1 || Math.abs(whole / devicePixelRatio - inner) <= 1;
   return {
     state: "shown",
+    isParsed,
     isDrawn: isPainted || globalThis.preflightFrames === "drawn" || (isParsed && document.hidden),
-    fillsScreen: screen.width - outerWidth <= 1 && screen.height - outerHeight <= 1, // a scale rounds them
+    fillsScreen: spans(screen.width, outerWidth, innerWidth) && spans(screen.height, outerHeight, innerHeight),
     status: performance.getEntriesByType("navigation")[0]?.responseStatus,
     offlineOrigin: navigator.serviceWorker?.controller ? location.origin : null,
   };
@@ -183,25 +192,36 @@ function isAtStartPage(tab, answer) {
   return !requested || [plain(startPageOf(tab)), answer?.url].includes(plain(requested));
 }
 
-// Each of the next three judges a failed page: its cause, whether it is ill health, and whether to
+// Each of the next four judges a failed page: its cause, whether it is ill health, and whether to
 // load the start page now.
 
 // The browser also uses its error page behind a login prompt, and for a 404 without a body. The
 // error is missing if the page failed before this worker had started.
 async function judgeErrorPage(tab) {
   const { error } = memoryOf(tab.id);
-  if (/INVALID_AUTH_CREDENTIALS|PROXY_AUTH_REQUESTED/.test(error)) return {};
+  if (/INVALID_AUTH_CREDENTIALS|PROXY_AUTH_REQUESTED/.test(error)) return judgeLoginPrompt(tab);
   if (error && error !== "net::ERR_HTTP_RESPONSE_CODE_FAILURE") {
-    return { cause: error, isIll: isAtStartPage(tab), shouldLoad: true };
+    const blockedHost = kiosk && error === BLOCKED && new URL(tab.url).hostname;
+    const cause = blockedHost ? `a blocked address: add ${blockedHost} to allowed_urls` : error;
+    return { cause, isIll: isAtStartPage(tab), shouldLoad: true };
   }
   const answer = await askServer(startPageOf(tab));
-  if (isLogin(answer) && !error) return {};
+  if (isLogin(answer) && !error) return judgeLoginPrompt(tab);
   const { status } = answer;
   return {
     cause: status >= 400 ? describeFailure(answer) : (error ?? "an error"),
     isIll: isAtStartPage(tab, answer),
     shouldLoad: status < 400 || status >= 500 || isLogin(answer),
   };
+}
+
+// A prompt is for a person to answer, unless the kiosk has a login of its own for the start page.
+async function judgeLoginPrompt(tab) {
+  if (!(await findLogin(tab.url))) return {};
+  const answer = await askServer(startPageOf(tab));
+  if (!isAtStartPage(tab, answer) || answer.status === 407) return {};
+  const cause = answer.status === 401 || answer.status < 400 ? "a refused login" : describeFailure(answer);
+  return { cause, isIll: true, shouldLoad: answer.status < 400 };
 }
 
 // A 5xx with a body may be a service worker's offline page, so it stays until there is a better one.
@@ -273,11 +293,23 @@ async function keepPage(tab, page, memory) {
   else if (page.state === "shown") Object.assign(memory, { loggedCause: null, failure: null, wasRefused: false });
 }
 
+// A window can keep its small size in full screen: a pop-up, or one that opened while the monitor
+// slept. Asking again cures that. Where it does not, the window must not flicker for ever.
+async function keepSize(windowId, page) {
+  if (page.fillsScreen) return enlargements.delete(windowId);
+  const tries = enlargements.get(windowId) ?? 0;
+  if (tries >= ENLARGE_TRIES || (await chrome.windows.get(windowId)).state !== "fullscreen") return;
+  enlargements.set(windowId, tries + 1);
+  await log("the window does not fill the screen: enlarging it");
+  await chrome.windows.update(windowId, { state: "normal" });
+  await chrome.windows.update(windowId, { state: "fullscreen" });
+}
+
 // --- Health
 
 // Return "shown", "failed CAUSE", or null if this look says nothing new. Before the first of those,
 // it is "loading", or "awaited" for a page that we cannot ask, such as one behind its own dialog.
-function judgeHealth(tab, page, { failure }) {
+async function judgeHealth(tab, page, { failure }) {
   if (hasFailed(page)) {
     if (failure?.isIll) return `failed ${failure.cause}`;
     if (!failure || failure.shouldLoad) return null;
@@ -286,6 +318,8 @@ function judgeHealth(tab, page, { failure }) {
   // Chromium opens this page if it rejects the address on its command line.
   if (/^chrome:..new-?tab/.test(tab.url) && session.health !== "shown") return "failed url is no complete address";
   if (tab.url && page.isDrawn) return "shown";
+  // On Wayland, nothing is drawn while the monitor sleeps.
+  if (tab.url && page.isParsed && session.health !== "shown" && (await askHost("monitors")).areOff) return "shown";
   if (page.state === "unknown" && tab.status === "complete" && !failure) return "shown";
   if (session.health !== "awaited" && session.health !== "loading") return null;
   return tab.url && page.state !== "shown" ? "awaited" : "loading";
@@ -377,17 +411,19 @@ async function restoreWindow(windowId) {
 async function endVisit(own) {
   await log("nobody is using the page: back to the start page");
   const others = (await listTabs()).filter((tab) => tab.id !== own.id);
-  await replaceWithStartPage(kiosk?.forget_visitors ? await forgetVisitor(own, others) : own);
+  const tab = await (kiosk?.forget_visitors ? forgetVisitor(own, others) : replaceWithStartPage(own));
   setUsedAt(null);
   zoomedInThisVisit.clear();
   await Promise.allSettled(others.map(closeTab));
   await (kiosk?.keyboard ? askHost("reset-keyboard") : restoreWindow(own.windowId));
+  if (kiosk?.forget_visitors) await leaveWaitingPage(tab);
 }
 
 async function returnIfIdle() {
   if (usedAt === null || !isQuiet()) return;
   const own = await findOwnTab();
-  const { offlineOrigin } = kiosk?.forget_visitors ? {} : await inspect(own); // its offline copy would be cleared
+  if (kiosk?.forget_visitors) return endVisit(own); // even while the server is away
+  const { offlineOrigin } = await inspect(own);
   const turn = await findTurn(0, async (url) => url.origin === offlineOrigin || !isAway(await askServer(url)));
   if (turn === null) return sleep(RETRY_S);
   if (!isQuiet()) return; // somebody came while we asked
@@ -407,14 +443,6 @@ async function hideAddressBar(windowId) {
   await chrome.windows.update(windowId, { state: "fullscreen" });
 }
 
-// A pop-up that goes to full screen while it opens can keep its small size. Asking again cures that.
-async function enlargePopUp(windowId) {
-  const { type, state } = await chrome.windows.get(windowId);
-  if (kiosk.keyboard || type !== "popup" || state !== "fullscreen") return;
-  await chrome.windows.update(windowId, { state: "normal" });
-  await chrome.windows.update(windowId, { state: "fullscreen" });
-}
-
 // A new tab has no way back. From an app window, it even opens a whole browser, which labwc closes.
 async function openInSameWindow({ sourceTabId, tabId, url }) {
   if (url === "about:blank") return; // its opener is about to fill it
@@ -429,7 +457,7 @@ async function openInSameWindow({ sourceTabId, tabId, url }) {
 function isBlockedLink(tab, page, { error }) {
   if (tab.pendingUrl || !tab.url) return false;
   if (page.state === "unknown") return !/^(https?|file|blob|data|about|chrome-extension):/.test(tab.url);
-  return page.state === "error" && error === "net::ERR_BLOCKED_BY_ADMINISTRATOR" && !isAtStartPage(tab);
+  return page.state === "error" && error === BLOCKED && !isAtStartPage(tab);
 }
 
 async function leaveBlockedLink(tab) {
@@ -437,13 +465,49 @@ async function leaveBlockedLink(tab) {
   await chrome.tabs.goBack(tab.id).catch(() => repair(tab, replaceWithStartPage));
 }
 
-// Close all pages first, or they could store their data again. Return the blank tab that is left.
+// Close all pages first, or they could store their data again. Return the tab that is left.
 async function forgetVisitor(own, others) {
-  const blank = await replaceTab(own, "about:blank");
+  const waiting = await replaceTab(own, WAITING_PAGE);
   await Promise.allSettled(others.map(closeTab));
-  const kinds = ["cacheStorage", "cookies", "fileSystems", "history", "indexedDB", "localStorage", "serviceWorkers"];
+  const kinds = ["cache", "cacheStorage", "cookies", "fileSystems", "history", "indexedDB", "localStorage", "serviceWorkers"];
   await chrome.browsingData.remove({}, Object.fromEntries(kinds.map((kind) => [kind, true])));
-  return blank;
+  return waiting;
+}
+
+// The waiting page stays until it has emptied the clipboard, and a start page answers.
+async function leaveWaitingPage(tab) {
+  const turn = await findTurn(0, async (url) => !isAway(await askServer(url)));
+  if (turn === null) {
+    await reportHealth(tab, "failed its server is away");
+    return sleep(RETRY_S);
+  }
+  if ((await chrome.tabs.get(tab.id)).status === "loading") return;
+  await takeTurn(turn);
+  await replaceWithStartPage(tab);
+}
+
+// A login in a page's address would break its relative fetches, and show in the list of processes.
+// So linux-kiosk takes it out, and we give it to that page's server when it asks.
+const logins = chrome.webRequest ? askHost("logins").then(({ urls }) => urls.map(toUrl).filter(Boolean)) : [];
+const answeredRequests = new Set();
+
+// Two pages of one server may have different logins. Then that of the current start page comes first.
+async function findLogin(address) {
+  const matches = (await logins).filter(({ origin }) => origin === new URL(address).origin);
+  const findFor = (page) => page && matches.find((url) => plain(url) === plain(page));
+  return findFor(address) ?? findFor(startPages?.[session.turn]) ?? matches[0];
+}
+
+// Unlike decodeURIComponent, this leaves a "%" alone that begins no escape.
+const decode = (text) => new URLSearchParams(`=${text.replace(/[+&]/g, encodeURIComponent)}`).get("");
+
+// A second question for one request means that the login was refused.
+async function answerLogin({ url, requestId, isProxy }) {
+  const login = !isProxy && !answeredRequests.has(requestId) && (await findLogin(url));
+  if (!login) return {};
+  answeredRequests.add(requestId);
+  sleep(60).then(() => answeredRequests.delete(requestId));
+  return { authCredentials: { username: decode(login.username), password: decode(login.password) } };
 }
 
 // --- The refresh
@@ -503,11 +567,12 @@ async function refreshIfDue() {
 
 // The oldest window answers for the browser's health.
 async function lookAt(tab, windowNumber) {
+  if ((tab.pendingUrl ?? tab.url) === WAITING_PAGE) return leaveWaitingPage(tab);
   const page = await inspect(tab);
   const memory = memoryOf(tab.id);
   await keepPage(tab, page, memory);
-  if (windowNumber === 0) await reportHealth(tab, judgeHealth(tab, page, memory));
-  if (kiosk && page.isDrawn && !page.fillsScreen) await enlargePopUp(tab.windowId);
+  if (windowNumber === 0) await reportHealth(tab, await judgeHealth(tab, page, memory));
+  if (page.isDrawn) await keepSize(tab.windowId, page);
   if (kiosk) await hideAddressBar(tab.windowId);
   if (!idleS && !refreshS) return;
   if ((await hasUnseenInput(tab, page)) || (await isVisitorListening(tab))) setUsedAt(clock());
@@ -526,7 +591,11 @@ async function start() {
   Object.assign(session, await chrome.storage.session.get());
   if (session.isTouched) usedAt = clock();
   if (kiosk?.forget_visitors && (await chrome.storage.local.get()).mustForget) usedAt ??= -Infinity;
-  if (!session.tabUrls) await noteTabsOfArgs(toUrls(settings.tab_urls));
+  if (!session.tabUrls) {
+    await noteTabsOfArgs(toUrls(settings.tab_urls));
+    // The first load began before we could answer for it.
+    if (await findLogin(startPages[0])) await replaceWithStartPage(await findOwnTab());
+  }
   await takeTurn(session.turn);
   await listenInOpenPages();
   await log("the page is being watched");
@@ -534,6 +603,9 @@ async function start() {
 
 async function run() {
   await start();
+  // Not in the loop, which may wait long for a server or a dialog.
+  askHost("alive");
+  setInterval(askHost, ALIVE_S * 1000, "alive");
   for (;;) {
     // A step fails if its tab closes meanwhile. The next look sees what is there instead.
     await Promise.allSettled((await listTabs()).filter((tab) => tab.active).map(lookAt));
@@ -550,6 +622,11 @@ chrome.webNavigation.onBeforeNavigate.addListener(({ tabId, frameId, url }) => {
 chrome.webNavigation.onErrorOccurred.addListener(({ tabId, frameId, error }) => {
   if (frameId === 0 && error !== "net::ERR_ABORTED") memoryOf(tabId).error = error;
 });
+chrome.webRequest?.onAuthRequired.addListener(
+  (request, answer) => void answerLogin(request).then(answer),
+  { urls: ["<all_urls>"] },
+  ["asyncBlocking"],
+);
 chrome.webNavigation.onCreatedNavigationTarget.addListener((link) => kiosk && openInSameWindow(link));
 chrome.windows.onCreated.addListener(({ id }) => kiosk && hideAddressBar(id));
 chrome.tabs.onRemoved.addListener((tabId) => tabs.delete(tabId));
