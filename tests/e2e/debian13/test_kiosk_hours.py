@@ -134,3 +134,15 @@ def test_bad_hours_fail_before_any_change(tmp_path, machine):
     machine.run("touch /run/before")
     assert "'mon 9-17' is not a period" in apply(tmp_path, screen_hours=["mon 9-17"], code=1)
     assert machine.run("find /etc -newer /run/before -type f") == ""
+
+
+def test_player_that_starts_in_the_dark_is_healthy_and_moves_when_woken(tmp_path, machine):
+    machine.run(f"{NIGHT}; mpv av://lavfi:testsrc=d=20:r=5 --ovc=mpeg4 --o=/tmp/a.mp4")
+    (tmp_path / "films").mkdir()
+    (tmp_path / "films/a.mp4").write_bytes((machine.root / "tmp/a.mp4").read_bytes())
+    health = [
+        {"shell": {"cmd": "preflight-app", "args": ["health", "player"]}},
+        {"screen": {"motion": True, "min_content": "50%"}},
+    ]
+    output = apply(tmp_path, media_folder="films", screen_hours=HOURS, health=health)
+    assert "health: healthy" in output
