@@ -44,6 +44,8 @@ class _Handler(BaseHTTPRequestHandler):
         if self.headers["Upgrade-Insecure-Requests"] or self.path == "/count":
             site.loads.append(self.path)
         match self.path:
+            case _ if site.authorization not in (None, self.headers["Authorization"]):
+                self._send(401, "Log in")
             case path if path in site.routes:
                 if site.routes[path] is None:
                     site.closing.wait()
@@ -101,6 +103,7 @@ class Site:
         self.loads, self.shown, self.scripts = [], [], []
         self.routes = {}  # a status and a body or location for a path, or None for no answer
         self.tls = None
+        self.authorization = None  # the header that each GET needs
         self.closing = threading.Event()
 
     def __enter__(self):

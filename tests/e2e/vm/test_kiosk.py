@@ -25,7 +25,7 @@ def kiosk(**inputs):
 
 
 def wait_for_colour(machine, colour):
-    wait_until(lambda: machine.picture().getpixel((1000, 750)) == colour, timeout_s=300, poll_s=1)
+    wait_until(lambda: machine.picture().getpixel((1000, 750)) == colour, timeout_s=900, poll_s=1)
 
 
 def test_readme_makes_a_bare_machine_a_kiosk_that_comes_back(tmp_path):

@@ -20,14 +20,14 @@ systemctl show --value -p LoadState ctrl-alt-del.target"""
 LEAK = "const kept = []; setInterval(() => kept.push(new Uint8Array(5e7).fill(1)))"
 TV = "echo {} >/sys/class/drm/card0-Virtual-1/status"
 HOTPLUG = "echo change $(cat /proc/sys/kernel/random/uuid) HOTPLUG=1 >/sys/class/drm/card0/uevent"
-PAGE = kiosk(url="/srv/page/index.html")
+PAGE = kiosk(url="/srv/page/index.html", idle_minutes=0)
 
 
 @pytest.fixture(scope="module")
 def machine(tmp_path_factory):
     folder = tmp_path_factory.mktemp("recovery")
     machine = KioskMachine("installed", folder)
-    machine.devices, machine.boot_options = ["i6300esb", "qemu-xhci", "usb-kbd"], "mem=2G"
+    machine.devices, machine.boot_options = ["i6300esb", "qemu-xhci", "usb-kbd"], "mem=1G"
     with machine:
         machine.run("cp /bin/true /usr/bin/gnome-control-center")
         change_page(machine)
@@ -93,7 +93,7 @@ def test_new_app_that_is_killed_for_memory(tmp_path, machine, next_colour):
     machine.run("preflight-app remove eater; test ! -e /home/kiosk/opened")
 
 
-def test_only_the_pcs_own_button_switches_it_off(machine, next_colour):
+def test_only_the_pcs_own_button_switches_it_off(machine):
     boot = machine.run(BOOT)
     machine.run("! nsenter -m -t $(pgrep -ox chromium) gnome-control-center")
     for _ in ("after the apply", "after a boot"):

@@ -175,6 +175,8 @@ def test_next_visitor_finds_nothing_of_the_last(visitor, machine):
         machine.press("ret")
         assert visitor.hears("shown") == answer
         visitor.sees_only(BLUE)  # and no offer to save it
+    visitor.types_q("field")
+    machine.press("ctrl-a", "ctrl-c")
     visitor.taps("cling")
     visitor.hears("click")
     machine.press("ctrl-equal")
@@ -185,7 +187,7 @@ def test_next_visitor_finds_nothing_of_the_last(visitor, machine):
     visitor.taps("field")
     visitor.hears("click")
     machine.press("down", "down", "tab")  # this would take a suggestion
-    machine.press("z")
+    machine.press("ctrl-v", "z")
     assert visitor.hears("typed") == "z"
     visitor.types_q("field")
 
