@@ -8,6 +8,7 @@ import subprocess
 import pytest
 from PIL import Image
 
+from tests.support.command import preflight
 from tests.support.debian13 import TIMEOUT_S, Debian13, write_inventory
 from tests.support.kiosk_site import sound
 from tests.support.readme import run
@@ -128,7 +129,9 @@ def test_missing_content_leaves_the_old_site(tmp_path, machine):
     machine.run("touch /run/before")
     (build(tmp_path, "two") / "index.html").unlink()
     for inputs in ({"site_folder": "dist"}, {"site_folder": "typo"}, {"media_folder": "typo"}):
-        assert "on the controller" in apply(tmp_path, **inputs, code=2)
+        write_playbook(tmp_path, **inputs)
+        outcome = preflight(tmp_path, "apply", "site.yml")
+        assert (outcome.code, "on the controller" in outcome.err) == (2, True)
     folders = f"{COPIES} /etc/preflight/kiosk /etc/preflight/apps"
     assert machine.run(f"find {folders} -cnewer /run/before") == ""
 
@@ -181,6 +184,20 @@ def test_still_picture_is_healthy_until_the_player_freezes(tmp_path, machine):
     machine.run(f"kill -STOP {frozen}")
     machine.wait_for("preflight-app status | grep unhealthy")
     machine.wait_for(f"pgrep -x mpv | grep -vx {frozen}")
+
+
+def test_keys_and_clicks_do_not_control_the_player(tmp_path, machine):
+    add_picture(tmp_path, "a.png", "#f00")
+    add_picture(tmp_path, "b.png", "#00f")
+    # The lab has no input devices, so mpv gets the presses from a script. Each would stop the loop.
+    (machine.root / "srv/press.lua").write_text(
+        'mp.register_event("playback-restart", function()'
+        ' mp.command("keypress MBTN_RIGHT; keypress q") print("pressed") end)'
+    )
+    args = ["--script=/srv/press.lua", "--msg-level=press=info", "--image-display-duration=3"]
+    apply(tmp_path, media_folder="films", args=args)
+    wait_for_colour(machine, "#00f")
+    assert "pressed" in machine.run(f"cat {LOGS}/player.log")
 
 
 def test_film_on_a_dark_screen_is_no_freeze(tmp_path, machine):
