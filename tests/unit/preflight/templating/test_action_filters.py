@@ -75,3 +75,13 @@ def test_pieces_of_a_secret_are_masked(secret, expression, is_cut):
 )
 def test_bad_hours_are_explained(hours, problem):
     assert problem in render("{{ (hours | _hours).problem }}", Scope(vars={"hours": hours}))
+
+
+def test_logins_leave_the_pages_only_if_the_extension_can_supply_them():
+    def pages(args):
+        scope = Scope(vars={"others": ["http://me:pw@b.test/"], "args": args})
+        return render("{{ 'a.test' | _kiosk_pages(others, args) }}", scope)
+
+    login = ["http://me:pw@b.test/"]
+    assert pages([]) == {"url": "a.test", "next_urls": ["http://b.test/"], "logins": login}
+    assert pages(["--incognito"]) == {"url": "a.test", "next_urls": login, "logins": []}
