@@ -259,6 +259,16 @@ def test_reviewed_switches_remove_the_former_apps(tmp_path, machine):
     assert machine.run(f"ls {COPIES}/media; find /etc/xdg -name 'preflight*'") == "a.png"
 
 
+def test_strict_umask_hides_nothing_from_the_kiosk(tmp_path, machine):
+    machine.run("echo 'Defaults umask=077' >/etc/sudoers.d/strict")
+    add_picture(tmp_path, "a.png", "#f00")
+    build(tmp_path, "one")
+    apply(tmp_path, site_folder="dist", idle_minutes=0)
+    assert machine.run(f"find /etc/preflight /etc/chromium {COPIES} -type d ! -perm -o+rx") == ""
+    apply(tmp_path, media_folder="films")
+    wait_for_colour(machine, "#f00")
+
+
 def test_own_player_is_neither_replaced_nor_removed(tmp_path, machine):
     add_picture(tmp_path, "a.png", "#f00")
     apply(tmp_path, after=[OWN_PLAYER])

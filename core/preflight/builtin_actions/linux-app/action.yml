@@ -61,15 +61,6 @@ tasks:
     uses: preflight/linux-desktop
     with: {username: "{{ username }}", desktop: "{{ desktop }}"}
 
-  - name: Write the environment
-    when: *installs
-    register: variables
-    file:
-      dest: /etc/preflight/apps/{{ name }}/next/environment
-      content_template: environment.sh
-      owner: "{{ username }}"
-      mode: "0400"
-
   - name: Write the command
     when: *installs
     register: settings
@@ -83,6 +74,16 @@ tasks:
         probe={{ (probe if probe is string or probe is number else '') | string | quote }}
         probe_command={{ ([] if probe is string or probe is number else probe or []) | map('string') | map('quote') | join(' ') | quote }}
         set -- {{ command | quote }} {{ args | map('string') | map('quote') | join(' ') }}
+
+  # If this private file came first, a strict umask would close its new folders to the account.
+  - name: Write the environment
+    when: *installs
+    register: variables
+    file:
+      dest: /etc/preflight/apps/{{ name }}/next/environment
+      content_template: environment.sh
+      owner: "{{ username }}"
+      mode: "0400"
 
   - name: Start it with the desktop
     when: *installs
