@@ -91,6 +91,28 @@ def test_profile_of_release_0_10_runs_the_new_extension(kiosk, site, tmp_path_fa
         kiosk.wait_for_log(f"{WATCHED} by {number}")
 
 
+def test_extension_runs_if_the_preferences_disagree_with_the_worker(kiosk, site):
+    def change_extension(number):
+        kiosk.control("stop", "browser")
+        kiosk.edit("page-keeper/keeper.js", f'{WATCHED}[^"]*', f"{WATCHED} by {number}")
+        kiosk.run("sh", "/etc/preflight/page-keeper/name-worker.sh", "apply")
+        return json.loads((kiosk.etc / "preflight/page-keeper/manifest.json").read_text())[
+            "version"
+        ]
+
+    kiosk.install(site.url)
+    old = change_extension(1)
+    kiosk.control("start", "browser")
+    kiosk.boot()
+    kiosk.wait_for_report("shown")
+    preferences = kiosk.home / ".config/chromium/Default/Preferences"
+    wait_until(lambda: preferences.exists() and old in preferences.read_text())
+    new = change_extension(2)
+    preferences.write_text(preferences.read_text().replace(old, new))
+    kiosk.control("start", "browser")
+    kiosk.wait_for_log(f"{WATCHED} by 2")
+
+
 def test_failed_start_page_is_unhealthy_until_it_returns(kiosk, site):
     site.routes["/"] = (302, "/home")
     kiosk.show(site.url)

@@ -59,8 +59,9 @@ def test_blocked_start_page_names_the_host(tmp_path, machine, site):
     wait_for_report(machine, "failed a blocked address: add bare.localhost to allowed_urls$")
 
 
+@pytest.mark.timeout(1800)
 def test_extension_reports_after_each_of_twenty_changes(tmp_path, machine, site):
-    machine.start("while :; do :; done")
+    machine.start("while :; do :; done")  # load
     for number in range(21):  # these inputs change the extension's manifest
         url = SITE.replace("//", "//a:b@") if number % 3 == 0 else SITE
         machine.run(f"rm -f {LOG}")

@@ -80,6 +80,21 @@ def test_page_that_eats_the_memory(machine, next_colour):
     assert "kswapd0 invoked oom-killer" in machine.run("dmesg")
 
 
+def test_page_that_keeps_using_half_of_the_memory_is_left_alone(machine):
+    use = "const kept = new Uint8Array(5e8).fill(1); let at = 0; document.bgColor = 'blue';"
+    use += (
+        "setInterval(() => { for (let n = 0; n < 9999; n++) kept[at = (at + 4e3) % 5e8]++ }, 999)"
+    )
+    machine.write("/srv/page/index.html", f"<body><script>{use}</script>")
+    machine.run("preflight-app restart browser")
+    wait_for_colour(machine, (0, 0, 255))
+    machine.wait_for("preflight-app health browser")
+    repairs = f"grep -c preflight: {LOG}; dmesg | grep oom-killer | wc -l"
+    assert machine.run(repairs) == machine.run(f"sleep 600; {repairs}")
+    change_page(machine)
+    machine.run("preflight-app restart browser")
+
+
 def test_new_app_that_is_killed_for_memory(tmp_path, machine, next_colour):
     eat = """gnome-control-center && touch opened
     mkdir fed || exec sleep 9999

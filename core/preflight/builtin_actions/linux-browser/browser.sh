@@ -150,6 +150,14 @@ print_system_extensions() (
   printf '%s\n' $CHROMIUM_FLAGS | sed -n 's/^--load-extension=//p' | tail -n 1
 ) 2>/dev/null
 
+# Chromium notes in its preferences which version of the extension's worker it has stored, but saves
+# them later than the worker. If it is killed in between, the two can disagree, and then no worker
+# runs at any start. Without that note, Chromium compares the worker itself. Takes the profiles' folder.
+forget_worker_version() {
+  version=$(sed -n 's/^ *"version": \(".*"\),$/\1/p' $KEEPER/manifest.json)
+  sed -i --follow-symlinks "s/\(\"service_worker_registration_info\":{\"version\":\)$version}/\1\"0\"}/" "$1"/*/Preferences
+} 2>/dev/null
+
 # Make the health check wait for the extension's first report, unless a flag turns the extension off.
 announce_report() {
   [ -n "$PREFLIGHT_REPORT" ] && [ -n "$PREFLIGHT_PAGE" ] || return 0
@@ -177,10 +185,14 @@ set -- "$@" {{ args | map('string') | map('quote') | join(' ') }}
 # load ours, as in a snap, --noerrdialogs keeps it quiet.
 case $private:${browser##*/} in
   false:*chromium*)
-    extensions=$(print_system_extensions)
+    extensions=$(print_system_extensions) profiles=$config/chromium
     for flag; do
-      case $flag in --load-extension=*) extensions=${flag#*=} ;; esac
+      case $flag in
+        --load-extension=*) extensions=${flag#*=} ;;
+        --user-data-dir=*) profiles=${flag#*=} ;;
+      esac
     done
+    forget_worker_version "$profiles"
     set -- "$@" "--load-extension=${extensions:+$extensions,}$KEEPER"
     export PREFLIGHT_PAGE="$url" PREFLIGHT_IDLE_MINUTES="$idle_minutes"
     export PREFLIGHT_REFRESH_SECONDS="$refresh_seconds" PREFLIGHT_NEXT_URLS="$next_urls" PREFLIGHT_TAB_URLS="$tab_urls"
