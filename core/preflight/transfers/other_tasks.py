@@ -153,7 +153,8 @@ def shared_folder_warnings(
     """Warn about the first removal in a folder that another task also copies to."""
     if not removals:
         return []
-    shared = {change.resource for change in _changes_in(goal, ctx) if change.verb == "edits"}
+    changes = _changes_in(goal, ctx, only_enabled=True)
+    shared = {change.resource for change in changes if change.verb == "edits"}
     for name in sorted(removals):
         if shared.intersection(containers(_resource(goal, name))):
             problem = f"delete removes {name!r} from {goal.path}, where another task copies files"
@@ -165,7 +166,7 @@ def shared_folder_warnings(
     return []
 
 
-def _changes_in(goal: Goal, ctx: TaskContext) -> list[Touch]:
+def _changes_in(goal: Goal, ctx: TaskContext, *, only_enabled: bool = False) -> list[Touch]:
     root = path_resource(goal.path)
     return [
         change
@@ -174,6 +175,7 @@ def _changes_in(goal: Goal, ctx: TaskContext) -> list[Touch]:
         for change in effects.changes
         if change.path and change.verb != "deletes"
         if root in containers(change.resource) or (change.resource, change.verb) == (root, "edits")
+        if not only_enabled or _is_enabled(effects, if_unknown=True)
     ]
 
 

@@ -10,6 +10,7 @@ from preflight.module_support.builtin import NewPath
 from preflight.modules import BUILTINS
 from preflight.parsing.modes import fixed_bits, leaves_reading_open
 from preflight.parsing.nested import TextJoiner
+from preflight.plan.offline import OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts
@@ -20,6 +21,11 @@ _DRIVE = re.compile(r"[A-Za-z]:|\\\\")
 _WORLD_READABLE = (
     "the task writes a secret, and a new file's default mode lets every account read it: "
     "set mode: '0600', or another explicit mode"
+)
+_KIOSK = "preflight/linux-kiosk"
+_KIOSK_READABLE = (
+    "linux-kiosk hides only the login of an address, and every account can read the rest: keep "
+    "secrets to the login, or accept that with 'ignore_warnings: [readable_secret]'"
 )
 _OTHER_TASK_HINT = ", in an earlier file task with create_only: true"
 _WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"
@@ -56,9 +62,24 @@ def world_readable_warnings(
         for task, new in list(remaining):
             if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
                 message = _WORLD_READABLE + ("" if new.can_set_mode else _OTHER_TASK_HINT) + hint
+                if any(action.ref == _KIOSK for action in task.actions):
+                    if not _changes_with_secrets(task, plan, texts):
+                        continue
+                    message = _KIOSK_READABLE
                 warnings.append(task.warning(Warn.READABLE_SECRET.saying(message)))
                 remaining.remove((task, new))
     return warnings
+
+
+def _changes_with_secrets(task: TaskSpec, plan: TargetPlan, texts: TaskTexts) -> bool:
+    """Return whether a secret reaches the file. The kiosk reads a login only to take it out."""
+
+    def render(secret: str) -> list[Rendered]:
+        renderer = OfflineRenderer(plan.vars, find_secret=lambda _name: secret)
+        scope = renderer.scopes.of(task)
+        return [renderer.value(task.params, scope), renderer.file(texts.template(task), scope)]
+
+    return render("one") != render("other")
 
 
 def _new_paths(playbook: Playbook) -> Iterator[tuple[TaskSpec, NewPath]]:

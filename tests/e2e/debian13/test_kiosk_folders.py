@@ -233,7 +233,7 @@ def test_media_get_a_backup_and_survive_an_empty_clone(tmp_path, machine):
     apply(tmp_path, media_folder="films")
     os.remove(tmp_path / "films/a.png")
     add_picture(tmp_path, "b.png", "#00f")
-    apply(tmp_path, media_folder="films")
+    assert "conflicting_tasks" not in apply(tmp_path, media_folder="films")
     wait_for_colour(machine, "#00f")
     assert machine.run(f"find {COPIES}/media.saved -name 'a*.png*'")
     apply(tmp_path / "b", media_folder="films")

@@ -18,6 +18,7 @@ PAGE = {"url": "http://127.0.0.1/"}
     [
         ({"username": "a b"}, "username takes only"),
         ({"url": "htps://127.0.0.1/"}, "url is a web address"),
+        ({"url": "http://staff:mu#seum@127.0.0.1/"}, "encode that with urlencode"),
         ({**PAGE, "allowed_urls": "example.org"}, "are lists"),
         ({"allowed_urls": ["example.org"]}, "need url"),
         ({**PAGE, "forget_visitors": True, "idle_minutes": 0}, "needs idle_minutes"),
@@ -94,3 +95,23 @@ def test_desktop_that_nothing_starts_draws_a_warning(tmp_path, starter):
         (kiosk.etc / "systemd/system/display-manager.service").symlink_to("lightdm.service")
     kiosk.write("linux-screen", {})
     assert ("will show games's shell" in kiosk.preflight("apply", 0)) == (starter is None)
+
+
+@pytest.mark.parametrize(
+    ("url", "args", "is_readable"),
+    [
+        ("http://staff:{{ secret('key') | urlencode }}@127.0.0.1/", [], False),
+        ("http://staff:{{ secret('key') }}@127.0.0.1/", ["--disable-extensions"], True),
+        ("http://127.0.0.1/?key={{ secret('key') | b64encode }}", [], True),
+    ],
+)
+def test_only_a_secret_that_stays_in_the_address_gets_a_warning(tmp_path, url, args, is_readable):
+    write_project(tmp_path, {"url": url, "args": args})
+    project = json.loads((tmp_path / "preflight.yml").read_text())
+    project["secrets"] = {"entries": {"key": {"file": "key.age"}}}
+    (tmp_path / "preflight.yml").write_text(json.dumps(project))
+    (tmp_path / "key.age").touch()
+    outcome = preflight(tmp_path, "validate", "play.yml")
+    assert outcome.code == 0, outcome.err
+    assert ("[readable_secret]" in outcome.err) == is_readable
+    assert "set mode" not in outcome.err

@@ -42,6 +42,8 @@ tasks:
         valid: "{{ url ~ site_folder ~ media_folder != '' or not args }}"
       - name: url is a web address or a full path, such as https://example.org or /srv/kiosk/index.html
         valid: "{{ url is match('(?i)https?://|file:/') or url is not match('[A-Za-z]+:/') }}"
+      - name: url needs a valid host and port; if it has a password, encode that with urlencode, and write a / in it as %2F
+        valid: "{{ (url | _address).scheme not in ['http', 'https'] or (url | _address).host != '' }}"
       - name: forget_visitors needs idle_minutes
         valid: "{{ idle_minutes != 0 or not forget_visitors }}"
 
