@@ -7,8 +7,9 @@ import pytest
 
 from tests.e2e.vm.test_kiosk import kiosk, wait_for_colour
 from tests.support import readme
-from tests.support.kiosk_vm import KioskMachine
+from tests.support.kiosk_vm import SCREEN_SIZE, KioskMachine
 from tests.support.vm import DESKTOP_VM, VmProject
+from tests.support.waiting import wait_until
 
 pytestmark = DESKTOP_VM
 
@@ -128,7 +129,8 @@ def test_panic(machine, next_colour, rescuer):
     assert machine.run(VALUES).split() == ["10", "1000", "1min", "masked"]
     if rescuer == "watchdog":
         machine.run("sysctl kernel.panic=0")
-    machine.run("systemd-run sh -c 'sleep 3; echo c >/proc/sysrq-trigger'")
+    boot = machine.run(f"{BOOT}; systemd-run sh -c 'sleep 3; echo c >/proc/sysrq-trigger'")
+    machine.wait_for(f"[ $({BOOT}) != {boot} ] && pgrep -x chromium")
     wait_for_colour(machine, next_colour)
 
 
@@ -143,6 +145,7 @@ def test_boot_without_a_tv(tmp_path, machine, next_colour):
     assert "unplugged" in readme.run(tmp_path, "preflight screenshot -t vm", 1)
     machine.write("/run/udev/rules.d/tv.rules", 'ENV{SYNTH_ARG_HOTPLUG}=="1", ENV{HOTPLUG}="1"\n')
     machine.run(f"udevadm control --reload; {TV.format('detect')}; {HOTPLUG}")
+    wait_until(lambda: machine.picture().size == SCREEN_SIZE)
     wait_for_colour(machine, next_colour)
 
 
