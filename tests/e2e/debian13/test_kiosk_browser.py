@@ -22,6 +22,10 @@ def test_page_that_started_at_night_is_healthy_and_fills_the_screen(tmp_path, ma
     machine.run(f"preflight-app health browser && ! grep enlarging {LOG}")
     machine.run("wlopm --off '*'", "kiosk")
     machine.run("preflight-app restart browser; preflight-app health browser")
+    site.evaluate(
+        "await new Promise(done => setTimeout(done, 9000, document.body.innerText = 'a'))"
+    )
+    assert "enlarging" not in machine.run(f"cat {LOG}")
     machine.run("wlopm --on '*'", "kiosk")
     wait_until(lambda: site.evaluate("[innerWidth, innerHeight]") == [1280 / scale, 720 / scale])
 

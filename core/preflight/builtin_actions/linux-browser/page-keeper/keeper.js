@@ -299,6 +299,7 @@ async function keepSize(windowId, page) {
   if (page.fillsScreen) return enlargements.delete(windowId);
   const tries = enlargements.get(windowId) ?? 0;
   if (tries >= ENLARGE_TRIES || (await chrome.windows.get(windowId)).state !== "fullscreen") return;
+  if ((await askHost("monitors")).areOff) return; // it cannot work yet, so keep the tries for the morning
   enlargements.set(windowId, tries + 1);
   await log("the window does not fill the screen: enlarging it");
   await chrome.windows.update(windowId, { state: "normal" });
