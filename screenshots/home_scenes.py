@@ -290,6 +290,7 @@ class _FixedLive(Live):
     def __init__(self, home: Session) -> None:
         super().__init__(home)
         self.refresher.carry_out = lambda order: asyncio.sleep(0, Done(0))
+        self.refresher.ask_for_checks = lambda names: None
 
     async def capture(self, name: str, *, is_asked: bool, may_wake: bool) -> bool:
         """Contact nothing."""

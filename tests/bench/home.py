@@ -173,23 +173,25 @@ def _tree_memory_mb(pid: int) -> list[float]:
 
 
 def memory() -> int:
-    """Return 1 if 200 refreshes, after as many to warm up, add over 5 % to the memory."""
+    """Return 1 if the child, or all processes, grow by over 5 % from 1,000 to 3,000 refreshes."""
     with tempfile.TemporaryDirectory() as name:
-        folder, totals = Path(name), list[float]()
+        folder, totals, child = Path(name), list[float](), list[float]()
         hosts = [{"name": f"kiosk-{number}", "transport": "local"} for number in range(20)]
         (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
         step = "[{shell: {cmd: 'true'}}]"
         (folder / "site.yml").write_text(f"targets: all\ntasks: {step}\nhealth: {step}")
         with _home(folder) as terminal:
             _time_until(terminal, "", "kiosk-0")
-            for count in (200, 400):
-                for _ in range(10):
+            for count in (1000, 2000, 3000):
+                for _ in range(1000 // len(hosts)):
                     _time_until(terminal, "r", "contacting")
                     _time_until(terminal, "", "LIVE")
+                _drain(terminal, 40)  # for a round that nobody asks for
                 sizes = _tree_memory_mb(terminal.process.pid)
                 print(f"after {count} refreshes, MB by process:", *(f"{mb:.1f}" for mb in sizes))
                 totals.append(sum(sizes))
-    return int(totals[1] > 1.05 * totals[0])
+                child.append(sizes[2])  # after the launcher and the console
+    return int(any(each[-1] > 1.05 * each[0] for each in (totals, child)))
 
 
 def main(targets: int = 1000, runs: int = 100) -> int:

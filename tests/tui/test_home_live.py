@@ -272,6 +272,7 @@ async def automatic_orders(ui, *names):
         return Done(0)
 
     live.refresher.carry_out = carry_out
+    live.refresher.ask_for_checks = lambda _names: None
     live.start(names)
     live.tick()
     await ui.until(lambda: not live.is_busy)
@@ -293,11 +294,40 @@ async def test_a_refused_key_is_tried_rarely_and_a_password_never(password, minu
     assert kinds == {"lobby-2": "login", "lobby-3": "health"}
 
 
-async def test_an_automatic_refresh_leaves_alone_a_target_that_is_in_a_run():
+async def test_nothing_is_refreshed_beneath_a_run():
     async with open_app(FixedHome("fleet-24", Options())) as ui:
-        targets = ui.app.home.overview.targets
-        targets[0] = replace(targets[0], active_run="an-apply")
-        assert await automatic_orders(ui, "lobby-1", "lobby-3") == {"lobby-3": "health"}
+        ui.app.at_home = False
+        assert await automatic_orders(ui, "lobby-1") == {}
+        ui.app.at_home = True
+        assert await automatic_orders(ui, "lobby-1") == {"lobby-1": "health"}
+
+
+@pytest.mark.parametrize(
+    ("is_asked", "done"),
+    [
+        (True, Done(0, "disk full")),
+        (False, Done(0, "no pin", "Pin: ")),
+        (True, Done(0, "", "Pin: ")),
+    ],
+)
+async def test_an_order_is_repeated_only_if_it_was_asked_for_and_lacked_a_secret(is_asked, done):
+    async with open_app(FixedHome("fleet-3", Options())) as ui:
+        live, replies = Live(ui.app.home), [Done(0), done]
+        live.refresher.answers["Pin: "] = "sesame"
+        live.refresher.carry_out = lambda _order: asyncio.sleep(0, replies.pop())
+        await live.capture("ocean-1", is_asked=is_asked, may_wake=False)
+    assert len(replies) == 1
+
+
+async def test_the_child_ends_cleanly_where_an_interrupt_would_kill_it(tmp_path, monkeypatch):
+    monkeypatch.setattr("preflight_tui.console.engine_process.interrupt", subprocess.Popen.kill)
+    hangs = "echo $PPID > new; mv new pid; sleep 300"
+    Path("site.yml").write_text(PLAYBOOK.replace("test -e player", hangs))
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("r")
+        await ui.until(Path("pid").exists)
+    await eventually(lambda: not alive(int(Path("pid").read_text())))
+    assert not list_runs(tmp_path)
 
 
 def break_down(home, name, reason, verdict="unhealthy"):

@@ -64,12 +64,12 @@ async def test_the_mark_follows_the_checks_but_no_refusal_or_block_is_repeated(p
     Path("checks").unlink()
     Path("error").touch()
     async with wall() as ui:
-        await ui.sees("✗ lobby", "1 unhealthy")
+        await ui.sees("✗ lobby", "✗ shop", "2 unhealthy")
         await settle(ui)
         Path("error").unlink()
         await ui.after(900)
         await ui.sees("✓ lobby")
-    assert Path("checks").read_text().split() == ["lobby", "lobby"]
+    assert sorted(Path("checks").read_text().split()) == ["lobby", "lobby", "shop", "shop"]
     assert len(list_runs(project)) == 1
 
 

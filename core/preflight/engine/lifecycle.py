@@ -19,6 +19,7 @@ from preflight import __version__, debug_log
 from preflight.advice import Advice
 from preflight.control import RunControl
 from preflight.engine.abandoned_triggers import abandoned_triggers
+from preflight.engine.asked_checks import digest_checks, record_asked
 from preflight.engine.concurrent_runs import (
     ActiveRun,
     find_active_runs,
@@ -38,7 +39,7 @@ from preflight.engine.run_config import (
     task_definitions,
 )
 from preflight.engine.validation import validate_only_errors
-from preflight.errors import ConfigError
+from preflight.errors import ConfigError, PreflightError
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
 from preflight.history.past_applies import last_changes
@@ -57,6 +58,7 @@ from preflight.records.last_seen import LastSeenRecorder
 from preflight.records.run_folders import (
     History,
     create_run_folder,
+    is_pass,
     is_script_in,
     list_runs,
     prune,
@@ -213,8 +215,8 @@ class Engine:
             addresses = {plan.host.name: plan.host.endpoint for plan in self._plans}
             self.bus.add_sink(LastSeenRecorder(project, addresses))
             self.bus.add_sink(LastKnownRecorder())
-        state_key, recorder = self._open_state()
-        self._config = self._run_config(state_key, recorder)
+        self._state_key, recorder = self._open_state()
+        self._config = self._run_config(self._state_key, recorder)
         _log.debug("recording in %s with %s", self.folder, self._config.settings)
         self._context = self._config.create_context(
             self.bus, self.control, self._trace, self.bus.hide, recorder
@@ -230,6 +232,7 @@ class Engine:
         try:
             await self._read_checkout()
             await self._recall_halts()
+            await self._note_asked_checks()
             await self._open_record()
             self._workers = await self._start_workers()
             if self._workers is not None:  # another run may have begun while they started
@@ -421,6 +424,16 @@ class Engine:
         settings = await change_settings(self._prepared, self.run_id, _user())
         self._config = replace(self._config, change_settings=settings)
         self._context = replace(self._context, change_settings=settings)
+
+    async def _note_asked_checks(self) -> None:
+        """Let a console repeat this run's health checks. Nobody has asked for those of a pass."""
+        if self._request.bundle or is_pass(self.folder):
+            return
+        project, playbook = self._prepared.project.folder, self._prepared.playbook_name
+        with suppress(PreflightError, OSError):  # the check reports it
+            digests = await digest_checks(self._prepared, self._plans, self._state_key)
+            if digests:
+                self.bus.add_sink(partial(record_asked, project, playbook, digests))
 
     async def _recall_halts(self) -> None:
         """Complete the notes' settings with the commit, the soak, and what the record knows."""

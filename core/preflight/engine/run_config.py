@@ -179,7 +179,7 @@ def plugin_digests(prepared: Prepared) -> dict[str, str]:
     """Hash the executable and the own files of each plugin that the playbook uses."""
     names = {task.module for task in prepared.playbook.main_tasks}
     paths = {name: module_inputs(name, prepared.discovery, {}).executable for name in sorted(names)}
-    return {name: _plugin_digest(path)[:16] for name, path in paths.items() if path is not None}
+    return {name: plugin_digest(path)[:16] for name, path in paths.items() if path is not None}
 
 
 def guard_paths(prepared: Prepared) -> dict[str, GuardPath]:
@@ -202,7 +202,7 @@ def task_definitions(prepared: Prepared, digests: Digests) -> dict[str, str]:
     }
 
 
-def _plugin_digest(path: Path) -> str:
+def plugin_digest(path: Path) -> str:
     digest, files = source_digest(path), own_digests(path)
     return hashlib.sha256(canonical_json([digest, files])).hexdigest() if files else digest
 

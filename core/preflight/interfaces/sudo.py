@@ -24,6 +24,7 @@ class LoginRefusedError(TargetUnreachable):
 
     account = ""
     host_key = ""
+    key_problem = ""  # why a key of ours was not offered
 
 
 class PasswordSource(Protocol):

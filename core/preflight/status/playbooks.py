@@ -127,13 +127,21 @@ _REASONS_TO_BE_MEANT: Sequence[Callable[[LoadedPlaybook, _Past], bool]] = (
 
 
 class Playbooks:
-    """A project's playbooks, each loaded at most once. Raises ``OSError`` for unreadable state."""
+    """A project's playbooks, each loaded at most once. Raises ``OSError`` for unreadable state.
 
-    def __init__(self, project: Project, plugins: PluginSearch) -> None:
+    ``adjust`` may add variables to the request with which a playbook is loaded.
+    """
+
+    def __init__(
+        self,
+        project: Project,
+        plugins: PluginSearch,
+        adjust: Callable[[Request], Request] = lambda request: request,
+    ) -> None:
         folder = project.folder
         self._paths = StatePaths(folder, folder, None, single_target=False)
         digests = Digests(read_key(self._paths.folder))
-        self.load = cache(partial(_load, project, plugins, digests))
+        self.load = cache(partial(_load, project, plugins, adjust, digests))
         self._found = [playbook_name(folder, path) for path in find_playbooks(folder)]
 
     def meant_for(
@@ -200,14 +208,19 @@ def _allows(playbook: LoadedPlaybook | BrokenPlaybook | None, target: str) -> bo
 
 
 def _load(
-    project: Project, plugins: PluginSearch, digests: Digests, name: str
+    project: Project,
+    plugins: PluginSearch,
+    adjust: Callable[[Request], Request],
+    digests: Digests,
+    name: str,
 ) -> LoadedPlaybook | BrokenPlaybook | None:
     """Return ``None`` if the playbook was deleted, or is a bundle."""
     path = project.folder / name
     if not os.path.isfile(path) or path.suffix == ".zip":
         return None
     try:
-        prepared, problems = try_prepare(Request(playbook=path, plugins=plugins), project=project)
+        request = adjust(Request(playbook=path, plugins=plugins))
+        prepared, problems = try_prepare(request, project=project)
     except ConfigError as exc:
         prepared, problems = None, exc.problems
     if prepared is not None and not problems:

@@ -73,12 +73,22 @@ def is_listening(path: Path) -> bool:
     """Return whether our server accepts connections at ``path``."""
     try:
         address = _read_address(path)
+        if _is_free(address.port):
+            return False
         with socket.create_connection((_HOST, address.port), _HANDSHAKE_TIMEOUT_S) as probe:
             probe.sendall(address.client_token)
             with probe.makefile("rb") as reply:
                 return compare_digest(reply.read(_TOKEN_BYTES), address.server_token)
     except OSError:
         return False
+
+
+def _is_free(port: int) -> bool:
+    """Windows takes two seconds to refuse a connection, but says at once that a port is free."""
+    with contextlib.suppress(OSError), socket.socket() as probe:
+        probe.bind((_HOST, port))
+        return True
+    return False
 
 
 def remove(path: Path) -> None:

@@ -12,8 +12,12 @@ from msgspec.structs import replace
 
 from preflight.history.target_history import TargetHistory
 from preflight.project.playbook.model import TaskSpec
-from preflight.status.playbooks import LoadedPlaybook
+from preflight.status.playbooks import BrokenPlaybook, LoadedPlaybook
 from preflight.watch.observation import health_causes, task_cause
+
+
+def import_count(playbook: LoadedPlaybook | BrokenPlaybook) -> int:
+    return len(playbook.imported_files) if isinstance(playbook, LoadedPlaybook) else 0
 
 
 def needs_own_run(playbook: LoadedPlaybook, target: str, history: TargetHistory) -> bool:

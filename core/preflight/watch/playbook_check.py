@@ -64,7 +64,7 @@ def as_pass(
         del levels[Warn.NEWER_COMMIT]
     project = replace(prepared.project, warning_levels=levels)
     prepared = replace(prepared, request=request, project=project, plans=plans)
-    find_errors = blocking_errors if with_tasks else _errors_of_health
+    find_errors = blocking_errors if with_tasks else errors_of_health
     if plans and (problems := find_errors(prepared)):
         raise ConfigError(problems)
     return prepared
@@ -76,7 +76,7 @@ def _without_tasks(plan: TargetPlan) -> TargetPlan:
     return replace(plan, tasks=[], health_of_apply=[], modules=modules)
 
 
-def _errors_of_health(prepared: Prepared) -> list[Problem]:
+def errors_of_health(prepared: Prepared) -> list[Problem]:
     """Validate the health checks alone. The run keeps the whole playbook, to mask its secrets."""
     checks = [task for task in prepared.playbook.tasks if task.is_health]
     used = {check.module for check in checks}

@@ -43,7 +43,7 @@ from preflight.status.playbooks import (
 from preflight.status.targets import TargetStatus, fleet_status
 from preflight.system.listing import first_few
 from preflight.watch.applies import Applies
-from preflight.watch.imports import causes_in, needs_own_run
+from preflight.watch.imports import causes_in, import_count, needs_own_run
 from preflight.watch.observation import LOGIN, task_cause
 from preflight.watch.playbook_check import PlaybookCheck, as_pass
 from preflight.watch.visit import Visit
@@ -153,7 +153,7 @@ class Survey:
         statuses = fleet_status(folder, self._hosts, list_runs(folder))
         library = Playbooks(self._project, options.plugins)
         meant = meant_playbooks(library, statuses, options.playbooks)
-        meant.sort(key=lambda each: _import_count(each[0]), reverse=True)  # importers first
+        meant.sort(key=lambda each: import_count(each[0]), reverse=True)  # importers first
         for playbook, targets in meant:
             self._queues.append(_Queue(playbook, targets, self._shared.patience_s, self._start_run))
             for target in targets:
@@ -361,7 +361,3 @@ def _has_no_health(playbook: LoadedPlaybook | BrokenPlaybook, status: TargetStat
     return not any(
         plan.health for plan in playbook.prepared.plans if plan.host.name == status.host.name
     )
-
-
-def _import_count(playbook: LoadedPlaybook | BrokenPlaybook) -> int:
-    return len(playbook.imported_files) if isinstance(playbook, LoadedPlaybook) else 0

@@ -30,6 +30,7 @@ from preflight.system.atomic import replace
 from preflight.system.listing import first_few
 from preflight.system.locks import lock_until_exit
 from preflight.system.paths import ensure_private_directory
+from preflight.targets.ssh.config_commands import renew_match_results
 from preflight.watch.delivery import check_address, ping, reveal, send, with_secrets
 from preflight.watch.messages import Message, Notice
 from preflight.watch.observation import CHECKOUT, LOGIN, Finding, Observation
@@ -250,6 +251,7 @@ class Watcher:
     async def make_pass(self) -> PassReport | None:
         """Make one pass and send what is due. Return ``None`` if it was stopped."""
         self._reload()
+        renew_match_results()
         setup, request = self._setup, self._request
         project, config = setup.project, setup.project.watch
         hosts = select(project, request.targets)

@@ -1,7 +1,7 @@
 """The process that refreshes machines for a console, until their channel closes.
 
 Orders and the replies about passwords arrive as lines of JSON. The system closes the channel
-however the console ends, so this process cannot outlive it.
+however the console ends, so this process cannot outlive it. An empty line ends it too.
 """
 
 from __future__ import annotations
@@ -23,6 +23,8 @@ from preflight.run.sudo.messages import OnReply, SudoNeed, SudoReply, SudoResult
 from preflight.watch.refresh.messages import Cancel, Orders
 from preflight.watch.refresh.visits import Visits
 from preflight_tui.command.shared.credentials.prompts import launcher_channel, notify_launcher
+
+_COLLECT_AFTER_ORDERS = 50
 
 _Message: TypeAlias = Orders | Cancel | SudoReply
 _Needs: TypeAlias = defaultdict[str, dict["_Operator", tuple[SudoNeed, OnReply]]]
@@ -85,11 +87,16 @@ async def serve_console(args: Namespace) -> None:
     threading.Thread(target=read, daemon=True).start()
     plugins = PluginSearch(beside=args.executable_folder)
     visits = Visits(plugins, send, partial(_Operator, fd, needs))
+    uncollected = 0
     try:
         while line := await lines.get():
             message: _Message = msgspec.json.decode(line, type=_Message)
             if isinstance(message, Orders):
-                visits.begin(message)
+                if uncollected >= _COLLECT_AFTER_ORDERS:
+                    gc.collect()  # each run leaves cycles, which Python itself collects late
+                    uncollected = 0
+                uncollected += len(message.orders)
+                await visits.begin(message)
             elif isinstance(message, Cancel):
                 visits.cancel(message.number)
             elif queue := needs[message.target]:

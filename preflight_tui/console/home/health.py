@@ -27,42 +27,6 @@ def check_health(home: Session, names: Sequence[str]) -> None:
         home.jobs.start(_JOB, f"checking the health of {describe_targets(names)}", check)
 
 
-async def renew_verdicts(home: Session, names: Sequence[str]) -> None:
-    """Repeat the checks that gave the targets their verdicts."""
-    if playbooks := await due_checks(home, names):
-        await _check(home, playbooks)
-
-
-async def due_checks(
-    home: Session, names: Sequence[str], *, or_first: bool = False
-) -> dict[str, list[str]]:
-    """Return, by playbook, the targets that have a verdict from it, unless they are busy.
-
-    With ``or_first``, a target without any verdict gets the playbooks that count for its status.
-    Without it, those that are down are left out too.
-    """
-    if or_first and not all(each.verdicts for each in home.statuses(names)):
-        await home.assessed()
-    playbooks: dict[str, list[str]] = {}
-    for status in home.statuses(names):
-        if (or_first or status.reachable) and not status.active_run:
-            own = [health.playbook for health in status.verdicts]
-            if or_first and not own and status.assessment:
-                own = [*status.assessment.playbooks]
-            for playbook in own:
-                playbooks.setdefault(str(home.folder / playbook), []).append(status.host.name)
-    if playbooks:
-        await home.validated()
-    valid = {
-        path for path, report in home.reports.items() if report.has_health and not report.errors
-    }
-    return {
-        path: among
-        for path, known in playbooks.items()
-        if path in valid and (among := among_targets(home, path, known))
-    }
-
-
 def health_command(home: Session, playbook: str, names: Sequence[str]) -> list[str]:
     return ["health", playbook, *home.target_args(names), *variable_flags(home, playbook)]
 
@@ -71,7 +35,7 @@ def doubt_health(home: Session, names: Sequence[str]) -> None:
     """Check those of the targets again that count as healthy, after a sign that they are not."""
     if names := [each.host.name for each in home.statuses(names) if each.verdict == "healthy"]:
         text = f"checking the health of {describe_targets(names)}"
-        home.jobs.start(f"{_JOB} {names}", text, lambda: renew_verdicts(home, names))
+        home.jobs.start(f"{_JOB} {names}", text, lambda: home.live.repeat(names))
 
 
 async def run_health_checks(home: Session, names: Sequence[str]) -> bool:
@@ -83,17 +47,15 @@ async def run_health_checks(home: Session, names: Sequence[str]) -> bool:
         if report.has_health and (among := among_targets(home, path, names))
     }
     if playbooks:
-        await _check(home, playbooks, asks_for_sudo=True)
+        await _check(home, playbooks)
     return bool(playbooks)
 
 
-async def _check(
-    home: Session, playbooks: dict[str, list[str]], *, asks_for_sudo: bool = False
-) -> None:
+async def _check(home: Session, playbooks: dict[str, list[str]]) -> None:
     all_passed = True
     for path, names in playbooks.items():
         command = health_command(home, path, names)
-        result = await home.jobs.run_command(command, asks_for_sudo=asks_for_sudo)
+        result = await home.jobs.run_command(command, asks_for_sudo=True)
         if result.code not in (0, EXIT_FAILED):
             home.jobs.show_failure("The health checks did not finish", result)
             return

@@ -4,6 +4,9 @@ Each refresh of each machine is a worker that waits for one order to the :mod:`.
 machine is *asked* from ``r`` until its refresh ends. Only then may it prompt, report a failure, or
 get a password that it has refused before.
 
+The child decides which health checks run (:mod:`preflight.engine.asked_checks`), and reports what
+it has skipped.
+
 A worker ends only after home has read what it found. Otherwise the next refresh could begin before
 a refusal is known.
 """
@@ -20,9 +23,8 @@ from textual.worker import Worker
 
 from preflight.errors import EXIT_FAILED
 from preflight.status.targets import TargetStatus
-from preflight.watch.refresh.messages import AppsListed, Order
+from preflight.watch.refresh.messages import AppsListed, Order, Skipped
 from preflight_tui.console.engine_process import ChildExit
-from preflight_tui.console.home.health import due_checks
 from preflight_tui.console.home.refresher import Refresher
 from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.session import Session
@@ -58,6 +60,8 @@ class Live:
         self._awake_at = self.time_of_day()
         self._asked: set[str] = set()  # whose refresh has yet to begin
         self._answering: set[str] = set()  # and those where it has begun
+        self._skipped: dict[str, Skipped] = {}  # by each machine's last refresh
+        self._due_once: set[str] = set()  # closed, but the wall was asked for them
         self._wall: DOMNode | None = None
         self._wall_page: Collection[str] = ()
         self._quick_screens: Collection[str] = ()
@@ -86,11 +90,13 @@ class Live:
             )
         if self._answering:
             return Item([(f"◔ contacting {_describe(self._answering)}…", "checking")], 1)
+        if waiting := self.waiting_note(self.names, "home.refresh"):
+            return waiting
         now, shown = home.now(), home.statuses([*self.names.intersection(self.visible())])
         overdue = {
             each.host.name: at
             for each in shown
-            if not each.active_run and each.contact != "no_login"
+            if self.is_watched(each)
             if (at := overdue_since(each, now))
         }
         if overdue:
@@ -100,7 +106,29 @@ class Live:
             return Item([hint(f"{age} old: {remedy}", "warning")], 1)
         total = len(home.overview.targets)
         part = f" on {len(self.names)} of {total}" if len(self.names) < total else ""
+        if closed := sum(not self.is_open(each) for each in home.statuses([*self.names])):
+            part += f", {closed} closed"
         return Item([(f" LIVE{part} ", "hit-now")], 1)
+
+    def waiting_note(self, names: Collection[str], key_id: str) -> Item | None:
+        """Say so if the health checks of any of these machines wait for a key."""
+        if not self._edited(names):
+            return None
+        key = key_name(key_id, self._home.app.key_overrides)
+        return Item([(f"checks edited: {key} runs them", "warning")])
+
+    def _edited(self, names: Collection[str]) -> list[str]:
+        edited = [name for name in names if self._skipped.get(name) == "edited"]
+        return [each.host.name for each in self._home.statuses(edited)]  # still in the inventory
+
+    def is_open(self, status: TargetStatus) -> bool:
+        home, host = self._home, status.host
+        return home.overview.project.watch.is_open(host.name, host.groups, home.now())
+
+    def is_watched(self, status: TargetStatus) -> bool:
+        """Whether a machine should be fresh: it is open, and no apply is changing it."""
+        is_changing = status.active_run and self._skipped.get(status.host.name) == "busy"
+        return not is_changing and self.is_open(status)
 
     def refresh(self, names: Sequence[str]) -> None:
         """Make the targets due now, and keep them fresh from then on."""
@@ -115,10 +143,38 @@ class Live:
         self.refresher.ask_again()
 
     def start(self, names: Collection[str]) -> None:
-        """Keep targets fresh, without asking for any password."""
+        """Keep targets fresh with today's health checks, without asking for any password."""
+        self._ask_for_checks(names)
         if names and not self.names:
             self._home.app.run_worker(self._keep_ticking, group=_GROUP)
         self.names.update(names)
+
+    def ask_for_wall(self, names: Sequence[str]) -> None:
+        """Let the wall run today's health checks, on a closed machine once."""
+        self.ask_again()
+        self._ask_for_checks(names)
+        statuses = self._home.statuses(names)
+        self._due_once.update(each.host.name for each in statuses if not self.is_open(each))
+
+    def _ask_for_checks(self, names: Collection[str]) -> None:
+        self.refresher.ask_for_checks(names)
+        for name in self._edited(names):
+            del self._skipped[name]
+
+    async def repeat(self, names: Sequence[str]) -> None:
+        """Refresh machines once, as the clock would, even if home is not live."""
+        home = self._home
+        names = [each.host.name for each in home.statuses(names) if self._may_repeat(each)]
+        try:
+            await asyncio.gather(
+                *(self._refresh(n, is_visible=True, is_asked=False) for n in names)
+            )
+        finally:
+            if not (self.names or self._wall or self.refresher.has_orders):
+                self.refresher.close()
+        if edited := self._edited(names):
+            key = key_name("home.refresh", home.app.key_overrides)
+            home.app.notify(f"The health checks of {_describe(edited)} wait for {key}.")
 
     def stop(self) -> None:
         self.names, self._asked, self._answering = set(), set(), set()
@@ -168,6 +224,7 @@ class Live:
 
     def leave_wall(self) -> None:
         self._wall, self._wall_page, self._quick_screens = None, (), ()
+        self._due_once.clear()
         if not self.names:
             self.refresher.close()
         self._home.app.call_later(self._announce_new_keys)
@@ -193,6 +250,7 @@ class Live:
         for name in (*self.health.due(names, visible, self.clock()), *asked):
             if name in self.health.busy:
                 continue
+            self._due_once.discard(name)
             if is_asked := name in self._asked:
                 self._asked.remove(name)
                 self._answering.add(name)
@@ -201,8 +259,10 @@ class Live:
 
     def _may_repeat(self, status: TargetStatus) -> bool:
         """A stored password would be sent again, and that could lock the account."""
-        if status.active_run or status.contact != "no_login":
-            return not status.active_run
+        if not (self.is_open(status) or status.host.name in self._due_once):
+            return False
+        if status.contact != "no_login":
+            return True
         if any(hop.password for hop in (status.host, *(status.host.jump or ()))):
             return False
         return self._home.now() - parse_timestamp(status.sighting.checked_at) >= _REFUSED_KEY_REST_S
@@ -215,7 +275,6 @@ class Live:
         order = Order(
             target=name,
             kind="health" if has_root else "login",
-            playbooks=[*await due_checks(home, [name], or_first=True)],
             with_picture=with_picture,
             is_visible=is_visible,
             is_asked=is_asked,
@@ -248,6 +307,8 @@ class Live:
         finally:
             if order.is_asked:
                 refresher.may_ask.discard(order.target)
+        if order.kind != "picture":
+            self._skipped[order.target] = done.skipped
         if order.is_asked and done.error and not (done.question or self._has_reported):
             self._has_reported = True
             jobs.answers.clear()  # one of them may have been mistyped

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import partial
 
@@ -38,7 +38,12 @@ class Refresher:
         self._questions: Questions | None = None
         self._numbers = itertools.count()
         self._unsent: dict[int, Order] = {}
+        self._asked: set[str] = set()
         self._awaited: dict[int, asyncio.Future[Done]] = {}
+
+    @property
+    def has_orders(self) -> bool:
+        return bool(self._awaited)
 
     async def carry_out(self, order: Order) -> Done:
         """Wait until the order's findings are stored. Cancelling withdraws it."""
@@ -56,6 +61,11 @@ class Refresher:
         finally:
             del self._awaited[number]
 
+    def ask_for_checks(self, names: Collection[str]) -> None:
+        """Let the health checks of these machines run, as they are written now."""
+        self._asked.update(names)
+        asyncio.get_running_loop().call_later(_GATHER_S, self._send)
+
     def ask_again(self) -> None:
         """Forget that the operator has declined to type a password."""
         if self._questions:
@@ -66,15 +76,21 @@ class Refresher:
         if self._reader:
             self._reader.cancel()
         self._child = self._reader = None
+        for future in self._awaited.values():
+            future.cancel()
+        self._asked.clear()
         self.answers.clear()
 
     def _send(self) -> None:
         home = self._home
-        if self._unsent and self._child:
+        if not (self._unsent or self._asked):
+            return
+        if self._child:
+            asked, self._asked = [*self._asked], set()
             orders, self._unsent = self._unsent, {}
             answers = self.answers | home.jobs.answers
-            self._child.send(to_json(Orders(orders, home.choices.variables, answers)))
-        elif self._unsent and self._reader is None:
+            self._child.send(to_json(Orders(orders, home.choices.variables, answers, asked)))
+        elif self._reader is None:
             self._reader = home.app.run_worker(self._run_child, group="refresher")
 
     async def _run_child(self) -> None:
@@ -93,7 +109,7 @@ class Refresher:
                 with suppress(OSError):  # it has died with orders unread
                     await asyncio.to_thread(child.next_question, receive)
         except asyncio.CancelledError:
-            child.interrupt()
+            child.send(b"")  # on Windows, an interrupt would kill it in the middle of its runs
             raise
         finally:
             ended = await asyncio.shield(loop.run_in_executor(None, child.wait))
@@ -102,6 +118,7 @@ class Refresher:
     def _fail_all(self, error: str) -> None:
         self._child = self._reader = None
         self._unsent.clear()
+        self._asked.clear()
         for number in self._awaited:
             self._finish(Done(number, error))
 

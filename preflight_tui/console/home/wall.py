@@ -79,7 +79,7 @@ class WallScreen(Dialog[None]):
         self._schedule.hurry(targets)
         self._asked = set(targets)  # their next capture may ask for passwords
         self._to_wake: set[str] = set()  # by the key for a capture, not by opening the wall
-        home.live.ask_again()
+        home.live.ask_for_wall(targets)
         self._captured: set[str] = set()
         self._toggled_at = -math.inf
         self._is_paused = False
@@ -152,9 +152,13 @@ class WallScreen(Dialog[None]):
 
     def _may_capture(self, name: str) -> bool:
         """A refused password is tried once, since more attempts could lock the account."""
+        status = self._targets[name]
+        may_repeat = self._home.live.is_open(status) and not self._was_refused(status)
+        return (name in self._asked or may_repeat) and not self._is_blocked(name)
+
+    def _is_blocked(self, name: str) -> bool:
         shot = self._home.shots.get(name)
-        is_refused = name not in self._asked and self._was_refused(self._targets[name])
-        return not (is_refused or (shot and shot.is_blocked))
+        return bool(shot and shot.is_blocked)
 
     def _was_refused(self, status: TargetStatus) -> bool:
         if status.host.name in self._home.jobs.sudo.outdated:
@@ -163,11 +167,12 @@ class WallScreen(Dialog[None]):
         return status.contact == "no_login" or bool(shot and shot.reason.startswith("sudo"))
 
     def _may_check(self, name: str) -> bool:
-        """Whether a capture has got past the passwords and the antivirus, as the checks must."""
+        """Whether a capture has got past the passwords, as the checks must."""
+        if self._is_blocked(name):  # no capture will come, so home's own rules decide
+            return True
         if self._targets[name].contact == "no_login":  # home knows when to try a key again
             return name in self._captured
-        shot = self._home.shots.get(name)
-        is_refused = self._was_refused(self._targets[name]) or (shot and shot.is_blocked)
+        is_refused = self._was_refused(self._targets[name])
         return name in self._captured and bool(self._targets[name].reachable) and not is_refused
 
     async def _capture(self, name: str) -> float:
@@ -287,6 +292,9 @@ class WallScreen(Dialog[None]):
         else:
             self.dismiss()
 
+    def action_home_screen(self) -> None:
+        self.dismiss()
+
     async def action_capture(self) -> None:
         """Capture without waiting: the enlarged screen, or else all, the visible ones first."""
         self._is_paused = False
@@ -294,7 +302,8 @@ class WallScreen(Dialog[None]):
         self._schedule.hurry(names)
         self._asked.update(names)
         self._to_wake.update(names)
-        self._home.live.ask_again()
+        self._home.live.ask_for_wall(names)
+        self._home.live.hurry([*filter(self._is_blocked, names)])
         self._captured.difference_update(names)  # their health is checked after the capture
         await self.tick()
 
@@ -385,13 +394,19 @@ class WallScreen(Dialog[None]):
 
     def _freshness(self) -> list[Item]:
         """Say whether the page is live, or how old its oldest picture is."""
-        now, page = self._home.now(), self._page()
+        now, live = self._home.now(), self._home.live
+        if waiting := live.waiting_note(self._page(), "wall.capture"):
+            return [waiting]
+        page = [name for name in self._page() if live.is_open(self._targets[name])]
         shots = filter(None, map(self._home.shots.get, page))
         oldest = min((shot.taken_at for shot in shots if not shot.error), default="")
         notes = [Item([("capturing…", "checking")])] if self._schedule.busy else []
         if is_old(oldest, now):
             return [Item([(f"{fleet.format_age(oldest, now)} old", "warning")]), *notes]
-        is_stale = any(stale_since(self._targets[name], now) for name in page)
+        if not page:
+            return notes or [Item([("closed", "muted")])]
+        watched = filter(live.is_watched, (self._targets[name] for name in page))
+        is_stale = any(stale_since(status, now) for status in watched)
         return notes or [Item([("pictures live" if is_stale else "live", "muted")])]
 
     def _summary(self) -> Parts:

@@ -260,7 +260,7 @@ TABLE: tuple[Key, ...] = (
     ),
     Key("screen.waves", "9", "go('waves')", "waves, and screens before and after", "app"),
     Key("screen.runs", "0", "go('runs')", "switch to another run", "app"),
-    Key("screen.home", "H", "home_screen", "home; the run continues", "app"),
+    Key("screen.home", "H", "home_screen", "home; the run continues", "app wall"),
     Key("home.targets", "1", "go('targets')", "machines and their status", "home"),
     Key("home.playbooks", "2", "go('playbooks')", "playbooks", "home"),
     Key("home.plugins", "3", "go('plugins')", "plugins", "home"),

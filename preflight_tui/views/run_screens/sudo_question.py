@@ -24,6 +24,8 @@ class QuestionText(NamedTuple):
 def describe(question: Question) -> QuestionText:
     if login := question.login:
         need = plain(f"{login.target} needs the login password of {login.account}.")
+        if login.key_problem:
+            need += f"\nYour key {plain(login.key_problem)}."
         key = f"\nIts host key is {login.host_key}" if login.host_key else ""
         return QuestionText(need + key, _refusal(question), offers_login=False, is_login=True)
     need = f"sudo needs a password on {name_machines(question.targets)}."

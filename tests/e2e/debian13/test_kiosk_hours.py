@@ -87,7 +87,7 @@ def refresh(folder, **order):
     async def carry_out():
         replies = asyncio.Queue()
         visits = Visits(PluginSearch(), replies.put_nowait, Nobody)
-        visits.begin(Orders({0: Order(target="first", playbooks=["site.yml"], **order)}, {}, {}))
+        await visits.begin(Orders({0: Order(target="first", **order)}, {}, {}, ["first"]))
         while not isinstance(reply := await replies.get(), Done):
             continue
         return reply

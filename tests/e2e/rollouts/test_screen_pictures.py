@@ -47,7 +47,7 @@ def site(tmp_path, screen):
 async def capture_for_wall(name):
     replies = asyncio.Queue()
     visits = Visits(PluginSearch(), replies.put_nowait, Nobody)
-    visits.begin(Orders({0: Order(target=name, kind="picture")}, {}, {}))
+    await visits.begin(Orders({0: Order(target=name, kind="picture")}, {}, {}))
     return await replies.get()
 
 

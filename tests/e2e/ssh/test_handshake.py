@@ -17,6 +17,7 @@ import msgspec
 import pytest
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
+from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import find_project
 from preflight.system.asyncssh_adapter import asyncssh, ping
 from preflight.targets import make_target
@@ -485,3 +486,41 @@ async def test_server_that_greets_and_hangs_up_counts_as_offline(folder, monkeyp
     async with fake_server(greet) as port:
         with pytest.raises(TargetOfflineError, match=r"\(key exchange\); it may be starting"):
             await unreachable_target(folder, port).__aenter__()
+
+
+@pytest.mark.parametrize("drops_at", ["key", "password"])
+async def test_a_dropped_login_is_offline_unless_it_may_have_been_refused(tmp_path, drops_at):
+    class Dropping(asyncssh.SSHServer):
+        def connection_made(self, conn):
+            self.connection = conn
+
+        def public_key_auth_supported(self):
+            return drops_at == "key"
+
+        def password_auth_supported(self):
+            return True
+
+        def validate_public_key(self, *_):
+            self.connection.abort()
+            return False
+
+        validate_password = validate_public_key
+
+    key = new_key(tmp_path / "key")
+    async with asyncssh.listen(
+        "127.0.0.1", 0, server_factory=Dropping, server_host_keys=[key]
+    ) as server:
+        port, known = server.get_port(), tmp_path / "known"
+        known.write_text(f"[127.0.0.1]:{port} {key.export_public_key().decode()}")
+        host = Host(
+            name="a",
+            address="127.0.0.1",
+            port=port,
+            password="stored",
+            private_key=str(tmp_path / "key"),
+            known_hosts_file=str(known),
+            ssh_config=False,
+        )
+        with pytest.raises(TargetUnreachable, match="during authentication") as raised:
+            await make_target(host).__aenter__()
+    assert isinstance(raised.value, TargetOfflineError) == (drops_at == "key")

@@ -126,7 +126,13 @@ class _Source:
     async def obtain_login(
         self, attempt: Callable[[str], Awaitable[bool]], refusal: LoginRefusedError
     ) -> None:
-        need = SudoNeed(self._host.name, refusal.account, is_login=True, host_key=refusal.host_key)
+        need = SudoNeed(
+            self._host.name,
+            refusal.account,
+            is_login=True,
+            host_key=refusal.host_key,
+            key_problem=refusal.key_problem,
+        )
         while True:
             accepted = None
             postponing = asyncio.create_task(self._postpone_deadlines())

@@ -34,6 +34,7 @@ class SudoNeed(msgspec.Struct, frozen=True, tag_field="type", tag="sudo_need"):
     is_login: bool = False
     host_key: str = ""
     is_lookup: bool = False
+    key_problem: str = ""  # why a key of ours was not offered
 
     def can_use(self, answer: SudoAnswer) -> bool:
         return self.has_login_password or not answer.use_login

@@ -9,6 +9,7 @@ import socket
 import subprocess
 import weakref
 from collections.abc import Iterable
+from contextvars import ContextVar
 
 import msgspec
 
@@ -109,10 +110,26 @@ class ProxyProcess:
 
 _MATCH_EXEC_S = 30.0
 
-_match_results: dict[str, bool] = {}
-# Per event loop, because a lock is bound to the first loop that waits for it.
-_match_locks: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, dict[str, asyncio.Lock]]
-_match_locks = weakref.WeakKeyDictionary()
+
+class _Matches:
+    """The results of ``Match exec``, by command."""
+
+    def __init__(self) -> None:
+        self.results: dict[str, bool] = {}
+        # Per event loop, because a lock is bound to the first loop that waits for it.
+        self.locks = weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, dict[str, asyncio.Lock]]()
+
+
+_OF_PROCESS = _Matches()
+_matches = ContextVar("matches", default=_OF_PROCESS)
+
+
+def renew_match_results() -> None:
+    """Make this task, and those that it starts, run ``Match exec`` again: a VPN may have come up.
+
+    Logins in progress keep their results, or one with two slow commands might never have both.
+    """
+    _matches.set(_Matches())
 
 
 class MatchExecPendingError(TargetUnreachable):
@@ -126,17 +143,18 @@ class MatchExecPendingError(TargetUnreachable):
 
 def match_exec_result(location: str, command: str) -> bool:
     """Return whether the command succeeded, or raise :class:`MatchExecPendingError`."""
-    if command not in _match_results:
+    if command not in (results := _matches.get().results):
         raise MatchExecPendingError(location, command)
-    return _match_results[command]
+    return results[command]
 
 
 async def run_match_exec(pending: MatchExecPendingError) -> None:
     """Run the command once for all targets. Raises :class:`TargetUnreachable` on a timeout."""
-    locks = _match_locks.setdefault(asyncio.get_running_loop(), {})
+    matches = _matches.get()
+    locks = matches.locks.setdefault(asyncio.get_running_loop(), {})
     async with locks.setdefault(pending.command, asyncio.Lock()):
-        if pending.command not in _match_results:
-            _match_results[pending.command] = await _succeeds(pending)
+        if pending.command not in matches.results:
+            matches.results[pending.command] = await _succeeds(pending)
 
 
 async def _succeeds(pending: MatchExecPendingError) -> bool:

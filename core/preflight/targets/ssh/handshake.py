@@ -125,6 +125,7 @@ class Client(asyncssh.SSHClient):
         self._takes_password = False
         self._host_key: HostKeyResult | None = None
         self._keys: Iterator[asyncssh.SSHKeyPair] = iter(())
+        self._key_requests = 0
         self._public_keys: list[bytes] = []
         self._last_key: asyncssh.SSHKeyPair | None = None
 
@@ -346,13 +347,27 @@ class Client(asyncssh.SSHClient):
                     f"connection to {endpoint} through the jump host failed: {exc.reason}"
                 )
             case asyncssh.ConnectionLost() | ConnectionError() if self.step == "authentication":
-                return TargetUnreachable(f"{endpoint} closed the connection during authentication")
+                message = f"{endpoint} closed the connection during authentication"
+                if self._may_have_been_refused():
+                    return TargetUnreachable(message)
+                return TargetOfflineError(f"{message}; it may be starting or stopping")
             case asyncssh.ConnectionLost() | ConnectionError():
                 return _DroppedError()
             case _:
                 return TargetUnreachable(
                     f"{self.step} with {endpoint} failed: {describe_error(exc)}"
                 )
+
+    def _may_have_been_refused(self) -> bool:
+        """Whether a key has failed, or a password may have been sent.
+
+        If not, another try is harmless. During a boot, pam_nologin makes sshd drop a good key.
+        """
+        if self._key_requests > 1 or self._login.typed_password:
+            return True
+        methods = self.ssh.get_server_auth_methods()
+        is_past_keys = bool(methods) and not (self._last_key and "publickey" in methods)
+        return is_past_keys and bool(self._login.credentials.password)
 
     def _key_advice(self) -> str:
         """Return a message suffix that says how a login by key could succeed."""
@@ -371,6 +386,7 @@ class Client(asyncssh.SSHClient):
             return TargetUnreachable(message + STORE_ADVICE)
         error = LoginRefusedError(message + STORE_ADVICE)
         error.account = self.endpoint.account
+        error.key_problem = self._key_advice().removeprefix("; ")
         is_new = self._host_key is not None and self._host_key.is_new
         error.host_key = f"new: {self._fingerprint}" if is_new else self._fingerprint
         return error
@@ -393,6 +409,7 @@ class Client(asyncssh.SSHClient):
         """Supply keys one at a time, to learn which one the server accepts."""
         # With many keys, the server hangs up before the password's turn.
         self._takes_password = "password" in self.ssh.get_server_auth_methods()
+        self._key_requests += 1
         self._last_key = next(self._keys, None)
         if self._last_key is None:
             return None

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Literal, TypeAlias
 
 import msgspec
+
+Skipped: TypeAlias = Literal["", "edited", "busy"]
+"""Why health checks did not run: nobody has asked for them as they are, or an apply is at work."""
 
 
 class Order(msgspec.Struct, frozen=True, kw_only=True):
@@ -12,7 +15,6 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
 
     target: str
     kind: Literal["health", "picture", "login"]
-    playbooks: list[str] = []
     with_picture: bool = False  # for ``health``, which saves the picture's own login
     is_visible: bool = False
     is_asked: bool = False  # by the operator, and not by the clock
@@ -20,11 +22,15 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Orders(msgspec.Struct, frozen=True, tag=True):
-    """Orders by number, with each playbook's variables, and the answers to secret prompts."""
+    """Orders by number, with each playbook's variables, and the answers to secret prompts.
+
+    For the machines in ``asked``, the operator has just asked for the health checks as they are.
+    """
 
     orders: dict[int, Order]
     variables: dict[str, list[str]]
     answers: dict[str, str]
+    asked: list[str] = []
 
     def __repr__(self) -> str:  # keeps the answers out of tracebacks
         return f"Orders({self.orders})"
@@ -47,3 +53,4 @@ class Done(msgspec.Struct, frozen=True, tag=True):
     number: int
     error: str = ""
     question: str = ""
+    skipped: Skipped = ""

@@ -3,27 +3,34 @@
 from __future__ import annotations
 
 import asyncio
-from functools import cached_property
+from collections.abc import Collection
+from functools import cached_property, partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from preflight import debug_log
 from preflight.engine import Engine
-from preflight.engine.preparation import Prepared, try_prepare
-from preflight.engine.validation import blocking_errors
+from preflight.engine.asked_checks import digest_checks, read_asked, save_asked
+from preflight.engine.preparation import Prepared, plan_request
 from preflight.errors import ConfigError
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.checkout import Checkout, read_checkout
-from preflight.project.inventory.hosts import Host
+from preflight.project.inventory.hosts import LOCALHOST, Host
 from preflight.project.inventory.loader import find_project, host_selector, merge_vars, select
-from preflight.records.run_folders import REFRESH_PREFIX
+from preflight.records.run_folders import REFRESH_PREFIX, list_runs
 from preflight.request import Request
+from preflight.run.state.digests import ensure_key
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.prompts import no_prompt
 from preflight.secrets.sudo import SudoPasswords
 from preflight.secrets.vault import Vault
+from preflight.status.playbooks import BrokenPlaybook, LoadedPlaybook, Playbooks, meant_playbooks
+from preflight.status.shared_health import superseded_health
+from preflight.status.targets import TargetStatus, fleet_status
 from preflight.watch.applies import Applies
+from preflight.watch.imports import import_count
+from preflight.watch.playbook_check import errors_of_health
 from preflight.watch.refresh.messages import Order, Orders
 
 
@@ -38,7 +45,6 @@ class Sources:
         """A prompt that had no answer. Waiting for one here would stop every machine."""
         self._orders = orders
         self._plugins = plugins
-        self._playbooks: dict[str, Prepared] = {}
         self._vaults: list[Vault] = []
         self._identity = identity
         self._unlocked: str = ""
@@ -83,36 +89,96 @@ class Sources:
         self.question = earlier
         return host
 
-    def health_run(self, playbook: str, name: str) -> Engine | None:
-        """Return the run of a playbook's health checks on one machine, if it has any."""
-        if playbook not in self._playbooks:
-            self._playbooks[playbook] = self._prepare(playbook)
-        prepared = self._playbooks[playbook]
-        if not (plans := [plan for plan in prepared.plans if plan.host.name == name]):
-            return None
+    async def note_asked(self) -> None:
+        """Store today's health checks as the ones to repeat, also for a machine that is off."""
+        digests: dict[str, dict[str, str]] = {name: {} for name in self._orders.asked}
+        for playbook, prepared in self._checks.items():
+            for name, digest in (await _digest(prepared, digests)).items():
+                digests[name][playbook] = digest
+        for name, by_playbook in digests.items():
+            save_asked(self.project.folder, name, by_playbook)
+
+    async def is_as_asked(self, playbook: str, name: str) -> bool:
+        today = await _digest(self._checks[playbook], [name])
+        return today[name] == read_asked(self.project.folder, name).get(playbook)
+
+    def has_lost_checks(self, name: str) -> bool:
+        """Return whether health checks that were asked for can no longer be loaded."""
+        asked = map(self._library.load, read_asked(self.project.folder, name))
+        return any(isinstance(each, BrokenPlaybook) and not each.prepared for each in asked)
+
+    async def playbooks_of(self, name: str) -> list[str]:
+        """Return the playbooks with health checks for a machine, unless others have them all."""
+        own = [
+            playbook
+            for playbook, prepared in self._checks.items()
+            if any(plan.host.name == name for plan in prepared.plans)
+        ]
+        loaded = [it for it in map(self._library.load, own) if isinstance(it, LoadedPlaybook)]
+        superseded = await superseded_health(name, self._statuses[name].history, loaded)
+        return [playbook for playbook in own if playbook not in superseded]
+
+    def health_run(self, playbook: str, name: str) -> Engine:
+        """Return the run of a playbook's health checks on one machine."""
+        prepared = self._checks[playbook]
+        plans = [plan for plan in prepared.plans if plan.host.name == name]
         request = replace(prepared.request, targets=[host_selector(self.project, name)])
         vault = self._new_vault(dict(request.secret_vars))  # it masks for only one run
         prepared = replace(prepared, request=request, plans=plans, vault=vault)
+        if problems := errors_of_health(prepared):
+            raise ConfigError(problems)
         return Engine(prepared, id_prefix=REFRESH_PREFIX, estimates_uploads=False)
 
-    def _prepare(self, playbook: str) -> Prepared:
-        variables = self._orders.variables.get(playbook, [])
-        names = [each.target for each in self._orders.orders.values() if playbook in each.playbooks]
-        secret_vars = {text: "" for text in variables if "=" not in text}
-        request = Request(
-            playbook=Path(playbook),
-            dry_run=True,
-            health="only",
-            targets=[host_selector(self.project, name) for name in names],
-            overrides=[text for text in variables if "=" in text],
-            secret_vars=secret_vars,
-            plugins=self._plugins,
-            settings={"keep_runs": 0, "processes": 1},  # it prunes no run of others
+    @cached_property
+    def _library(self) -> Playbooks:
+        return Playbooks(self.project, self._plugins, partial(_with_variables, self._orders))
+
+    @cached_property
+    def _statuses(self) -> dict[str, TargetStatus]:
+        project, orders = self.project, self._orders
+        names = {*orders.asked, *(order.target for order in orders.orders.values())}
+        hosts = project.hosts if project.has_inventory else [LOCALHOST]
+        hosts = [host for host in hosts if host.name in names]
+        statuses = fleet_status(project.folder, hosts, list_runs(project.folder))
+        return {status.host.name: status for status in statuses}
+
+    @cached_property
+    def _checks(self) -> dict[str, Prepared]:
+        """The health checks of the playbooks that count, importers first."""
+        statuses = [*self._statuses.values()]
+        meant = meant_playbooks(self._library, statuses, ())
+        for status in statuses:  # a verdict from the command `health` is on the screen too
+            if judged := [*status.history.health]:
+                meant += meant_playbooks(self._library, [status], judged)
+        meant.sort(key=lambda each: import_count(each[0]), reverse=True)
+        found: dict[str, tuple[Prepared, set[str]]] = {}
+        for playbook, names in meant:
+            if playbook.prepared:
+                found.setdefault(playbook.name, (playbook.prepared, set()))[1].update(names)
+        return {name: _health_only(*each) for name, each in found.items()}
+
+
+def _with_variables(orders: Orders, request: Request) -> Request:
+    variables = orders.variables.get(str(request.playbook), [])
+    return replace(
+        request,
+        overrides=[text for text in variables if "=" in text],
+        secret_vars={text: "" for text in variables if "=" not in text},
+    )
+
+
+def _health_only(prepared: Prepared, names: Collection[str]) -> Prepared:
+    """Plan again without the tasks, so that no facts are collected for them."""
+    settings = {"keep_runs": 0, "processes": 1}  # it prunes no run of others
+    request = replace(prepared.request, dry_run=True, health="only", settings=settings)
+    plans = [plan for plan in prepared.plans if plan.health and plan.host.name in names]
+    if hosts := [plan.host for plan in plans]:
+        plans, _ = plan_request(
+            request, prepared.playbook, prepared.project, hosts, prepared.discovery
         )
-        prepared, problems = try_prepare(request, self._ask, project=self.project)
-        if prepared is None or problems:
-            raise ConfigError(problems)
-        prepared = replace(prepared, vault=self._new_vault(secret_vars))
-        if problems := blocking_errors(prepared):
-            raise ConfigError(problems)
-        return prepared
+    return replace(prepared, request=request, plans=plans)
+
+
+async def _digest(prepared: Prepared, names: Collection[str]) -> dict[str, str]:
+    plans = [plan for plan in prepared.plans if plan.host.name in names]
+    return await digest_checks(prepared, plans, ensure_key(prepared.state_paths.folder))

@@ -26,8 +26,9 @@ from preflight.run.sudo.messages import Operator
 from preflight.run.target.custom_facts import collect_facts
 from preflight.secrets.vault import pop_identity_variable
 from preflight.system.open_files import connections_that_fit
+from preflight.targets.ssh.config_commands import renew_match_results
 from preflight.watch.refresh.checks import remove_abandoned_records, run_unnoticed
-from preflight.watch.refresh.messages import AppsListed, Done, Order, Orders
+from preflight.watch.refresh.messages import AppsListed, Done, Order, Orders, Skipped
 from preflight.watch.refresh.sources import Sources
 
 if TYPE_CHECKING:
@@ -59,13 +60,16 @@ class Visits:
         self._connections = asyncio.Semaphore(connections_that_fit(_MAX_CONNECTIONS))
         self._camera: Camera | None = None
 
-    def begin(self, orders: Orders) -> None:
+    async def begin(self, orders: Orders) -> None:
         try:
             self._sources = Sources(orders, self._plugins, self._identity, self._sources)
-        except ConfigError as exc:
+            if orders.asked:  # now, since an edit may come before a machine's turn does
+                await self._sources.note_asked()
+        except (ConfigError, PreflightError, OSError) as exc:
             for number in orders.orders:
                 self._send(Done(number, str(exc)))
             return
+        renew_match_results()
         remove_abandoned_records(self._sources.project.folder)
         for number, order in orders.orders.items():
             task = asyncio.create_task(self._carry_out(number, order, self._sources))
@@ -82,7 +86,7 @@ class Visits:
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
 
     async def _carry_out(self, number: int, order: Order, sources: Sources) -> None:
-        error = ""
+        error, visit = "", None
         try:
             async with self._slots[order.is_visible].slot(strict=True), self._connections:
                 host = sources.host(order)
@@ -91,12 +95,14 @@ class Visits:
                         await self._capture(order, host, sources)
                     else:
                         camera = self._camera_for(sources) if order.with_picture else None
-                        await _Visit(order, host, sources, asker, self._send).run(camera)
+                        visit = _Visit(order, host, sources, asker, self._send)
+                        await visit.run(camera)
         except (ConfigError, PreflightError, OSError) as exc:
             error = str(exc)
         except Exception as exc:  # the console waits for an answer, and the others must go on
             error = f"internal error: {type(exc).__name__}: {exc}"
-        self._send(Done(number, debug_log.mask(error), sources.question))
+        skipped = visit.skipped if visit else ""
+        self._send(Done(number, debug_log.mask(error), sources.question, skipped))
 
     async def _capture(self, order: Order, host: Host, sources: Sources) -> None:
         last_seen = LastSeenRecorder(sources.project.folder)
@@ -123,6 +129,7 @@ class _Visit:
     def __init__(
         self, order: Order, host: Host, sources: Sources, asker: SudoAsker, send: Send
     ) -> None:
+        self.skipped: Skipped = ""
         self._order = order
         self._host = host
         self._sources = sources
@@ -131,6 +138,8 @@ class _Visit:
         self._last_seen = LastSeenRecorder(sources.project.folder)
 
     async def run(self, camera: Camera | None) -> None:
+        if self._gives_way() and not self._order.is_asked:
+            return
         target = None
         async with AsyncExitStack() as stack:
             stack.callback(self._last_seen.save)
@@ -152,6 +161,13 @@ class _Visit:
                 await camera.take_if_quick(project, self._host, target, _SHARED_PICTURE_WITHIN_S)
             await self._check_health(target)
 
+    def _gives_way(self) -> bool:
+        """Return whether an apply has worked on the machine since the order came."""
+        self._sources.applies.update()
+        if self._host.name in self._sources.applies.busy:
+            self.skipped = "busy"
+        return self.skipped == "busy"
+
     async def _read(self, target: Target) -> None:
         project, name = self._sources.project, self._host.name
         checkout = await asyncio.shield(self._sources.checkout)
@@ -172,18 +188,20 @@ class _Visit:
 
     async def _check_health(self, target: Target) -> None:
         sources, name, failure = self._sources, self._host.name, None
-        for playbook in self._order.playbooks:
-            sources.applies.update()
+        if sources.has_lost_checks(name):
+            self.skipped = "edited"
+        for playbook in await sources.playbooks_of(name):
             # A check would send the password that sudo has just refused.
             is_refused = self._asker.has_outdated_password(name) and not self._order.is_asked
-            if is_refused or name in sources.applies.busy:
+            if is_refused or self._gives_way():
                 break
             try:
-                if engine := sources.health_run(playbook, name):
-                    engine.borrow(
-                        self._host, target, self._asker, may_wake_screen=self._order.may_wake
-                    )
-                    await run_unnoticed(engine, name, sources.applies)
+                if not await sources.is_as_asked(playbook, name):
+                    self.skipped = "edited"
+                    continue
+                engine = sources.health_run(playbook, name)
+                engine.borrow(self._host, target, self._asker, may_wake_screen=self._order.may_wake)
+                await run_unnoticed(engine, name, sources.applies)
             except (ConfigError, PreflightError) as exc:  # the other playbooks still count
                 failure = exc
         if failure:

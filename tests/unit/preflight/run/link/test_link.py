@@ -343,3 +343,13 @@ async def test_cancel_arrives_although_its_client_leaves_at_once(tmp_path, monke
         await asyncio.to_thread(asyncio.run, cancel_and_leave())
         await eventually(lambda: run.recorder.of(CancelRequested))
         assert [event.path for event in run.recorder.of(CancelRequested)] == ["a"]
+
+
+async def test_a_dead_run_is_found_without_a_connection_for_windows_to_refuse(
+    tmp_path, monkeypatch
+):
+    monkeypatch.setenv("LOCALAPPDATA", str(tmp_path))
+    server = await loopback.listen(tmp_path / "sock", lambda *_: asyncio.sleep(0), limit=100)
+    server.close()
+    monkeypatch.delattr("socket.create_connection")
+    assert not loopback.is_listening(tmp_path / "sock")

@@ -14,7 +14,7 @@ import pytest
 from preflight.errors import TargetUnreachable
 from preflight.project.inventory.hosts import Host, Jump
 from preflight.targets.ssh.auth import DEFAULT_KEYS, Credentials, load_credentials
-from preflight.targets.ssh.config_commands import ProxyCommand
+from preflight.targets.ssh.config_commands import ProxyCommand, renew_match_results
 from preflight.targets.ssh.route import AuthConfig, find_route, route_to
 from tests.support.processes import alive
 from tests.support.waiting import eventually
@@ -296,6 +296,15 @@ async def test_match_exec_runs_once_for_all_targets(home: Path) -> None:
     routes = await asyncio.gather(*(find_route(Host(name=item, address=item)) for item in "abc"))
     assert [endpoint.username for (endpoint,) in routes] == ["found"] * 3
     assert (home / "asked").read_text(encoding="ascii") == "x\n"
+
+
+async def test_match_exec_runs_again_once_it_is_renewed(home: Path) -> None:
+    config(home, f'Match exec "test -e {home}/vpn"\n  Port 2222\n')
+    host = Host(name="a", address="a")
+    assert (await find_route(host))[0].port == 22
+    (home / "vpn").touch()
+    renew_match_results()
+    assert (await find_route(host))[0].port == 2222
 
 
 async def test_cancel_kills_match_exec(home: Path) -> None:

@@ -1,0 +1,195 @@
+"""By itself, home repeats only the health checks as they were last asked for."""
+
+import asyncio
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from preflight.plugins.discovery import PluginSearch
+from preflight.run.sudo.messages import Nobody
+from preflight.watch.refresh.messages import Done, Order, Orders
+from preflight.watch.refresh.visits import Visits
+from preflight_tui.console.app import ConsoleApp
+from preflight_tui.console.home.health import doubt_health
+from tests.support.command import preflight
+from tests.support.waiting import eventually
+from tests.tui.harness import open_app
+from tests.tui.test_home_live import an_hour_later
+from tests.tui.test_wall import wall
+from tests.tui.test_wall_health import settle
+
+FILES = {
+    "preflight.yml": """\
+inventory: {hosts: [{name: alpha, transport: local}, {name: beta, transport: local}]}
+""",
+    "site.yml": """\
+targets: all
+vars: {word: first, folder: films}
+tasks:
+  - {file: {src: film, dest: "{{ vars.folder }}-{{ target.name }}"}}
+health:
+  - {shell: {script: "echo {{ target.name }} >> checks; : {{ vars.word }}"}}
+  - {uses: probe, tags: [deep]}
+""",
+    "actions/probe/action.yml": "tasks: [{shell: {script: ': probe'}, read_only: true}]",
+    "film": "winter",
+}
+CLOSED = "watch: {hours: {beta: {timezone: UTC, open: []}}}\ninventory:"
+
+
+@pytest.fixture(autouse=True)
+def _project(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("actions/probe").mkdir(parents=True)
+    for name, text in FILES.items():
+        Path(name).write_text(text)
+
+
+def edit(name="site.yml", old="first", new="second"):
+    Path(name).write_text(FILES.get(name, "").replace(old, new))
+
+
+def checked():
+    """Return the machines that were checked since the last call."""
+    (log := Path("checks")).touch()
+    names = sorted(log.read_text().split())
+    log.write_text("")
+    return names
+
+
+async def refresh(name="alpha", *, asked=()):
+    replies = asyncio.Queue()
+    visits = Visits(PluginSearch(), replies.put_nowait, Nobody)
+    await visits.begin(Orders({0: Order(target=name, kind="health")}, {}, {}, [*asked]))
+    while not isinstance(reply := await replies.get(), Done):
+        continue
+    assert not reply.error
+    return reply.skipped
+
+
+async def run(*args):
+    return await asyncio.to_thread(preflight, Path.cwd(), *args)
+
+
+def git(*args):
+    identity = ["-c", "user.name=A", "-c", "user.email=a@example.org"]
+    subprocess.run(["git", *identity, *args], check=True, capture_output=True)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        ("site.yml", "; :", "; true"),
+        ("site.yml", "first", "second"),
+        ("actions/probe/action.yml", "probe", "draft"),
+        ("preflight.yml", "inventory:", "facts: {draft: echo}\ninventory:"),
+    ],
+    ids=["check", "variable", "action", "fact"],
+)
+async def test_a_git_switch_runs_nothing_new_before_it_is_asked_for(change):
+    git("init", "-b", "main")
+    git("add", *FILES)
+    git("commit", "-m", "First")
+    git("switch", "-c", "draft")
+    edit(*change)
+    git("commit", "-am", "Draft")
+    for branch in ("main", "draft", "main"):
+        git("switch", branch)
+        assert (await refresh(), checked()) == ("edited", [])
+        assert (await refresh(asked=["alpha"]), checked()) == ("", ["alpha"])
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        ("film", "winter", "spring"),
+        ("site.yml", "films", "videos"),
+        ("site.yml", "tasks:", "tasks:\n  - {shell: {script: date}}"),
+        ("site.yml", "src:", "misspelt:"),
+    ],
+)
+async def test_an_edit_of_a_task_or_a_film_stops_nothing(change):
+    await refresh("beta", asked=["alpha"])
+    edit(*change)
+    assert (await refresh(), checked()) == ("", ["alpha"])
+
+
+async def test_checks_that_cannot_be_loaded_count_as_edited():
+    await refresh("beta", asked=["alpha"])
+    edit("site.yml", "health:", "health:\n  - {directory: {path: misplaced}}")
+    assert (await refresh(), checked()) == ("edited", [])
+
+
+async def test_a_new_playbook_waits_while_the_other_goes_on():
+    await refresh(asked=["alpha"])
+    edit("new.yml", "", FILES["site.yml"].replace("echo {{ target.name }}", "echo new"))
+    assert (await refresh(), checked()) == ("edited", ["alpha", "alpha"])
+    assert (await refresh(asked=["alpha"]), checked()) == ("", ["alpha", "new"])
+
+
+@pytest.mark.parametrize(
+    ("command", "skipped"),
+    [
+        ("apply", ""),
+        ("health", ""),
+        ("check", "edited"),
+        ("watch", "edited"),
+        ("health --skip-tags deep", "edited"),
+    ],
+)
+async def test_a_run_asks_only_for_the_checks_that_it_ran(command, skipped):
+    await run(*command.split(), "site.yml", "-t", "alpha")
+    assert checked() == ([] if command == "check" else ["alpha"])
+    assert [await refresh("alpha"), await refresh("beta")] == [skipped, "edited"]
+
+
+async def test_only_the_machine_that_a_rollout_is_changing_is_left_out():
+    task = "{shell: {script: 'touch began; until [ -e go ]; do sleep 0.1; done'}}"
+    edit("site.yml", "tasks:", f"rollout: {{waves: [1, rest]}}\ntasks:\n  - {task}")
+    apply = asyncio.create_task(run("apply", "site.yml"))
+    try:
+        await eventually(Path("began").exists)
+        checked()
+        assert [await refresh(name, asked=[name]) for name in ("alpha", "beta")] == ["busy", ""]
+        assert set(checked()) == {"beta"}
+    finally:
+        Path("go").touch()
+        await apply
+
+
+async def test_home_leaves_closed_machines_alone_and_says_that_edited_checks_wait():
+    edit("preflight.yml", "inventory:", CLOSED)
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        home, live = ui.app.home, ui.app.home.live
+        await ui.press("r")
+        await ui.sees("LIVE, 1 closed", "2 healthy")
+        an_hour_later(live)
+        await ui.until(lambda: not live.is_busy)
+        assert checked() == ["alpha", "alpha", "beta"]
+        edit()
+        doubt_health(home, ["alpha", "beta"])
+        await ui.sees("checks edited: r runs them")
+        assert "LIVE" not in ui.text
+        assert checked() == []
+        await ui.press("r")
+        await ui.sees("LIVE")
+        assert checked() == ["alpha", "beta"]
+
+
+async def test_the_wall_follows_the_same_rule_and_h_leaves_it():
+    edit("preflight.yml", "inventory:", CLOSED)
+    await run("facts")
+    async with wall() as ui:
+        await settle(ui)
+        assert await ui.after(0) == checked() == ["alpha", "beta"]
+        assert await ui.after(900) == checked() == ["alpha"]
+        edit()
+        await ui.after(900)
+        await ui.sees("checks edited: r runs them")
+        assert checked() == []
+        await ui.press("r")
+        await settle(ui)
+        assert checked() == ["alpha", "beta"]
+        await ui.press("enter", "H")
+        await ui.until(lambda: ui.app.home.is_visible)
