@@ -11,7 +11,10 @@ from preflight.errors import TargetError, TargetUnreachable
 # Its su keeps the caller's PATH, which lacks /usr/sbin. The caller's shell expands $USER.
 _ON_DEBIAN = "On Debian, log in there with the same account, and run this with root's password:"
 _JOIN_GROUP = "/usr/sbin/usermod -aG sudo $USER"
-INSTALL_SUDO = f'{_ON_DEBIAN} `su -c "apt-get install -y sudo && {_JOIN_GROUP}"`'
+# While apt lists the installer's DVD, it waits for that disc, also for later packages. The file may
+# be missing, and one source may fail to update, so neither step stops the installation.
+_FORGET_DVD = "sed -i '/^deb.*cdrom:/s/^/#/' /etc/apt/sources.list; apt-get update"
+INSTALL_SUDO = f'{_ON_DEBIAN} `su -c "{_FORGET_DVD}; apt-get install -y sudo && {_JOIN_GROUP}"`'
 ALLOW_SUDO = f'{_ON_DEBIAN} `su -c "{_JOIN_GROUP}"`'
 STORE_ADVICE = (
     "; to store a password, run `preflight secret encrypt login`, and give the host "

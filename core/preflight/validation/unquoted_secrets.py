@@ -25,7 +25,7 @@ _STAND_IN = "zq'xj"
 _MAX_ITEMS = 1000
 _PLACEHOLDER = re.compile(r"""\{\{(?:'[^']*'|"[^"]*"|[^'"])*?\}\}""")
 _MESSAGE = (
-    "gets a secret without quote, so the shell may cut it or print a part: "
+    "has a secret in its text, so the shell may cut it or print a part: "
     'pass it under env:, and read it as "$NAME", or $env:NAME in PowerShell'
 )
 

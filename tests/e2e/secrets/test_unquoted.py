@@ -64,4 +64,6 @@ def test_run_goes_on_unless_it_is_an_error(tmp_path, command, settings, code):
     done = run(tmp_path, command, [echo("{{ pw }} >" + str(tmp_path / "ran"))], settings)
     assert done.code == code
     assert "unquoted_secret" in done.out + done.err
+    assert "env:" in done.out + done.err
+    assert " quote" not in done.out + done.err
     assert (tmp_path / "ran").exists() == (command == "apply" and code == 0)

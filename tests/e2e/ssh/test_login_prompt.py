@@ -203,7 +203,10 @@ def test_a_machine_without_sudo_gets_one_remedy(project, server, args):
         write_project(project, bare, one="plain")
         tasks = [{"name": f"Task {n}", "shell": {"script": f"echo {n}"}} for n in range(6)]
         (project / "site.yml").write_text(json.dumps({"become": True, "tasks": tasks}))
-        remedy = 'su -c "apt-get install -y sudo && /usr/sbin/usermod -aG sudo $USER"'
+        remedy = (
+            "su -c \"sed -i '/^deb.*cdrom:/s/^/#/' /etc/apt/sources.list; apt-get update; "
+            'apt-get install -y sudo && /usr/sbin/usermod -aG sudo $USER"'
+        )
         for done in preflight(project, *args), finish(start(project, *args)):
             assert done.out.count(remedy) == 1, done.out
             assert "log in as root" not in done.out

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from preflight.errors import ErrorParts, PreflightError, Reason, SourceError
+from preflight.errors import ErrorParts, PreflightError, Reason, SourceError, TargetError
 from preflight.events import (
     NO_FACTS,
     Basis,
@@ -38,6 +38,9 @@ from preflight.templating.template import render
 
 _READ_ONLY_ADVICE = (
     "check ignores changed_when: if this only reads, write 'read_only: true' instead"
+)
+_LOCKED_ADVICE = (
+    "on this computer, check that no program has the file open, and that your account has access"
 )
 
 
@@ -164,10 +167,24 @@ class TaskReport:
         if exc.reason is Reason.TEMPLATE_ERROR and spec.line:
             file = spec.file if spec.file.name else self._context.playbook
             return f"{file.name}:{spec.line}: {exc.message}"
-        denied = exc.message.endswith("Permission denied") and spec.become is None
-        if denied and not self._context.modules.is_plugin(spec.module):
-            return f"{exc.message}; the task has no 'become'"
-        return exc.message
+        is_denied = exc.message.endswith("Permission denied")
+        if not is_denied or self._context.modules.is_plugin(spec.module):
+            return exc.message
+        if self._is_denied_to_controller(exc):
+            return f"{exc.message}; {_LOCKED_ADVICE}"
+        return f"{exc.message}; the task has no 'become'" if spec.become is None else exc.message
+
+    def _is_denied_to_controller(self, exc: BaseException) -> bool:
+        """Return whether this process was refused a file, other than in acting as a local target.
+
+        ``become`` cannot help then. Windows also refuses a file that is still being written.
+        """
+        while exc.__cause__ is not None:
+            if isinstance(exc.__cause__, PermissionError):
+                is_local = self._scope.target.get("transport") == "local"
+                return not (is_local and isinstance(exc, TargetError))
+            exc = exc.__cause__
+        return False
 
     def error_so_far(self, exc: PreflightError) -> str | None:
         """Describe the error of a task that only waits, without its place in the playbook."""

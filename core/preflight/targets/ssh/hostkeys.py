@@ -10,6 +10,8 @@ import base64
 import hmac
 import os
 import re
+import shlex
+import sys
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -87,10 +89,12 @@ class KnownHosts:
         if _find(same_port or entries, key) or policy == "insecure":
             return HostKeyResult(accepted=True)
         if same_port:
+            then = f", then add the new key to {self.path}" if policy == "strict" else ""
             return _reject(
                 f"the host key of {name} has changed: it is {_describe(key)}, but "
                 f"{same_port[0].location} has {_describe(same_port[0].key)}; the connection may be "
-                "intercepted. If the machine was reinstalled, remove that line"
+                "intercepted. If the machine was replaced or reinstalled, run "
+                f"{_removal_commands(name, same_port)}{then}"
             )
         if policy == "strict":
             problem = (
@@ -229,6 +233,16 @@ def _find(entries: list[KnownKey], key: asyncssh.SSHKey, marker: str = "") -> Kn
 
 def _describe(key: asyncssh.SSHKey) -> str:
     return f"{key.get_algorithm()} {key.get_fingerprint()}"
+
+
+def _removal_commands(name: str, entries: list[KnownKey]) -> str:
+    """Return a command for each file. A machine often has a line for each type of key."""
+    files = dict.fromkeys(entry.location.rpartition(":")[0] for entry in entries)
+    return " and ".join(f"`ssh-keygen -R {_quote(name)} -f {_quote(file)}`" for file in files)
+
+
+def _quote(word: str) -> str:
+    return f'"{word}"' if sys.platform == "win32" else shlex.quote(word)
 
 
 def _reject(problem: str) -> HostKeyResult:

@@ -193,7 +193,7 @@ def _totals(results: Results, end: RunFinished, *, with_counts: bool) -> tuple[s
     machines = ", ".join(counts) or "no machines"
     first, second = [_ending(results, end)], [f"{machines}."] if with_counts else []
     if list(outcomes) == [UP_TO_DATE.word] and end.status == "ok":
-        idle = "Nothing to do for these tags" if results.has_tags else "Nothing to do"
+        idle = "Nothing to do in the selected tasks" if results.has_tags else "Nothing to do"
         first.append(f"{idle}:" if with_counts else f"{idle}.")
     else:
         if with_counts:

@@ -6,6 +6,8 @@ import base64
 import hashlib
 import hmac
 import os
+import re
+import subprocess
 from collections.abc import Generator
 from contextlib import contextmanager
 from pathlib import Path
@@ -234,3 +236,16 @@ def test_only_the_lines_that_another_process_added_are_parsed(tmp_path):
     assert file.lookup("one", 22)[0].key is before.key
     file_of(tmp_path, f"two ssh-ed25519 {OTHER}")
     assert file.lookup("one", 22) == []
+
+
+@pytest.mark.parametrize(("port", "name"), [(22, "web.example"), (2222, "[web.example]:2222")])
+def test_advice_for_a_replaced_machine_works_at_once(tmp_path, port, name):
+    paths = [tmp_path / "known_hosts", tmp_path / "Jo's hosts"]
+    kept = f"db.example ssh-rsa {RSA}\n"
+    for path in paths:
+        path.write_text(f"{name} ssh-rsa {RSA}\n{hashed(name)} ssh-ed25519 {OTHER}\n{kept}")
+    files = KnownHosts(*paths)
+    for command in re.findall("`(.+?)`", check(files, "accept-new", port=port).problem):
+        subprocess.run(command, shell=True, check=True)
+    assert [path.read_text() for path in paths] == [kept, kept]
+    assert check(files, "accept-new", port=port).accepted
