@@ -63,6 +63,8 @@ BEST_SECTIONS = {
     "reboot": "Built-in modules › reboot",
     "sudo": "Playbooks › Root rights with sudo: become",
     "unless": "Built-in modules › shell",
+    "permission denied": "Troubleshooting › Permission denied",
+    "rotate screen portrait": "A kiosk for the public › Rotate the screen to portrait",
     "variable": "Templates and variables › Variables",
     "when": "Playbooks › Tasks › Conditions: when",
 }

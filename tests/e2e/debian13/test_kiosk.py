@@ -64,6 +64,26 @@ def test_unfit_machine_is_refused_before_any_change(tmp_path, machine, case):
     assert machine.run("find /etc -newer /run/before -type f") == ""
 
 
+def test_first_check_leads_with_the_takeover_and_the_content(tmp_path, machine):
+    def check(**inputs):
+        task = {"uses": "preflight/linux-kiosk", "with": inputs}
+        (tmp_path / "site.yml").write_text(json.dumps({"become": True, "tasks": [task]}))
+        return run(tmp_path, "preflight check site.yml --skip-tags packages")
+
+    (tmp_path / "dist").mkdir()
+    (tmp_path / "dist/index.html").write_text("Hello")
+    for inputs, content in [
+        ({"url": "http://staff:museum@127.0.0.1/a"}, "show http://127.0.0.1/a\n"),
+        ({"url": "staff:museum@127.0.0.1"}, "show its url\n"),
+        ({"site_folder": "dist"}, "show the website in dist\n"),
+        ({"media_folder": "dist"}, "play the folder dist\n"),
+        ({}, "show only your own app"),
+    ]:
+        assert f"take over the screen, and {content}" in check(**inputs).partition("Account")[0]
+    machine.run("touch /etc/systemd/system/multi-user.target.wants/preflight-kiosk.service")
+    assert "take over the screen, and" not in check()
+
+
 def test_account_and_other_browsers_stay_as_they_are(tmp_path, machine):
     machine.run("useradd -m -G video -p hash guest")
     describe = "id guest; getent shadow guest"

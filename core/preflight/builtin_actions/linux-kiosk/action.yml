@@ -104,6 +104,7 @@ tasks:
           fi
 
           id -g "$ACCOUNT" 2>/dev/null || echo "$ACCOUNT"
+          [ -e /etc/systemd/system/multi-user.target.wants/preflight-kiosk.service ] || echo no-kiosk-yet
 
           extras='fonts-liberation fonts-noto-core fonts-wqy-microhei'
           if command -v pulseaudio >/dev/null; then echo pulseaudio; else extras="$extras pipewire-alsa"; fi
@@ -139,6 +140,18 @@ tasks:
       fail_msg: >-
         the kiosk would replace your own app {{ 'player' if media_folder else 'kiosk-site' }}:
         first remove that, with 'state: absent' in its linux-app task
+
+  # An address such as staff:password@host has the scheme "staff", so its login is not recognised.
+  - name: Say what will happen
+    when: [*present, "'no-kiosk-yet' in machine.stdout_lines"]
+    debug:
+      msg: >-
+        the kiosk will take over the screen, and {{
+        'play the folder ' ~ media_folder if media_folder
+        else 'show the website in ' ~ site_folder if site_folder
+        else 'show only your own app, as it has no url or folder' if not url
+        else 'show ' ~ (url | _address).without_login if (url | _address).scheme in ['http', 'https', 'file']
+        else 'show its url' }}
 
   - name: Install the session
     when: *present
