@@ -6,6 +6,7 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 from typing import TypeAlias
 
+from preflight.engine.project_warnings import project_warnings
 from preflight.engine.queries import read_action
 from preflight.engine.validation import all_errors, all_warnings
 from preflight.errors import ConfigError, Problem, sort_problems
@@ -85,7 +86,7 @@ def _validate_project(args: Namespace) -> _Result:
     if project.watch_problems:
         others = [each for each in project.warnings if each.name != Warn.INVALID_WATCH_SETTING]
         raise policy.refusal(project.watch_problems, others)
-    warnings = policy.sift(project.warnings)
+    warnings = policy.sift(project_warnings(project))
     _report(f"{args.playbook}: ok; targets {len(project.hosts)}", warnings, args)
     return {"project": project.project, "targets": len(project.hosts)}, warnings
 

@@ -27,6 +27,7 @@ from typing import TypeVar
 import msgspec
 
 from preflight.advice import Advice
+from preflight.engine.project_warnings import project_warnings
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan
@@ -290,7 +291,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
         )
-        return [*self.project.warnings, *self.retry_warnings, *warnings, *lint_warnings]
+        return [*project_warnings(self.project), *self.retry_warnings, *warnings, *lint_warnings]
 
     # Names that earlier releases used.
     remarks = warnings

@@ -27,6 +27,7 @@ class Warn(StrEnum):
     MISREAD_VALUE = auto()
     TEMPLATE_NOT_RENDERED = auto()
     TOTALS_ROW = auto()
+    UNUSED_LOGIN_COLUMN = auto()
     VARS_FILE_IGNORED = auto()
 
     # Playbooks and templates

@@ -26,7 +26,14 @@ from preflight.project.inventory.ansible_connection import (
     lost_variables,
 )
 from preflight.project.inventory.ansible_yaml import AnsibleBuilder, VaultBuilder
-from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, HostEntry, make_hosts
+from preflight.project.inventory.hosts import (
+    HOST_PREFIX,
+    LOCALHOST,
+    Host,
+    HostEntry,
+    LoginCell,
+    make_hosts,
+)
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.inventory.variable_files import FOLDERS, Layer, Locate, VariableFiles
 from preflight.project.schema import Violation, convert, violations
@@ -67,6 +74,7 @@ class Inventory(NamedTuple):
     groups: list[str]
     variables: InventoryVariables
     warnings: list[NamedWarning]
+    login_cells: list[LoginCell]
     hosts_file: Path | None
     paths: list[Path]
     sources: list[Source]
@@ -92,6 +100,7 @@ class _Assembly:
         self._raw = raw
         self._problems: list[Problem] = []
         self._warnings: list[NamedWarning] = []
+        self._login_cells: list[LoginCell] = []
         self._hosts_file = resolve_path(folder, raw.hosts_file) if raw.hosts_file else None
         self._ansible: AnsibleInventory | None = None
         if self._hosts_file is not None:
@@ -134,6 +143,7 @@ class _Assembly:
             groups=list(self._groups),
             variables=variables,
             warnings=_distinct(self._warnings),
+            login_cells=self._login_cells,
             hosts_file=self._hosts_file,
             paths=[*filter(None, [self._hosts_file]), *self._files.paths],
             sources=[*ansible_sources, *self._files.sources],
@@ -156,6 +166,7 @@ class _Assembly:
 
             table = HostTable(self._hosts_file)
             self._warnings += table.warnings
+            self._login_cells += table.login_cells()
             for index, host in enumerate(table.entries):
                 yield _Entry(host, partial(table.problem, index))
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from typing import Annotated, Literal, cast
+from typing import Annotated, Literal, NamedTuple, cast
 
 import msgspec
 from msgspec import UNSET, Meta, UnsetType
@@ -13,6 +13,7 @@ from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import Duration, parse_duration
 from preflight.project.untemplated import CREDENTIAL_FIELDS, as_reference
 from preflight.templating.scope import TargetNames
+from preflight.warnings import NamedWarning
 
 Transport = Literal["local", "ssh", "winrm", "none"]
 KeyPolicy = Literal["accept-new", "strict", "insecure"]
@@ -130,6 +131,15 @@ class HostEntry(_HostFields, frozen=True, kw_only=True, forbid_unknown_fields=Tr
     timeout: Duration | None = None
     jump: object = None
     placeholder: bool = False  # it counts only while the inventory has no other host
+
+
+class LoginCell(NamedTuple):
+    """A spreadsheet's cell whose ``column`` reads like a ``field`` that its row does not set."""
+
+    host: HostEntry
+    column: str
+    field: str
+    warning: NamedWarning
 
 
 class _NamedHop(msgspec.Struct, frozen=True):

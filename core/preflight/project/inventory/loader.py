@@ -16,7 +16,7 @@ from preflight.parsing.source import Source, pause_collector, read_source
 from preflight.parsing.suggest import did_you_mean
 from preflight.parsing.text_file import misnamed
 from preflight.project.inventory.assembly import RawInventory, read_inventory
-from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host
+from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, LoginCell
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.schema import Violation, convert, violations
@@ -61,6 +61,7 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     hosts_file: Path | None = None
     paths: list[Path] = []
     sources: list[Source] = []
+    login_cells: list[LoginCell] = []  # they warn unless ssh_config sets their field
 
     @property
     def warning_policy(self) -> WarningPolicy:
@@ -143,6 +144,7 @@ def read_project(folder: Path, source: Source) -> Project:
             *map(Warn.INVALID_WATCH_SETTING.about, watch_problems),
         ],
         warning_levels=config.warnings or {},
+        login_cells=inventory.login_cells,
         hosts_file=inventory.hosts_file,
         paths=inventory.paths,
         sources=inventory.sources,

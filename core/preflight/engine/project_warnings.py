@@ -1,0 +1,32 @@
+"""Complete a project's warnings with those that depend on ``ssh_config``."""
+
+from __future__ import annotations
+
+from preflight.errors import TargetUnreachable
+from preflight.project.inventory.hosts import HostEntry
+from preflight.project.inventory.loader import Project
+from preflight.warnings import NamedWarning
+
+
+def project_warnings(project: Project) -> list[NamedWarning]:
+    """Return the project's own warnings, and one for each column that only seems to set a login."""
+    by_column: dict[str, NamedWarning] = {}
+    for cell in project.login_cells:
+        if cell.column not in by_column and not _ssh_config_may_set(cell.field, cell.host):
+            by_column[cell.column] = cell.warning
+    return [*project.warnings, *by_column.values()]
+
+
+def _ssh_config_may_set(field: str, host: HostEntry) -> bool:
+    if host.transport != "ssh" or not host.ssh_config:
+        return False
+    from preflight.targets.ssh.config import read_settings  # would slow every start
+
+    address = host.address or host.name
+    try:
+        settings = read_settings(address, username=host.username, port=host.port or 0)
+    except TargetUnreachable:  # as for "Match exec", whose command runs only for a connection
+        return True
+    if field == "username":
+        return bool(settings.username)
+    return settings.address.lower() not in ("", address.lower())
