@@ -89,12 +89,13 @@ class KnownHosts:
         if _find(same_port or entries, key) or policy == "insecure":
             return HostKeyResult(accepted=True)
         if same_port:
-            then = f", then add the new key to {self.path}" if policy == "strict" else ""
+            # The command comes last, where a report does not wrap it.
+            step = "add its verified key after you run" if policy == "strict" else "run"
             return _reject(
                 f"the host key of {name} has changed: it is {_describe(key)}, but "
                 f"{same_port[0].location} has {_describe(same_port[0].key)}; the connection may be "
-                "intercepted. If the machine was replaced or reinstalled, run "
-                f"{_removal_commands(name, same_port)}{then}"
+                f"intercepted. If the machine was replaced or reinstalled, {step}: "
+                f"`{_removal_commands(name, same_port)}`"
             )
         if policy == "strict":
             problem = (
@@ -238,7 +239,7 @@ def _describe(key: asyncssh.SSHKey) -> str:
 def _removal_commands(name: str, entries: list[KnownKey]) -> str:
     """Return a command for each file. A machine often has a line for each type of key."""
     files = dict.fromkeys(entry.location.rpartition(":")[0] for entry in entries)
-    return " and ".join(f"`ssh-keygen -R {_quote(name)} -f {_quote(file)}`" for file in files)
+    return "; ".join(f"ssh-keygen -R {_quote(name)} -f {_quote(file)}" for file in files)
 
 
 def _quote(word: str) -> str:
