@@ -7,6 +7,8 @@ warnings:
   constant_condition: error
   folder_emptied: error
   inline_template_tag: error
+  kiosk_content_empty: error
+  kiosk_owns_screen: error
   lfs_pointer: error
   lost_backslashes: error
   never_tag: error

@@ -45,6 +45,7 @@ from preflight.events.bus import Bus, Sink
 from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.interfaces.target import Target
+from preflight.plan.kiosk_mistakes import FOR_ONE_MACHINE
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder, last_failure
@@ -180,6 +181,8 @@ class Engine:
             remember_secrets(vault)
 
         self._warnings += prepared.warnings()
+        for warning in self._warnings:  # as errors, these fail their machines and not the run
+            warning.is_advisory |= warning.name in FOR_ONE_MACHINE
         if not request.dry_run:  # a target may get its turn only much later
             self._warnings += undefined_on_some(
                 prepared.playbook, prepared.project, self._plans, prepared.templates

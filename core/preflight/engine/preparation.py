@@ -74,6 +74,7 @@ from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
+from preflight.validation.action_inputs import BadInputs, bad_inputs, kiosk_warnings
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
@@ -186,6 +187,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         """The template files that are known before the run."""
         return template_files(self.playbook, self.plans)
 
+    @cached_property
+    def bad_inputs(self) -> BadInputs:
+        """The values that an action refuses on some machines, as errors and as warnings."""
+        return bad_inputs(self.project, self.plans, self.templates)
+
     def plan_rollout(self, *, with_history: bool = True) -> RolloutPlan | None:
         """Return the waves in which to apply the plans, if any. Raises :class:`ConfigError`.
 
@@ -265,7 +271,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += overridden_import_vars(self.playbook, self.plans)
         warnings += guarded_ansible_vars(self.playbook, self.plans, self.templates)
         warnings += ansible_vars_in_roles(self.playbook, self.plans, self.templates)
-        warnings += undefined_in_conditions(self.playbook, self.plans)
+        warnings += undefined_in_conditions(self.playbook, self.plans, self.project)
         warnings += items_in_conditional_names(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
         warnings += silent_mistakes(self.playbook, self.plans, self.templates)
@@ -285,6 +291,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += unexpanded_paths(self.plans)
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit
             warnings += lost_become(self.playbook, self.project, self.plans)
+        warnings += kiosk_warnings(self.project, self.plans)
         warnings += self.conflicts.warnings
         warnings += self.playbook.role_warnings
         warnings += encrypted_variables(self.playbook, self.project, self.plans)

@@ -105,7 +105,7 @@ def all_errors(prepared: Prepared) -> list[Problem]:
     unsupported = unsupported_tasks(prepared.playbook, prepared.discovery, plans)
     keys = missing_keys(prepared.plans)
     invalid = [*undefined, *template_problems(files), *param_errors(prepared)]
-    return [*invalid, *unsupported, *keys, *secrets]
+    return [*prepared.bad_inputs.errors, *invalid, *unsupported, *keys, *secrets]
 
 
 def all_warnings(prepared: Prepared) -> list[NamedWarning]:
@@ -113,7 +113,7 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     finders = _VALIDATE_ONLY.values()
     found = (warning for find in finders for warning in find(prepared))
     undefined = [*_undefined_in_optional_templates(prepared), *_undefined_if_enabled(prepared)]
-    return [*prepared.warnings(), *found, *undefined]
+    return [*prepared.warnings(), *found, *undefined, *prepared.bad_inputs.warnings]
 
 
 def _undefined_if_enabled(prepared: Prepared) -> Iterator[NamedWarning]:

@@ -108,8 +108,8 @@ class Renderer:
     def _with_tags(self, text: str) -> object:
         dialect = ROLE_FILES if self._like_ansible else FILES
         template, bare = _compile_file(text, self._loop_names, dialect)
-        variables = {name: VALUES.getattr(self.names["vars"], name) for name in bare}
         with wrap_errors("the template"):
+            variables = {name: VALUES.getattr(self.names["vars"], name) for name in bare}
             result = _run(template, {**self.names, **variables})
         if not self._like_ansible:
             return result

@@ -24,6 +24,8 @@ from preflight.project.inventory.ansible_connection import is_connection_variabl
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
+    KIOSK,
+    KIOSK_CONTENT,
     Action,
     Playbook,
     TaskSpec,
@@ -35,12 +37,14 @@ from preflight.project.playbook.task_name import item_in_name_message, item_path
 from preflight.project.playbook.task_texts import TaskTexts
 from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.variables import OVERRIDE_FORMS, value_at
+from preflight.system.listing import first_few
 from preflight.templating import ansible_names
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.template import check_template, has_template, required_vars
 from preflight.validation.ansible_become import is_become_variable
 from preflight.validation.enabled import is_enabled, role_values_read
 from preflight.validation.lint import condition_params
+from preflight.validation.places import Places
 from preflight.validation.template_files import TemplateFile, TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
@@ -110,9 +114,11 @@ def undefined_vars(
             continue
         if name.partition(".")[0] in playbook.omitted_results:
             continue
-        where = "" if len(hosts) == target_count else f" on {', '.join(hosts[:5])}"
+        for_some = _advice_for_some(project, plans, name, hosts)
+        where = f" on {first_few(hosts, 5)}" if for_some or len(hosts) < target_count else ""
         step = needed[key][0]
         hint = _spelling_hint(plans, name, _local_names(step)) or _quoting_hint(step.when, name)
+        hint = for_some or hint
         if any(task.register == name.partition(".")[0] for task in playbook.tasks):
             hint = ": a registered result is only visible to later tasks of its playbook or action"
             if key.startswith(HEALTH_PREFIX):
@@ -120,6 +126,8 @@ def undefined_vars(
         hint = _role_hint(playbook, step, name) or hint
         if unread := _encrypted_files(playbook, project, step, hosts):
             hint = _vault_hint(unread, hint)
+        if not hint and len(hosts) < target_count:
+            hint = ": add it to vars of those machines in the inventory"
         hint = hint or f": add it to vars, {Advice.PASS_VARIABLE.format(name=name)}"
         message = f"vars.{name} is not defined{where}{hint}"
         if (key, name) in encrypted:
@@ -133,6 +141,19 @@ def undefined_vars(
         uses.setdefault(message, []).append(problem)
     problems = [each for group in uses.values() for each in (group if each_use else group[:1])]
     return sorted(problems, key=lambda problem: (problem.line, problem.message))
+
+
+def _advice_for_some(
+    project: Project | None, plans: Sequence[TargetPlan], name: str, hosts: Sequence[str]
+) -> str:
+    """Advise on a variable that other machines have: -e, vars or another name would change them."""
+    if project is None or not (places := Places(project)).is_set_for_some(name):
+        return ""
+    usual = {key for plan in plans if name in plan.vars for key in plan.vars}
+    own = next(plan.vars for plan in plans if plan.host.name == hosts[0])
+    similar = [key for key in own if usual and key not in usual and did_you_mean(name, [key])]
+    misspelt = f", or correct the name {similar[0]!r} of {hosts[0]}" if similar else ""
+    return f": {places.to_set_for(hosts)}{misspelt}"
 
 
 def _defined(plan: TargetPlan) -> dict[str, object]:
@@ -253,7 +274,9 @@ def _certainly_starts(task: TaskSpec, plan: TargetPlan) -> bool:
     return runs.is_known and bool(runs.value)
 
 
-def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
+def undefined_in_conditions(
+    playbook: Playbook, plans: Sequence[TargetPlan], project: Project | None = None
+) -> list[NamedWarning]:
     """Warn about names that no target defines, in the parts of conditions that may be skipped.
 
     In ``use_proxy and proxy_host``, the second name may be missing on purpose. So there is no
@@ -269,6 +292,8 @@ def undefined_in_conditions(playbook: Playbook, plans: Sequence[TargetPlan]) -> 
                 continue
             hint = _spelling_hint(plans, name, _local_names(task))
             if hint or any(_may_evaluate(condition, task, plan) for plan in plans):
+                hosts = [plan.host.name for plan in plans]
+                hint = _advice_for_some(project, plans, name, hosts) or hint
                 hint = hint or _quoting_hint(condition, name) or ": add it to vars"
                 message = f"vars.{name} is not defined, but a condition reads it{hint}"
                 warning = task.warning(Warn.UNDEFINED_NAME.saying(message))
@@ -617,12 +642,27 @@ def hidden_vars(
                 hidden = f"the playbook's variable {name!r}"
             else:
                 continue
+            passing, keep = _passing(name, default), "set it there"
+            if not default and _is_kiosk_content(playbook, action, name):
+                passing, keep = _passing(name, None), "rename the variable"
             yield action.warning(
                 Warn.HIDDEN_VARIABLE.saying(
                     f"the default of the input {name!r} hides {hidden}: to use it, add "
-                    f"{_passing(name, default)} under 'with'; to keep the default, set it there"
+                    f"{passing} under 'with'; to keep the default, {keep}"
                 )
             )
+
+
+def _is_kiosk_content(playbook: Playbook, action: Action, name: str) -> bool:
+    """Return whether an input says what a kiosk shows, perhaps through the user's own actions."""
+    for kiosk in (each for each in actions_of(playbook.tasks) if each.ref == KIOSK):
+        names = set[str](KIOSK_CONTENT)
+        for level in action_chain(kiosk):
+            if level.key == action.key and name in names:
+                return True
+            texts = texts_in([level.inputs.given.get(each) for each in names])
+            names.update(mentioned_names({}, map(Text, texts)) or ())
+    return False
 
 
 def _is_own_action(action: Action) -> bool:
@@ -649,7 +689,7 @@ def _is_unused(name: str, playbook: Playbook) -> bool:
 def _passing(name: str, default: object) -> str:
     """Return the entry of ``with`` that passes a variable on, keeping a simple default."""
     expression = name if name.isidentifier() else f"vars[{json.dumps(name)}]"
-    if isinstance(default, str | int | float) and not has_template(default):
+    if default == [] or (isinstance(default, str | int | float) and not has_template(default)):
         expression += f" | default({json.dumps(default, ensure_ascii=False)})"
     quoted = expression.replace("'", "''")
     return f"{name}: '{{{{ {quoted} }}}}'"

@@ -165,7 +165,9 @@ class Warn(StrEnum):
     BROWSER_PAGE_MISSING = auto()
     DESKTOP_MISSING = auto()
     DESKTOP_WILL_CLOSE = auto()
+    KIOSK_CONTENT_EMPTY = auto()
     KIOSK_EXTRAS_MISSING = auto()
+    KIOSK_OWNS_SCREEN = auto()
     POINTER_STAYS_VISIBLE = auto()
 
     # Plugins

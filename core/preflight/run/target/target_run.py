@@ -43,6 +43,7 @@ from preflight.run.target.custom_facts import collect_facts
 from preflight.run.target.first_check import FirstCheck
 from preflight.run.target.halt_guard import HaltGuard
 from preflight.run.target.health import evaluate_health
+from preflight.run.target.kiosk_guard import kiosk_objections
 from preflight.run.target.rehearsal import Rehearsal
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
@@ -122,6 +123,8 @@ class TargetRun:
         if plan.in_pass and not context.warning_gate.target_error(self.name):
             await self._evaluate_health(context, "after")
         if refusal := await self._refusal(context):
+            return refusal
+        if is_first and (refusal := await self._refusal_of_kiosk(context)):
             return refusal
 
         review = TargetReview(is_resumed=bool(plan.left_out_by_retry))
@@ -213,6 +216,15 @@ class TargetRun:
             reason, message = Reason.NOT_AS_REVIEWED, f"nothing was changed, because {difference}"
             return partial(self.report.finished, "refused", reason=reason, message=message)
         return None
+
+    async def _refusal_of_kiosk(self, context: TargetContext) -> Ending | None:
+        for warning in kiosk_objections(self._plan, context):
+            self.report.warn(warning)
+        if (error := context.warning_gate.target_error(self.name)) is None:
+            return None
+        if context.dry_run:  # the verdict does not depend on the tasks
+            await self._evaluate_health(context, "after")
+        return partial(self.report.failed, error)
 
     async def _run_pass(self, tasks: TaskPass) -> None:
         self.report.outcomes = tasks.outcomes  # they also count after an internal error

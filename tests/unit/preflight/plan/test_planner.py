@@ -163,7 +163,8 @@ def test_undefined_vars_are_named_with_the_targets_that_lack_them() -> None:
         v={"k": 1},
     )
     assert [str(problem) for problem in undefined_vars(playbook, plans(playbook, skip=["no"]))] == [
-        "p.yml:3: task 'a': vars.only is not defined on h2: add it to vars, or pass -e only=…",
+        "p.yml:3: task 'a': vars.only is not defined on h2: "
+        "add it to vars of those machines in the inventory",
         "p.yml:3: task 'a': vars.v.no is not defined: add it to vars, or pass -e v.no=…",
     ]
 

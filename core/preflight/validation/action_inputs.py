@@ -1,0 +1,164 @@
+"""Check the inputs of actions for each machine, as far as its variables decide them.
+
+Machines with the same mistake share one message. Nothing here stops a run: there, a bad value
+fails its own machine.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from itertools import takewhile
+from typing import NamedTuple
+
+from preflight.errors import Problem
+from preflight.parsing.nested import as_dict, as_list
+from preflight.plan.action_calls import Call, calls_of_each
+from preflight.plan.kiosk_mistakes import Mistake, is_present, kiosk_mistakes
+from preflight.plan.planner import TargetPlan
+from preflight.project.inventory.loader import Project
+from preflight.project.playbook.model import KIOSK, Action, TaskSpec
+from preflight.system.listing import first_few
+from preflight.templating.scope import Scope, has_template
+from preflight.templating.template import mentioned_vars
+from preflight.validation.places import Places
+from preflight.validation.template_files import TemplateFiles
+from preflight.warnings import NamedWarning, Warn
+
+_MAX_LISTED = 8
+_LOGIN = re.compile(r"(?s)[^/]*:(?!//).*@")
+
+
+class BadInputs(NamedTuple):
+    errors: list[Problem]
+    warnings: list[NamedWarning]
+
+
+class _Fault(NamedTuple):
+    inputs: tuple[str, ...]
+    text: str
+    is_certain: bool  # to fail the machine
+
+
+class _Rule(NamedTuple):
+    """A condition that ``linux-kiosk`` asserts about ``inputs``, and its verdicts by value."""
+
+    task: TaskSpec
+    condition: str
+    message: str
+    inputs: tuple[str, ...]
+    verdicts: dict[str, str]
+
+
+def kiosk_warnings(project: Project, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
+    """Warn about the kiosks that would be blank or unlocked."""
+    places = Places(project)
+    found: dict[object, tuple[Mistake, str, list[str]]] = {}
+    for plan, calls in calls_of_each(plans):
+        for mistake in kiosk_mistakes(calls):
+            place = places.of_inputs(mistake.action, mistake.empty, plan)
+            key = (mistake.action.key, mistake.is_certain, place)
+            found.setdefault(key, (mistake, place, []))[2].append(plan.host.name)
+    return [it.warning(first_few(names, _MAX_LISTED), place) for it, place, names in found.values()]
+
+
+def bad_inputs(project: Project, plans: Sequence[TargetPlan], files: TemplateFiles) -> BadInputs:
+    """Report the values that an action refuses. One that may never be read is only a warning."""
+    places, checker = Places(project), _Checker(files)
+    found: dict[tuple[str, _Fault, str], tuple[Action, list[str]]] = {}
+    for plan, calls in calls_of_each(plans):
+        for call in calls:
+            for fault in checker.faults(call):
+                key = (call.action.key, fault, places.of_inputs(call.action, fault.inputs, plan))
+                found.setdefault(key, (call.action, []))[1].append(plan.host.name)
+    result = BadInputs([], [])
+    for (_, fault, place), (action, names) in found.items():
+        text = f"on {first_few(names, _MAX_LISTED)}, {fault.text}"
+        text += f": correct {place}" if place else ""
+        if fault.is_certain:
+            result.errors.append(action.problem(text))
+        else:
+            warning = action.warning(Warn.INVALID_PARAM.saying(text))
+            warning.is_advisory = True
+            result.warnings.append(warning)
+    return result
+
+
+class _Checker:
+    """Remembers, by action, what saves work on the next machine."""
+
+    def __init__(self, files: TemplateFiles) -> None:
+        self._files = files
+        self._rules: dict[str, list[_Rule]] = {}
+        self._readers: dict[tuple[str, str], list[TaskSpec]] = {}
+
+    def faults(self, call: Call) -> Iterator[_Fault]:
+        if not call.tasks or call.runs is False:
+            return
+        inputs = call.action.inputs
+        values = {name: it for name, it in inputs.defaults.items() if name not in inputs.given}
+        for name, given in call.given.items():
+            try:
+                if given.is_known:
+                    values[name] = inputs.coerce(name, given.value)
+            except ValueError as exc:
+                if has_template(inputs.given[name]):  # the loader reports the others
+                    yield _Fault((name,), str(exc), self._is_read(call, name, str(exc)))
+        if call.action.ref == KIOSK and is_present(call):
+            yield from self._broken_rules(call, values)
+
+    def _is_read(self, call: Call, name: str, error: str) -> bool:
+        """An input is converted when a task reads it, so look for a task that gets the error."""
+        key = (call.action.key, name)
+        for task in (*self._readers.get(key, ()), *call.tasks):
+            if _counts(call, task) and any(error in each for each in self._errors(call, task)):
+                self._readers[key] = [task]
+                return True
+        return False
+
+    def _errors(self, call: Call, task: TaskSpec) -> Iterator[str]:
+        renderer = call.renderer
+        items = renderer.for_each(task)
+        for scope in renderer.item_scopes(task, items.value):
+            outcomes = [runs := renderer.runs(task, scope)]
+            if runs.is_known and runs.value:
+                outcomes.append(items)
+                if items.is_known:
+                    files = self._files.get(task.key, ())
+                    outcomes += [renderer.value(value, scope) for value in task.params.values()]
+                    outcomes += [renderer.file(file.text, scope) for file in files]
+            yield from (each.error.message for each in outcomes if each.error and each.is_exact)
+
+    def _broken_rules(self, call: Call, values: dict[str, object]) -> Iterator[_Fault]:
+        if call.action.key not in self._rules:
+            self._rules[call.action.key] = list(_rules_of(call))
+        scope = Scope(item=values)  # as plain data, since they are rendered already
+        for rule in self._rules[call.action.key]:
+            if not all(name in values for name in rule.inputs):
+                continue
+            key = repr([values[name] for name in rule.inputs])
+            if key not in rule.verdicts:
+                holds = call.renderer.condition(rule.condition, scope)
+                is_broken = holds.is_known and not holds.value
+                message = call.renderer.value(rule.message, scope).value if is_broken else ""
+                rule.verdicts[key] = str(message)
+            if verdict := rule.verdicts[key]:
+                names = tuple(name for name in rule.inputs if name in call.given)
+                shown = (f"{name} is {_LOGIN.sub('…@', repr(values[name]))}" for name in names)
+                text = f"{' and '.join(shown)}, but {verdict}"
+                yield _Fault(names, text, _counts(call, rule.task))
+
+
+def _counts(call: Call, task: TaskSpec) -> bool:
+    return bool(call.runs) and not (task.tolerates_failure or task.on_change)
+
+
+def _rules_of(kiosk: Call) -> Iterator[_Rule]:
+    """Read the rules from the tasks that begin the kiosk's action, so that they exist only once."""
+    for task in takewhile(lambda task: task.module == "assert", kiosk.tasks):
+        rules = [(item["valid"], item["name"]) for item in map(as_dict, as_list(task.for_each))]
+        for condition, message in rules or [
+            (that, task.params["fail_msg"]) for that in as_dict(task.params["that"])
+        ]:
+            names = {path[0] for path in mentioned_vars(str(condition), condition=True)}
+            yield _Rule(task, str(condition), str(message), tuple(sorted(names)), {})

@@ -1,0 +1,49 @@
+"""Compare the CPU time that ``validate`` takes for 2,000 kiosks, each with a page of its own.
+
+Run ``python tests/bench/validate.py OLD``, where OLD is a checkout of 0.11.0. The goal is at most
+twice its time.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROUNDS = 3
+PLAYBOOK = """\
+become: true
+tasks:
+  - uses: preflight/linux-kiosk
+    with: {url: "{{ url }}", rotate: "{{ rotate | default(0) }}"}
+"""
+
+
+def cpu_s(checkout: Path, project: Path) -> float:
+    """Validate the project with the code of a checkout."""
+    roots = os.pathsep.join(str(checkout / root) for root in ("", "core", "plugins"))
+    command = [sys.executable, "-m", "preflight_tui", "--no-ui", "validate", "site.yml"]
+    env = os.environ | {"PYTHONPATH": roots}
+    before = sum(os.times()[2:4])  # the user and system time of children
+    subprocess.run(command, cwd=project, env=env, check=True, stdout=subprocess.DEVNULL)
+    return sum(os.times()[2:4]) - before
+
+
+def main() -> None:
+    """Print the best time of each checkout."""
+    checkouts = Path(sys.argv[1]).resolve(), Path(__file__).resolve().parents[2]
+    rows = (f"s{n},s{n}.invalid,admin,https://example.org/{n},{n % 4 * 90}\n" for n in range(2000))
+    with tempfile.TemporaryDirectory() as folder:
+        project = Path(folder)
+        (project / "screens.csv").write_text("name,address,username,url,rotate\n" + "".join(rows))
+        (project / "preflight.yml").write_text("inventory: {hosts_file: screens.csv}")
+        (project / "site.yml").write_text(PLAYBOOK)
+        rounds = [[cpu_s(checkout, project) for checkout in checkouts] for _ in range(ROUNDS)]
+    old, new = map(min, zip(*rounds, strict=True))
+    print(f"old {old:.2f} s, new {new:.2f} s: {new / old:.2f} times")
+
+
+if __name__ == "__main__":
+    main()

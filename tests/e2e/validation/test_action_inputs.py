@@ -1,0 +1,126 @@
+"""A mistake in one machine's inputs is named, and changes no other machine."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.support.site import Site, sh
+
+GUIDES = Path(__file__).parents[3] / "docs/guides"
+MENU = "https://example.org/menu"
+MARK = sh("touch {{ target.name }}.done")
+
+
+def blocks(guide):
+    return re.findall(r"(?s)```\w+\n(.*?)```", (GUIDES / guide).read_text("utf-8"))
+
+
+@pytest.fixture
+def site(tmp_path):
+    site, names = Site(tmp_path), ("screens.csv", "preflight.yml", "site.yml")
+    for name, text in zip(names, blocks("page-for-each-screen.md"), strict=False):
+        site.write(name, text)
+    return site
+
+
+def validate(site, *flags, code=0):
+    return " ".join(site.run("validate", "site.yml", *flags, code=code).split())
+
+
+def kiosk(**inputs):
+    return {"uses": "preflight/linux-kiosk", "with": inputs}
+
+
+def test_the_guides_are_valid_and_show_the_real_message(site):
+    validate(site, "--strict")
+    site.edit("screens.csv", ",90", ",portrait")
+    assert blocks("page-for-each-screen.md")[-1].strip() in validate(site, code=2)
+    site.write("builds/quiz/server.js", "")
+    site.write("site.yml", next(text for text in blocks("own-app.md") if "server.js" in text))
+    assert "linux-kiosk" in site.read("site.yml")
+    assert "kiosk_owns_screen" not in validate(site)
+
+
+@pytest.mark.parametrize(("old", "new"), [("90", "-90"), ("90", "90.0"), (MENU, "htps://a.org")])
+def test_bad_cell_is_named(site, old, new):
+    site.edit("screens.csv", old, new)
+    assert re.search(f"on cafe, .*{new}.* in screens.csv", validate(site, code=2))
+
+
+def test_bad_hours_name_their_file_and_a_password_is_not_shown(site):
+    site.edit("preflight.yml", "inventory:", "inventory:\n  vars_dir: .")
+    site.write("host_vars/cafe.yml", "{hours: [daily], url: 'https://me:hun/ter2@a.org'}")
+    site.playbook(kiosk(url="{{ url }}", screen_hours="{{ hours | default([]) }}"))
+    output = validate(site, code=2)
+    assert "correct hours in host_vars/cafe.yml" in output
+    assert "correct url in host_vars/cafe.yml" in output
+    assert "ter2" not in output
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"when": "facts.hostname == 'a'"},
+        {"ignore_errors": True},
+        kiosk(rotate="{{ url }}", state="absent"),
+    ],
+)
+def test_input_that_may_not_matter_is_a_warning(site, keys):
+    site.playbook(kiosk(rotate="{{ url }}") | keys)
+    assert "[invalid_param]" in validate(site)
+
+
+@pytest.mark.parametrize("flags", [(), ("-t", "cafe")])
+def test_advice_for_an_empty_cell_is_for_that_cell(site, flags):
+    site.edit("screens.csv", MENU, "")
+    assert "on cafe: set it for cafe in screens.csv" in validate(site, *flags, code=2)
+
+
+@pytest.mark.parametrize("name", ["url", "site_folder", "media_folder"])
+def test_content_gets_no_empty_default(site, name):
+    site.edit("screens.csv", ",url,", f",{name},")
+    site.playbook(kiosk())
+    assert f"add {name}: '{{{{ {name} }}}}' under" in validate(site)
+
+
+@pytest.mark.parametrize(
+    ("inputs", "code"),
+    [
+        ({"url": None}, 2),
+        ({"site_folder": "", "media_folder": "{{ films | default(none) }}"}, 2),
+        ({"url": MENU, "media_folder": ""}, 0),
+        ({"url": "", "state": "absent"}, 0),
+    ],
+)
+def test_empty_content(site, inputs, code):
+    site.playbook(kiosk(**inputs))
+    assert ("kiosk_content_empty" in validate(site, code=code)) == bool(code)
+
+
+@pytest.mark.parametrize(
+    ("name", "inputs"),
+    [("browser", {"url": MENU}), ("screen", {"rotate": 90}), ("autologin", {"username": "a"})],
+)
+def test_only_a_task_beside_the_kiosk_counts(site, name, inputs):
+    rival = {"uses": f"preflight/linux-{name}", "with": inputs, "when": "target.name == 'cafe'"}
+    site.playbook(kiosk(), rival)
+    assert f"on cafe, leave this task out, and set {next(iter(inputs))}" in validate(site, code=2)
+    site.playbook(kiosk() | {"when": "target.name != 'cafe'"}, rival)
+    validate(site)
+
+
+@pytest.mark.parametrize("flags", [(), ("--waves", "1,rest", "--soak", "0")])
+@pytest.mark.parametrize(
+    "inputs", [{"url": ""}, {"url": "{{ facts.hostname[:0] }}"}, {"rotate": "{{ target.name }}"}]
+)
+def test_only_its_machine_fails(site, inputs, flags):
+    site.write("screens.csv", "name,transport\nbad,local\ngood,local\n")
+    # Should the guard fail, this account's name keeps the kiosk from changing this computer.
+    task = kiosk(username="not valid", **inputs) | {"when": "target.name == 'bad'"}
+    site.playbook(MARK, task, health=[sh("touch {{ target.name }}.checked")])
+    site.apply(*flags, code=1)
+    assert (site.read("bad.done"), site.read("good.done")) == (None, "")
+    (site.folder / "bad.checked").unlink(missing_ok=True)
+    site.run("watch", "site.yml", "--once", code=1)
+    assert site.read("bad.checked") == ""
