@@ -314,9 +314,10 @@ def _undefined_operands(task: TaskSpec, plans: Sequence[TargetPlan]) -> Iterator
 
     for text in conditions:
         for path in sorted(read_paths(text)):
+            if not path or path[0] in task.reads.values() or _lacking_name(path):
+                continue
             seen = (_inside(_role_action(task), _defined(plan)) for plan in plans)
-            is_defined = any(_value(variables, path) is not _MISSING for variables in seen)
-            if is_defined or path[0] in task.reads.values() or _lacking_name(path):
+            if any(_value(variables, path) is not _MISSING for variables in seen):
                 continue
             is_guarded = any(guarded_names(other).intersection(path) for other in conditions)
             is_error = any(path in _needed(step, {}) for step in (task, *task.actions))

@@ -5,6 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from preflight.engine.preparation import prepare
+from preflight.engine.validation import all_errors, all_warnings
+from preflight.request import Request
 from tests.support.site import Site, sh
 
 GUIDES = Path(__file__).parents[3] / "docs/guides"
@@ -24,8 +27,14 @@ def site(tmp_path):
     return site
 
 
-def validate(site, *flags, code=0):
-    return " ".join(site.run("validate", "site.yml", *flags, code=code).split())
+def validate(site, *targets, code=0):
+    """Return what the command would find, without the cost of starting it."""
+    prepared = prepare(Request(playbook=site.folder / "site.yml", targets=targets))
+    warnings = all_warnings(prepared)
+    errors = prepared.warning_policy.refusal(all_errors(prepared), warnings).problems
+    output = "\n".join([*map(str, errors), *(warning.labelled for warning in warnings)])
+    assert bool(errors) == bool(code), output
+    return output
 
 
 def kiosk(**inputs):
@@ -33,7 +42,7 @@ def kiosk(**inputs):
 
 
 def test_the_guides_are_valid_and_show_the_real_message(site):
-    validate(site, "--strict")
+    assert validate(site) == ""
     site.edit("screens.csv", ",90", ",portrait")
     assert blocks("page-for-each-screen.md")[-1].strip() in validate(site, code=2)
     site.write("builds/quiz/server.js", "")
@@ -71,10 +80,10 @@ def test_input_that_may_not_matter_is_a_warning(site, keys):
     assert "[invalid_param]" in validate(site)
 
 
-@pytest.mark.parametrize("flags", [(), ("-t", "cafe")])
-def test_advice_for_an_empty_cell_is_for_that_cell(site, flags):
+@pytest.mark.parametrize("targets", [(), ("cafe",)])
+def test_advice_for_an_empty_cell_is_for_that_cell(site, targets):
     site.edit("screens.csv", MENU, "")
-    assert "on cafe: set it for cafe in screens.csv" in validate(site, *flags, code=2)
+    assert "on cafe: set it for cafe in screens.csv" in validate(site, *targets, code=2)
 
 
 @pytest.mark.parametrize("name", ["url", "site_folder", "media_folder"])
@@ -122,5 +131,5 @@ def test_only_its_machine_fails(site, inputs, flags):
     site.apply(*flags, code=1)
     assert (site.read("bad.done"), site.read("good.done")) == (None, "")
     (site.folder / "bad.checked").unlink(missing_ok=True)
-    site.run("watch", "site.yml", "--once", code=1)
+    site.run("health", "site.yml")
     assert site.read("bad.checked") == ""
