@@ -210,3 +210,12 @@ def test_a_machine_without_sudo_gets_one_remedy(project, server, args):
         for done in preflight(project, *args), finish(start(project, *args)):
             assert done.out.count(remedy) == 1, done.out
             assert "log in as root" not in done.out
+
+
+def test_the_question_says_that_a_key_is_locked(project, tmp_path):
+    locked = new_key(tmp_path / "key").export_private_key("pkcs8-pem", "sesame")
+    (folder := project / "home/.ssh").mkdir(parents=True, exist_ok=True)
+    (folder / "id_ed25519").write_bytes(locked)
+    command = start(project, "exec", "-t", "one", "--", "id")
+    answer(command, "id_ed25519 is encrypted", f"{PASSWORD}\r")
+    assert finish(command).code == 0
