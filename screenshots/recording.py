@@ -48,8 +48,8 @@ class Stop(NamedTuple):
 
 
 STOPS = (
-    Stop("", ("A new exhibit is rolling out", "24 online"), 1.5),
-    Stop("", ("so the rollout stopped", "unhealthy"), 2.5),
+    Stop("", ("A new exhibit is rolling out", "24 healthy"), 1.5),
+    Stop("", ("so the rollout stopped", "1 unhealthy", "23 healthy"), 2.5),
     Stop("escape", ("screen check failed", "was blank", "7 not started"), 2, "waves.svg"),
     Stop("H", ("the film is missing", "dinosaurs.png is missing", "1 unhealthy"), 2.2),
     Stop("2 G", ("A applies it",)),
@@ -59,8 +59,8 @@ STOPS = (
     Stop("", ("23 of 24 finished", "1 unhealthy"), 0.6),
     Stop("g 2", ("output arrives live", "of 900"), 1.6, "output.svg", frames=4),
     Stop("3", ("cannot start says why", "projector")),
-    Stop("G", ("no projector answers",), 1.5, "plugins.svg"),
-    Stop("g 4", ("agreed to, and used", "used in this run"), 1.6, "capabilities.svg"),
+    Stop("g", ("no projector answers", "2 machines"), 1.5, "plugins.svg"),
+    Stop("G 4", ("agreed to, and used", "used in this run"), 1.6, "capabilities.svg"),
     Stop("5", ("The handshake",)),
     Stop("home", ("initialize",), 0, "wire.svg"),
     Stop("1", ("c cancels its download",), 1),
@@ -76,11 +76,11 @@ STOPS = (
     Stop("escape", ("the rollout can go on",)),
     Stop("2 g", ("V reviews", "Restart the player")),
     Stop("V", ("a selects all", "playlist.txt")),
-    Stop("a", ("[x]",), 1.5, "review.svg"),
-    Stop("A", ("Apply them",)),
-    Stop("y", ("preflight init", "FINISHED")),
+    Stop("a", ("[x]",), 1.2, "review.svg"),
+    Stop("A", ("Apply them", "on 7 machines", "First fossils-1", "2 waves of 1, 6")),
+    Stop("y", ("preflight init", "FINISHED", "7 changed"), 1),
     Stop("H 1", ("preflight init", "Machines (24)")),
-    Stop("v", ("preflight init", "Screens"), 2.5),
+    Stop("v", ("preflight init", "Screens", "24 healthy"), 2),
 )
 
 

@@ -57,7 +57,7 @@ def _output(command: str, env: Environment) -> str:
 
 
 def _shows_the_halt(text: str) -> bool:
-    is_loading = " loading" in text or "capturing" in text or "7 healthy" not in text
+    is_loading = " loading" in text or "capturing" in text or "23 healthy" not in text
     return "so the rollout stopped" in text and "1 unhealthy" in text and not is_loading
 
 
@@ -75,7 +75,7 @@ def capture_wall() -> None:
         def text() -> str:
             return _output("kitty @ get-text", env)
 
-        wait_until(lambda: _shows_the_halt(text()), text, poll_s=1)
+        wait_until(lambda: _shows_the_halt(text()), text, timeout_s=180, poll_s=1)
         # kitty reports the text before it has painted it, so wait for two equal frames.
         frames: list[Image.Image] = []
 

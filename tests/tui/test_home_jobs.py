@@ -70,7 +70,7 @@ async def test_an_app_stops_on_the_marked_targets_and_the_details_remember_it(mo
     states = [Player(folder / f"kiosks/lobby-{n}").status()["state"] for n in (1, 2, 3)]
     assert states == ["stopped", "stopped", "healthy"]
     async with open_app(ConsoleApp(), (160, 45)) as ui:
-        await ui.sees("player stopped, build 1.4", "m s start app", "exec   2 ok  stop player")
+        await ui.sees("player stopped, build 1.4", "m then s start app", "exec   2 ok  stop player")
         await ui.press("a", "enter")  # the details act on their own target, not on the marks
         await ui.sees("l log · r restart app")
         await ui.press("G")

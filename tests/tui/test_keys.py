@@ -53,7 +53,9 @@ def test_review_and_apply_each_have_one_advertised_key_and_keep_their_others() -
 async def test_the_keys_of_dialogs_can_be_rebound(console: Opener) -> None:
     user_keys = {"cancel.target": "u", "dialog.yes": "j", "dialog.close": "x"}
     async with console(scene_lines("running"), user_keys=user_keys, keys=("c",)) as ui:
-        await ui.sees("x    Keep running", "c j  Cancel this task", "u    Cancel all of web-002")
+        await ui.sees(
+            "x       Keep running", "c or j  Cancel this task", "u       Cancel all of web-002"
+        )
         await ui.press("t", "y")
         assert isinstance(ui.app.screen, ChoiceDialog)
         await ui.press("x", "d")

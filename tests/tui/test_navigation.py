@@ -175,7 +175,7 @@ async def test_tabs_and_keys_are_clickable(console):
 @pytest.mark.parametrize(("key", "cancelled"), [("c", "web-002/t05"), ("C", "")])
 async def test_y_confirms_the_narrowest_answer(console, key, cancelled):
     async with console(scene_lines("running"), keys=(key,)) as ui:
-        await ui.sees(f"{key} y  Cancel")
+        await ui.sees(f"{key} or y  Cancel")
         await ui.press("y")
         await ui.until(lambda: ui.feed.cancels)
         assert ui.feed.cancels == [(cancelled, False)]

@@ -69,7 +69,9 @@ async def test_inspected_plugin_shows_its_handshake(console: Opener) -> None:
         scene.spawn("marker_file", "", 4200)
         event = PluginStopped(plugin="marker_file", pid=4200, how="closed", exit_code=0)
         await ui.push([*scene.lines[before:], encode(event).rstrip(b"\n")])
-        await ui.sees("ready in 42 ms", "closed exit 0", "agreed     batch, bytes")
+        await ui.sees("ready in 42 ms", "◦ stopped")
+        await ui.press("4", "home", "down", "down")
+        await ui.sees("· protocol 2", "batch")
 
 
 async def test_a_start_without_a_target_lacks_nothing_that_a_target_decides(
@@ -92,7 +94,7 @@ async def test_a_start_without_a_target_lacks_nothing_that_a_target_decides(
     async with console(scene.lines, size=(160, 45), keys=("3",)) as ui:
         ui.app.store.plugins.get("motd", "pc")  # planned there, but not started
         ui.app.paint(None)
-        await ui.sees(f"1.2.3    not started  v2    {len(host) + 1}/{len(host) + 1}")
+        await ui.sees("1.2.3    not started")
         assert "s sort" not in ui.text
         await ui.press("4")
         await ui.sees("✓ upload a new folder", "only for POSIX over SSH")
@@ -105,6 +107,30 @@ async def test_no_plugin_is_started_when_the_run_is_over(console: Opener) -> Non
         await ui.press("i")
         await ui.sees("The run is over.", "plugin info copy")
         assert ui.feed.inspected == []
+
+
+async def test_each_thing_is_said_once_and_failures_come_first(console: Opener) -> None:
+    scene, targets = Scene(), ["a", "b", "c", "d"]
+    scene.start(targets, [("Get", "films"), ("On", "lamp")])
+    for target in targets:
+        scene.contact(target)
+        scene.spawn("films", target, 4200, "7.8.9")
+        scene.spawn("lamp", target, 4201)
+    for target in "ab":
+        scene.emit(
+            PluginStopped(plugin="films", target=target, pid=4200, how="closed", exit_code=0)
+        )
+    scene.emit(PluginStopped(plugin="films", target="c", pid=4200, how="killed"))
+    scene.emit(PluginFailed(plugin="lamp", target="d", path="", reason="plugin_start", error="off"))
+    async with console(scene.lines, keys=("3",)) as ui:
+        await ui.sees("▸ ✗ lamp", "ready on 3 machines")
+        assert ui.text.index("✗ off") < ui.text.index("ready on")
+        await ui.press("down")
+        await ui.sees("ready on 1 machine", "stopped on 2 machines", "(killed) on 1 machine")
+        for fact in ("7.8.9", "preflight-plugin-films", "ready in"):
+            assert ui.text.count(fact) == 1
+        assert "proto" not in ui.text
+        assert "batch" not in ui.text
 
 
 def test_every_capability_has_a_meaning() -> None:
@@ -147,5 +173,5 @@ async def test_each_failed_start_shows_and_only_then_does_the_tour_name_one(
                 )
             )
         await ui.push(scene.lines[before:])
-        await ui.sees("✗ no cable  on hall", "✗ no licence  on lobby")
+        await ui.sees("✗ no cable", "1 machine  hall", "✗ no licence", "1 machine  lobby")
         assert "cannot start" in tour._downloading("plugins")

@@ -80,7 +80,7 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
             terminal.sees(value[-8:])
         step("C-s", ["Connect "], "New host key", "SHA256:")
         step("y", ["Trust this key"], "kiosk is ready")
-        step("y", ["▸ a y"], "Added kiosk")  # already selected
+        step("y", ["▸ a or y"], "Added kiosk")  # already selected
         step("Space", ["␣ mark"], "1 marked")
         step("c", ["c check"], "CHECK", "FINISHED")
         step("Escape", ["esc home"], "1 marked", "1 to apply")

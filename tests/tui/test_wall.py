@@ -14,6 +14,7 @@ from preflight.records.last_seen import LastSeenRecorder
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.schedule import Schedule
 from preflight_tui.console.home.wall import WallScreen
+from preflight_tui.console.home.wall_tile import Tile
 from tests.tui.harness import open_app
 
 INFO = TargetInfo(family="linux", runtime_kind="posix-shell")
@@ -218,3 +219,10 @@ async def test_the_preview_catches_up_when_the_wall_closes(project):
         await ui.app.home.assessed()
         await ui.press("escape")
         await ui.sees("─ Screen ")
+
+
+async def test_tiles_are_of_one_size_when_the_width_does_not_divide(project):
+    async with wall() as ui:
+        await ui.pilot.resize_terminal(83, 24)
+        await ui.after(0)
+        await ui.until(lambda: [t.region.width for t in ui.app.screen.query(Tile)] == [41] * 4)

@@ -15,7 +15,7 @@ from preflight_tui.console.interface import Console
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.views.review import review_text
-from preflight_tui.views.rollout.waves import describe_plan
+from preflight_tui.views.rollout.waves import plan_sentences
 from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import one_line
@@ -73,7 +73,7 @@ def ask(app: Console) -> None:
     halt_notes, waves = rollout_again.after_halt(app.store, request)
     lines += halt_notes
     if not waves and (run := app.store.grid.run) is not None and run.rollout_of_apply is not None:
-        lines += [[], [(f"In {describe_plan(run.rollout_of_apply)}.", "")]]
+        lines += [[], *([(text, "")] for text in plan_sentences(run.rollout_of_apply))]
     others = without_released(find_active_runs(project, review.approved, dry_run=False))
     if busy := sorted({target for other in others for target in other.targets}):
         lines.append(

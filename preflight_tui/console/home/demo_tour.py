@@ -160,7 +160,8 @@ class Tour:
             return f"Nothing differs here. {_GO_HOME}"
         if tab != "review":
             return "A check changes nothing. {screen.review} shows what an apply would do."
-        return "Nothing has changed yet. {review.all} selects all or none, {review.apply} applies."
+        keys = "{review.all} selects all or none, {review.apply} applies."
+        return f"A good rollout ends the halt. {keys}"
 
     def _rolling_out(self, tab: str) -> str:
         if not self._app.over:
@@ -252,7 +253,11 @@ def open_demo(home: Session, *, is_installed: bool = False) -> None:
             home.app.show_run(run)
             return
         home.app.push_screen(WallScreen(home, names))
-        await _until(lambda: bool(home.shots) or _open_wall(home) is None, _CAPTURE_S)
+        await asyncio.gather(
+            home.jobs.run_command(["health", _FILMS]),  # so that every kiosk has a verdict
+            _until(lambda: bool(home.shots) or _open_wall(home) is None, _CAPTURE_S),
+        )
+        await home.reload(force=False)
         listing = home.jobs.run_command(["plugin", "list"])  # so that validation knows their params
         await asyncio.gather(listing, asyncio.sleep(_FIRST_LOOK_S))
         home.jobs.describe("demo", "rolling out a new exhibit")

@@ -38,7 +38,7 @@ def with_remedies(
     for name in ("home.log", "home.start_app" if is_stopped else "home.restart_app"):
         is_in_list = name == "home.log" and not home.choices.marked
         ids = [opener, name] if opener and not is_in_list else [name]
-        key = " ".join(key_name(each, home.app.key_overrides) for each in ids)
+        key = " then ".join(key_name(each, home.app.key_overrides) for each in ids)
         keys += [("  " if keys else "", "")]
         keys += [clickable(key, "key", *ids), clickable(f" {_LABELS[name]}", "", *ids)]
     end = len(cause_lines(status, home.now()))

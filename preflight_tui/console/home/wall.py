@@ -348,6 +348,7 @@ class WallScreen(Dialog[None]):
                 self._laid_out = layout
                 async with grid.batch():
                     await grid.remove_children()
+                    grid.styles.grid_columns = str(width)  # a wider tile has a taller picture
                     grid.styles.grid_rows = str(max(1, self._grid_height // rows))
                     grid.styles.grid_size_columns, grid.styles.grid_size_rows = columns, rows
                     await grid.mount_all(Tile() for _ in page)
@@ -366,8 +367,8 @@ class WallScreen(Dialog[None]):
             await tile.show_file(path, width, self._part)
             age = fleet.picture_age(shot.taken_at, self._home.now())
         verdict = with_age(self._verdicts[name], self._targets[name], self._home.now())
-        if verdict != self._verdicts[name] and not fits_separator(verdict.word, age, width):
-            age = ""  # two ages would read as one
+        if age and verdict != self._verdicts[name]:  # of two ages, say which is the picture's
+            age = f"picture {age}" if fits_separator(verdict.word, f"picture {age}", width) else ""
         tile.label(name, verdict, age, width, selected=name == self.selected)
 
     def _show_bars(self) -> None:

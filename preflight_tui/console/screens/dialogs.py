@@ -155,7 +155,7 @@ class ChoiceDialog(Dialog[Answer]):
         """Show the question and select the default answer."""
         self._show_question()
         hints = self.hints()
-        keys = [" ".join(names(hint.keys)) for hint in hints]
+        keys = [" or ".join(names(hint.keys)) for hint in hints]
         width = max(_KEY_WIDTH, *map(len, keys))
         lines: list[Parts] = [
             [

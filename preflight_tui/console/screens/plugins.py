@@ -13,8 +13,8 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.plugins import PluginList
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.views.plugins.plugin_text import (
-    cause_line,
-    group_lines,
+    detail_lines,
+    failures_first,
     none_found,
     plugin_heading,
     plugin_line,
@@ -25,7 +25,6 @@ from preflight_tui.views.store import Changes
 from preflight_tui.views.text.cells import cell_width, fit_width
 from preflight_tui.views.text.parts import Parts, text_of
 
-_MAX_GROUPS = 8  # per plugin, worst state first
 _MAX_PATH_HEIGHT = 8  # including the border
 
 
@@ -66,7 +65,7 @@ class PluginsScreen(ConsoleScreen):
         pane = self.query_one("#list", PluginList)
         self.set_class(not plugins.names, "-none")
         pane.frame("Plugins", summary(plugins, plugins.names))
-        names = plugins.names
+        names = failures_first(plugins)
         lines = [_fit(plugin_line(plugins, name), pane.size.width - 2) for name in names]
         placeholder: list[Parts] = [[(none_found(plugins), "muted")]]
         pane.show_plugins(names, [plugin_heading(), *lines] if lines else placeholder)
@@ -95,18 +94,11 @@ class PluginsScreen(ConsoleScreen):
             details.frame("Details")
             details.show([])
             return
-        groups = self.store.plugins.grouped(name)
-        causes = [cause_line(group) for group in groups[:_MAX_GROUPS] if group[0].headline]
-        lines = causes if len(causes) > 1 else []  # or the first one's stderr hides the others
-        for group in groups[:_MAX_GROUPS]:
-            if lines:
-                lines.append([])
-            lines += group_lines(group, zone=self.console_app.options.zone)
-            if group[0].state == "discovered" and self.console_app.active:
-                start = details.hint("plugin.inspect", "starts it now.", "muted")
-                lines.append([("Plugins start on first use. ", "muted"), start])
-        if others := sum(map(len, groups[_MAX_GROUPS:])):
-            lines += [[], [(f"and on {others} more machines", "muted")]]
+        plugins = self.store.plugins
+        lines = detail_lines(plugins, name, zone=self.console_app.options.zone)
+        if self.console_app.active and all(each.state == "discovered" for each in plugins.of(name)):
+            start = details.hint("plugin.inspect", "starts it now.", "muted")
+            lines += [[], [("Plugins start on first use. ", "muted"), start]]
         details.frame(name)
         details.show(lines)
 

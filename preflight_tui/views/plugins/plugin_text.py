@@ -27,7 +27,8 @@ HINTS = {
 }
 SHOWN_STDERR = 12  # lines; the record has the rest
 _SHOWN_HISTORY = 14
-_SHOWN_TARGETS = 12
+_SHOWN_TARGETS = 6
+_SHOWN_FAILURES = 8
 
 
 def hint_for(reason: str, plugin: str) -> str:
@@ -43,6 +44,11 @@ def summary(plugins: Plugins, names: list[str]) -> str:
     return " · ".join(f"{count} {status}" for status, count in counts.items()) or "none"
 
 
+def failures_first(plugins: Plugins) -> list[str]:
+    """Return the names in the order of the list."""
+    return sorted(plugins.names, key=lambda name: plugins.of(name)[0].worst_state != "failed")
+
+
 def plugin_line(plugins: Plugins, name: str) -> Parts:
     """Return a plugin's list line, showing the instance in the worst state."""
     instances = plugins.of(name)
@@ -53,20 +59,13 @@ def plugin_line(plugins: Plugins, name: str) -> Parts:
         return [*parts, (f" {status}: {instance.headline}", style)]
     known = next(iter(plugins.handshakes(name)), instance)
     parts.append((f" {known.version or '-':<8}", "" if known.version else "muted"))
-    parts.append((f" {status:<12}", style))
-    version = f"v{known.protocol_version}" if known.protocol_version else "-"
-    parts.append((f" {version:<5}", "muted"))
-    parts.append((f" {_usable_ratio(known):<5}", "muted"))
-    running = len([other for other in instances if other.state in ("ready", "initializing")])
-    pid = f"{running} pids" if running > 1 else str(instance.pid or "-")
-    parts.append((f" {pid}", "muted"))
-    return parts
+    return [*parts, (f" {status}", style)]
 
 
 def plugin_heading() -> Parts:
     """Return the column headings for :func:`plugin_line`."""
     name = "plugin".ljust(16)
-    return [(f"  {name} version  state        proto caps  pid", "muted")]
+    return [(f"  {name} version  state", "muted")]
 
 
 def search_path_lines(plugins: Plugins) -> list[Parts]:
@@ -97,50 +96,85 @@ def none_found(plugins: Plugins) -> str:
     return f"No plugins found.{searched} Files are named preflight-plugin-<name>."
 
 
-def cause_line(group: list[Instance]) -> Parts:
+def detail_lines(plugins: Plugins, name: str, *, zone: tzinfo | None) -> list[Parts]:
+    """Describe a plugin: its failures, its other machines, its file and start, then its stderr.
+
+    Every cause comes before any stderr, whose length would push the next cause out of sight.
+    """
+    instances = plugins.of(name)
+    failures = [group for group in plugins.grouped(name) if group[0].headline]
+    shown = failures[:_SHOWN_FAILURES]
+    others = [instance for instance in instances if not instance.headline]
+    lines = [line for group in shown for line in _failure_lines(group)]
+    if hidden := sum(map(len, failures[_SHOWN_FAILURES:])):
+        lines.append([(f"and other failures on {pluralize(hidden, 'machine')}", "error")])
+    reasons = dict.fromkeys(group[0].reason for group in shown)
+    lines += [label("hint", [(hint_for(each, name), "")]) for each in reasons if each in HINTS]
+    for section in (_state_lines(others), _fact_lines(plugins, name)):
+        lines += [[], *section] if lines and section else section
+    for group in filter(None, [*shown, others]):
+        example = max(group, key=lambda instance: instance.stderr_count)
+        where = f" on {plain(example.target)}" if len(instances) > 1 and example.target else ""
+        lines += _stderr_lines(example, where)
+        if example.headline or example.processes > 1:
+            lines += _history_lines(example, where, zone)
+    return lines
+
+
+def _targets(group: list[Instance]) -> list[str]:
+    return sorted(plain(instance.target) for instance in group if instance.target)
+
+
+def _failure_lines(group: list[Instance]) -> list[Parts]:
     """Say why instances that fared alike have failed, and where."""
-    symbol, _, style = group[0].appearance
-    targets = sorted(plain(instance.target) for instance in group if instance.target)
-    where = f"  on {first_few(targets, 2)}" if targets else ""
-    return [(f"{symbol} {group[0].headline}", style), (where, "muted")]
-
-
-def group_lines(group: list[Instance], *, zone: tzinfo | None) -> list[Parts]:
-    """Describe instances that fared alike: the cause, the targets, and one as an example."""
     instance = group[0]
     symbol, status, style = instance.appearance
-    lines: list[Parts] = [[(f"{symbol} {instance.headline or status}", style)]]
-    if targets := sorted(plain(other.target) for other in group if other.target):
-        heading = pluralize(len(targets), "machine") if len(targets) > 1 else "machine"
+    lines: list[Parts] = [[(f"{symbol} {instance.headline}", style)]]
+    if targets := _targets(group):
+        heading = pluralize(len(targets), "machine")
         lines.append(label(heading, [(first_few(targets, _SHOWN_TARGETS), "bold")]))
     if instance.error:
         is_headline = instance.error == instance.headline
         error = status if is_headline else instance.error_parts.ending or instance.error
         lines.append(label("error", [(error, ""), (f" · {explain(instance.reason)}", "muted")]))
-        if instance.reason in HINTS:
-            lines.append(label("hint", [(hint_for(instance.reason, instance.plugin), "")]))
     elif instance.earlier_crash:
         lines.append(label("state", [(f"restarted after this crash, now {instance.state}", "")]))
-    elif instance.headline:
+    else:
         lines.append(label("state", [("failed at its last start; not started in this run", "")]))
-    elif instance.ended:
-        lines.append(label("ended", [(instance.ended, "")]))
-    if instance.protocol_version and not instance.error:
-        lines.append(label("protocol", [(str(instance.protocol_version), "")]))
-        lines.append(label("agreed", [(_names(instance.capabilities.negotiated) or "none", "")]))
-    if instance.path:
-        lines.append(label("file", [(from_here(instance.path), "")]))
-    if instance.version:
-        ready = f"ready in {format_duration(instance.ready_ms / 1000)}" if instance.ready_ms else ""
-        lines.append(label("version", [(instance.version, ""), (f"  {ready}", "muted")]))
-    if instance.pid and len(group) == 1:
-        restarts = f"  process {instance.processes} of this run" if instance.processes > 1 else ""
-        lines.append(label("pid", [(str(instance.pid), ""), (restarts, "muted")]))
-    warnings = list(dict.fromkeys(text for other in group for text in other.warnings))
-    lines += [label("warning", [(text, "warning")]) for text in warnings[-3:]]
-    example = max(group, key=lambda other: other.stderr_count)
-    where = f" on {plain(example.target)}" if len(group) > 1 and example.target else ""
-    return lines + _stderr_lines(example, where) + _history_lines(example, where, zone)
+    return lines
+
+
+def _state_lines(instances: list[Instance]) -> list[Parts]:
+    """Return one line for each state. A process that did not end normally gets its own."""
+    groups: dict[tuple[str, str], list[Instance]] = {}
+    for instance in instances:
+        symbol, status, style = instance.appearance
+        ending = "" if instance.ended in ("", "closed exit 0") else f" ({instance.ended})"
+        groups.setdefault((f"{symbol} {status}{ending}", style), []).append(instance)
+    lines: list[Parts] = []
+    for state, group in groups.items():
+        line: Parts = [state]
+        if targets := _targets(group):
+            line.append((f" on {pluralize(len(targets), 'machine')}", ""))
+            line.append((f"  {first_few(targets, _SHOWN_TARGETS)}", "muted"))
+        if len(group) == 1 and group[0].state in ("initializing", "ready"):
+            line.append((f" · pid {group[0].pid}", "muted"))
+        lines.append(line)
+    return lines
+
+
+def _fact_lines(plugins: Plugins, name: str) -> list[Parts]:
+    """Return what holds for the plugin on all machines."""
+    instances, started = plugins.of(name), plugins.handshakes(name)
+    paths = dict.fromkeys(instance.path for instance in instances if instance.path)
+    lines = [label("file", [(from_here(path), "")]) for path in paths]
+    if started and instances[0].headline:  # in the list, the failure has taken the version's place
+        lines.append(label("version", [(started[0].version or "-", "")]))
+    if times := [instance.ready_ms / 1000 for instance in started if instance.ready_ms]:
+        span = " to ".join(dict.fromkeys(map(format_duration, (min(times), max(times)))))
+        lines.append(label("start", [(f"ready in {span}", "")]))
+    warnings = list(dict.fromkeys(text for instance in instances for text in instance.warnings))
+    return lines + [label("warning", [(text, "warning")]) for text in warnings[-3:]]
 
 
 _MAX_REPEATED = 8  # a longer list of agreed capabilities is not repeated for each side
@@ -171,15 +205,10 @@ def _names(names: list[str]) -> str:
     return plain(", ".join(name.removeprefix(VENDOR_PREFIX) for name in names))
 
 
-def _usable_ratio(instance: Instance) -> str:
-    offered = len({*instance.capabilities.host, *instance.capabilities.plugin})
-    return f"{len(instance.usable)}/{offered}" if offered else "-"
-
-
 def _stderr_lines(instance: Instance, where: str) -> list[Parts]:
-    if not instance.stderr:
-        return []
     kept = list(instance.stderr)
+    if kept in ([], [instance.headline]):
+        return []
     shown, which = kept[-SHOWN_STDERR:], "last "
     if instance.error and instance.headline in kept and instance.headline not in shown:
         shown, which = kept[kept.index(instance.headline) :][:SHOWN_STDERR], ""  # the stack's top

@@ -231,7 +231,7 @@ class Plugins:
         instance.capabilities = _sanitized(event.capabilities)
         instance.ready_ms = event.elapsed_ms
         instance.pid = event.pid or instance.pid
-        text = f"ready in {event.elapsed_ms:.0f} ms, protocol {event.protocol_version}"
+        text = f"ready in {event.elapsed_ms:.0f} ms"
         instance.history.append(HistoryEntry(event.ts, text))
 
     def count_usage(self, event: PluginUsage) -> None:

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight.errors import Reason
 from preflight.events import (
@@ -307,6 +308,17 @@ def describe_plan(plan: RolloutPlan) -> str:
     """Return the sizes of the waves and the rules between them."""
     sizes = [str(len(wave.targets) or wave.size) for wave in plan.waves]
     return f"{pluralize(len(sizes), 'wave')} of {list_names(sizes)}; {_describe_rules(plan)}"
+
+
+def plan_sentences(plan: RolloutPlan) -> list[str]:
+    """Describe a plan beside a count of changes, which may not include the resumed machines."""
+    if len(plan.waves) < 2 or plan.waves[0].kind != "resumed":
+        return [f"In {describe_plan(plan)}."]
+    resumed, *others = plan.waves
+    return [
+        f"First {list_names(resumed.targets)}, which an earlier rollout changed.",
+        f"Then {describe_plan(replace(plan, waves=others))}.",
+    ]
 
 
 def _describe_rules(plan: RolloutPlan) -> str:

@@ -92,8 +92,7 @@ def test_crash_can_be_read_afterwards(tmp_path, flags):
     for private in ("hunter2", "sesame", "unknown-to", b64encode(b"unknown-t").decode()):
         assert private not in outcome.out
     store = store_of(outcome)
-    (group,) = store.plugins.grouped("probe")
-    assert words(plugin_text.group_lines(group, zone=UTC)).startswith(
+    assert words(plugin_text.detail_lines(store.plugins, "probe", zone=UTC)).startswith(
         "✗ panic: no film 2 machines k1, k2"
     )
     wire = store.wire
@@ -114,8 +113,7 @@ def test_crash_can_be_read_afterwards(tmp_path, flags):
 def test_import_error_is_shown_once_and_remembered(tmp_path):
     write(tmp_path, probe(), declarations="import missing_library")
     cause = "ModuleNotFoundError: No module named 'missing_library'"
-    (group,) = store_of(run(tmp_path)).plugins.grouped("probe")
-    lines = plugin_text.group_lines(group, zone=UTC)
+    lines = plugin_text.detail_lines(store_of(run(tmp_path)).plugins, "probe", zone=UTC)
     assert words(lines[:2]) == f"✗ {cause} 2 machines k1, k2"
     assert len(lines) < 20
     (tmp_path / "site.yml").write_text("tasks: [{debug: {msg: hi}}]")

@@ -65,8 +65,7 @@ def render_all(store: Store) -> list[str]:
                 lines += cancel_text.confirmation_lines(store, path)
     for name in plugins.names:
         lines += [plugin_text.plugin_line(plugins, name), *capabilities.explain(plugins, name, 76)]
-        for group in plugins.grouped(name):
-            lines += plugin_text.group_lines(group, zone=UTC)
+        lines += plugin_text.detail_lines(plugins, name, zone=UTC)
     lines += [
         *capabilities.table(plugins, 76),
         *capabilities.table(plugins, 999),
