@@ -114,7 +114,7 @@ def undefined_vars(
             continue
         if name.partition(".")[0] in playbook.omitted_results:
             continue
-        for_some = _advice_for_some(project, plans, name, hosts)
+        for_some = "" if (key, name) in encrypted else _advice_for_some(project, plans, name, hosts)
         where = f" on {first_few(hosts, 5)}" if for_some or len(hosts) < target_count else ""
         step = needed[key][0]
         hint = _spelling_hint(plans, name, _local_names(step)) or _quoting_hint(step.when, name)

@@ -131,5 +131,5 @@ def test_only_its_machine_fails(site, inputs, flags):
     site.apply(*flags, code=1)
     assert (site.read("bad.done"), site.read("good.done")) == (None, "")
     (site.folder / "bad.checked").unlink(missing_ok=True)
-    site.run("health", "site.yml")
+    site.run("watch", "site.yml", code=1)
     assert site.read("bad.checked") == ""

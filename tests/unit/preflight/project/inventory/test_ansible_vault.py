@@ -162,7 +162,7 @@ def test_encrypted_file_of_another_host_is_not_blamed(site):
     hosts = "pi ansible_host=127.0.0.1\nother ansible_host=127.0.0.2 x=1\n"
     ready = site({"hosts": hosts, "host_vars/other.yml": WHOLE_FILE}, reads="{{ x }}")
     (error,) = all_errors(ready)
-    assert "vars.x is not defined on pi: add it to vars" in error.message
+    assert "vars.x is not defined on pi: set it for pi in hosts" in error.message
 
 
 def test_warning_about_an_encrypted_file_says_how_to_end_it(site):
