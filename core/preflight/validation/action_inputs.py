@@ -155,7 +155,7 @@ def _counts(call: Call, task: TaskSpec) -> bool:
 
 def _rules_of(kiosk: Call) -> Iterator[_Rule]:
     """Read the rules from the tasks that begin the kiosk's action, so that they exist only once."""
-    for task in takewhile(lambda task: task.module == "assert", kiosk.tasks):
+    for task in takewhile(lambda task: "that" in task.params, kiosk.tasks):
         rules = [(item["valid"], item["name"]) for item in map(as_dict, as_list(task.for_each))]
         for condition, message in rules or [
             (that, task.params["fail_msg"]) for that in as_dict(task.params["that"])

@@ -128,6 +128,9 @@ def undefined_vars(
             hint = _vault_hint(unread, hint)
         if not hint and len(hosts) < target_count:
             hint = ": add it to vars of those machines in the inventory"
+        if not hint and project and project.hosts_file:  # as after a column got another heading
+            for_each = Places(project).to_set_for(hosts)
+            hint = f": {for_each}, or add it to vars if all machines are to get the same value"
         hint = hint or f": add it to vars, {Advice.PASS_VARIABLE.format(name=name)}"
         message = f"vars.{name} is not defined{where}{hint}"
         if (key, name) in encrypted:

@@ -86,6 +86,11 @@ def test_advice_for_an_empty_cell_is_for_that_cell(site, targets):
     assert "on cafe: set it for cafe in screens.csv" in validate(site, *targets, code=2)
 
 
+def test_advice_for_a_wrong_heading_leads_to_the_spreadsheet(site):
+    site.edit("screens.csv", ",url,", ",page,")
+    assert "not defined: set it for lobby, cafe in screens.csv, or" in validate(site, code=2)
+
+
 @pytest.mark.parametrize("name", ["url", "site_folder", "media_folder"])
 def test_content_gets_no_empty_default(site, name):
     site.edit("screens.csv", ",url,", f",{name},")

@@ -142,6 +142,7 @@ class HostTable:
             elif header and names != header:
                 if any(cells[len(header) :]):
                     message = f"the row has more cells than the header ({len(header)})"
+                    message += ": if a cell contains the separator, put it in double quotes"
                     raise self._error(message, line)
                 row = {key: cell for key, cell in zip(header, cells, strict=False) if cell and key}
                 if not row.get("name", "").startswith("#"):
