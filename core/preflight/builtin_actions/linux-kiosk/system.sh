@@ -52,7 +52,7 @@ activate() {
     [ -e "$old" ] || cat "$value" >"$old"
     cat "$old" >"$value"
   done
-  /usr/lib/systemd/systemd-sysctl --prefix=$panic
+  /usr/lib/systemd/systemd-sysctl --prefix=kernel.panic
   systemd-tmpfiles --create --prefix=$working_set
   udevadm control --reload && udevadm trigger --subsystem-match=input
 } >/dev/null 2>&1
