@@ -154,9 +154,9 @@ def test_own_settings_win_and_ours_are_taken_back(tmp_path, machine):
     project.converge(kiosk(state="absent"))
     assert machine.run(VALUES).split() == ["0", "0", "0", "loaded"]
     machine.write("/etc/sysctl.d/10-own.conf", "kernel.panic=77\n")
-    machine.write("/etc/tmpfiles.d/own.conf", "w /sys/kernel/mm/lru_gen/min_ttl_ms - - - - 5\n")
+    machine.write("/etc/tmpfiles.d/own.conf", "w /sys/kernel/mm/lru_gen/min_ttl_ms - - - - 500\n")
     machine.run("echo RuntimeWatchdogSec=300 >>/etc/systemd/system.conf")
     machine.run("systemctl mask ctrl-alt-del.target")
     for task in (kiosk(), kiosk(state="absent")):
         project.converge(task)
-        assert machine.run(VALUES).split() == ["77", "5", "5min", "masked"]
+        assert machine.run(VALUES).split() == ["77", "500", "5min", "masked"]
