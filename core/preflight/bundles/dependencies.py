@@ -42,6 +42,7 @@ from preflight.project.playbook.plugin_sources import (
 )
 from preflight.project.playbook.source_hints import missing_source_hint
 from preflight.project.playbook.used_vars import Text, referenced_strings
+from preflight.run.inputs.plugin_logins import PluginLogins
 from preflight.sources.digests import ListFolder
 from preflight.sources.finder import is_finder_file
 from preflight.system import packed
@@ -104,6 +105,8 @@ class Dependencies:
         self.secrets: set[str] = set()
         self.warnings: list[NamedWarning] = []
         self._playbook = playbook
+        self._logins = PluginLogins(playbook)
+        self._named_logins: set[Path] = set()
         self._start = start
         self._plugin_folder = plugin_folder
         self._secret_names = secret_names
@@ -228,6 +231,21 @@ class Dependencies:
         if is_path or not DESTINATION_PARAM.search(keys[-1]):
             for path in filter(packed.exists if is_path else packed.isfile, paths):
                 self._add_whole(path)
+                if is_declared and self._logins.include(path):
+                    self._warn_of_login(task, name, path)
+
+    def _warn_of_login(self, task: TaskSpec, name: str, path: Path) -> None:
+        """Name each file once, however many tasks use its plugin."""
+        if path in self._named_logins:
+            return
+        text = (
+            f"Git ignores {name}, in the config of plugin {task.module}, but a bundle holds it "
+            "unencrypted: if it is a login, guard the bundle, or give its full path on the target"
+        )
+        warning = task.warning(Warn.PLUGIN_LOGIN_BUNDLED.saying(text))
+        self.warnings.append(warning)
+        if not warning.is_waived:
+            self._named_logins.add(path)
 
     def _item_scopes(self, task: TaskSpec, required: list[str]) -> Iterator[Scope]:
         """Return the scopes of the loop items that are known without the target."""

@@ -16,6 +16,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
+from enum import Enum, auto
 from functools import cached_property, partial
 
 from msgspec.structs import replace
@@ -49,6 +50,14 @@ from preflight.templating.scope import Scope
 _VISIT_TIMEOUT_S = 15.0
 
 
+class _Form(Enum):
+    """Which files a halt's digest covers, besides those that params name."""
+
+    CURRENT = auto()  # those in a plugin's config, except logins
+    OF_0_11 = auto()  # logins too
+    BEFORE_0_11 = auto()  # none of a config, but Finder's files in folders
+
+
 class HaltedChanges:
     """The halts that one run meets or causes. It lives in the main process."""
 
@@ -57,7 +66,7 @@ class HaltedChanges:
         self._bases = bases  # with this checkout's key, as in its records
         self._plans = {plan.host.name: plan for plan in prepared.plans}
         self._keyless = Digests(b"")
-        self._digests: dict[tuple[str, frozenset[str], bool], str] = {}
+        self._digests: dict[tuple[str, frozenset[str], _Form], str] = {}
         self._notes: Mapping[str, EarlierRollouts] = {}  # as a rollout's first check found them
         self._held: list[Halt] = []  # the entries among those that still hold a change
 
@@ -249,26 +258,29 @@ class HaltedChanges:
         return not await self._matches(halt.digest, machine, halt.tasks)
 
     async def _matches(self, digest: str, name: str, tasks: frozenset[str]) -> bool:
-        """An entry does not say which release wrote it, so both forms of the digest count."""
-        if digest == await self._digest(name, tasks):
-            return True
-        return digest == await self._digest(name, tasks, old_form=True)
+        """An entry does not say which release wrote it, so all forms of the digest count."""
+        for form in _Form:
+            if digest == await self._digest(name, tasks, form):
+                return True
+        return False
 
     async def _digest_to_store(self, name: str, tasks: frozenset[str]) -> str:
         """The form before 0.11.0 lacks the config's files, so a plugin's writes release nothing."""
         each_task = _offline_inputs(self._prepared, self._plans[name], tasks)
         written = [await inputs.written_config() for _, inputs in each_task]
-        return await self._digest(name, tasks, old_form=any(written))
+        return await self._digest(name, tasks, _Form.BEFORE_0_11 if any(written) else _Form.CURRENT)
 
-    async def _digest(self, name: str, tasks: frozenset[str], *, old_form: bool = False) -> str:
+    async def _digest(self, name: str, tasks: frozenset[str], form: _Form) -> str:
         """Return a digest of tasks that is the same in any checkout, whatever its key or folder."""
-        key = name, tasks, old_form
+        key = name, tasks, form
         if key not in self._digests:
             plan, parts = self._plans[name], list[str]()
             for _, inputs in _offline_inputs(self._prepared, plan, tasks):
-                files = inputs.param_sources() if old_form else inputs.source_names()
+                files = inputs.param_sources()
+                if form is not _Form.BEFORE_0_11:
+                    files |= inputs.config_sources(with_logins=form is _Form.OF_0_11)
                 basis = await self._keyless_bases.of(inputs, plan.host, files)
-                if old_form:
+                if form is _Form.BEFORE_0_11:
                     basis = await self._keyless_bases.with_finder_files(inputs, basis)
                 parts += [basis.task, basis.variables, basis.sources]
             self._digests[key] = self._keyless.of_value([parts, self._plugins])
@@ -285,12 +297,13 @@ class HaltedChanges:
     def _has_known_sources(self, name: str, outcome: RolloutOutcome) -> bool:
         """The digest misses a source whose name needs the machine, and so would miss its fix."""
         applied = outcome.applied[name]
-        tasks = _offline_inputs(self._prepared, self._plans[name], applied)
-        # A basis lacks the files of a config that were written during its run.
-        return all(
-            inputs.source_names() == applied[key].files | inputs.config_sources()
-            for key, inputs in tasks
-        )
+        for key, inputs in _offline_inputs(self._prepared, self._plans[name], applied):
+            # A basis lacks the files of a config that were written during its run. It has the
+            # logins if a cluster's worker could not ask Git.
+            config = inputs.config_sources(with_logins=True)
+            if inputs.param_sources() | config != applied[key].files | config:
+                return False
+        return True
 
     def _plan(self, name: str) -> TargetPlan | None:
         """Return a machine's plan even if it is not selected, unless it has left the inventory."""

@@ -178,6 +178,7 @@ class Warn(StrEnum):
     PLUGIN_FILES_UNPINNED = auto()
     PLUGIN_LARGE_MESSAGE = auto()
     PLUGIN_LEFT_PROCESSES = auto()
+    PLUGIN_LOGIN_BUNDLED = auto()
     PLUGIN_PATH_UNDECLARED = auto()
     PLUGIN_PROTOCOL_VIOLATION = auto()
     PLUGIN_SLOW_START = auto()

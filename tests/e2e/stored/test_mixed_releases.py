@@ -360,6 +360,81 @@ def test_change_with_a_config_file_is_held(computer, player, version):
         assert (player / "b").read_text() == "good"
 
 
+def with_login(laptop, player, ignore="token", **keys):
+    """The plugin also declares ``token``. Git ignores that, and tracks the rest."""
+    with_config_file(laptop, player, targets=["all"], **keys)
+    declared = '{"login": {"format": "controller-path"}, "ca":'
+    laptop.edit("plugins/preflight-plugin-trust", '{"ca":', declared)
+    laptop.write(".gitignore", ignore)
+    subprocess.run(["git", "init", "-q", "--template=", laptop.folder], check=True)
+    subprocess.run(["git", "add", "."], cwd=laptop.folder, check=True)
+    return laptop
+
+
+@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", TODAY])
+def test_login_counts_for_no_review_or_status(computer, player, version):
+    laptop = with_login(computer(version), player)
+    today = partial(preflight, laptop.folder)
+    laptop.run("check", "site.yml", "--save", "review.json")
+    laptop.write("token", "renewed")
+    if version != "0.10.0":
+        laptop.write("ca.pem", "unreviewed")
+        outcome = today("apply", "--reviewed", "review.json")
+        assert "ca.pem" in outcome.out + outcome.err
+        assert not read_tree(player)
+        laptop.write("ca.pem", "bad")
+    outcome = today("apply", "--reviewed", "review.json")
+    assert read_tree(player) == {"here": b"bad"}, outcome
+    assert "plugin_config_changed" not in outcome.out + outcome.err
+    laptop.write("token", "renewed again")
+    assert today("status", "--exit-code").code == 0
+
+
+@pytest.mark.parametrize("ignore", ["token", "token\nca.pem"], ids=["one", "both"])
+@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", TODAY])
+def test_change_with_a_login_is_held(computer, player, version, ignore):
+    health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
+    laptop = with_login(computer(version), player, ignore, rollout={"waves": 1}, health=health)
+    laptop.targets("a", "b")
+    laptop.apply(code=1)
+    shutil.rmtree(laptop.folder / ".preflight")
+    laptop.set_error("rollout_stopped")
+    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
+    if version != "0.11.0":  # whose digest includes the login
+        laptop.write("token", "renewed")
+    outcome = preflight(laptop.folder, "apply", "site.yml")
+    assert "rollout_stopped" in outcome.out + outcome.err
+    assert not (player / "b").exists(), outcome
+    if version != "0.10.0" and ignore == "token":
+        laptop.write("ca.pem", "good")
+        preflight(laptop.folder, "apply", "site.yml")
+        assert (player / "b").read_text() == "good"
+
+
+def test_login_may_be_renewed_during_a_rollout(computer, player):
+    laptop = computer(TODAY)
+    health = [{"name": "Renew", **sh(f"echo renewed >> {laptop.folder}/token")}]
+    with_login(laptop, player, rollout={"waves": 1}, health=health).targets("a", "b")
+    assert "plugin_config_changed" not in laptop.run("apply", "site.yml")
+    assert read_tree(player) == {"a": b"bad", "b": b"bad"}
+
+
+def test_login_is_bundled_with_a_warning(computer, player):
+    laptop = with_login(computer(TODAY), player)
+    other = {"name": "Other", "module": "trust", "params": {"dest": f"{player}/other"}}
+    laptop.edit("site.yml", '"tasks": [', f'"tasks": [{json.dumps(other)}, ')
+    output = laptop.run("stage", "site.yml")
+    assert output.count("[plugin_login_bundled]") == 1
+    assert "Git ignores token" in output
+    (bundle,) = laptop.folder.glob("dist/bundles/*.zip")
+    with zipfile.ZipFile(bundle) as archive:
+        assert "token" in {Path(name).name for name in archive.namelist()}
+    bundle.unlink()
+    laptop.set_error("plugin_login_bundled")
+    laptop.run("stage", "site.yml", code=2)
+    assert not bundle.exists()
+
+
 def with_edit_after_the_first_wave(laptop, player):
     edit = sh(f"test ! -e {player}/a || echo untested > {laptop.folder}/ca.pem")
     health = [{"name": "Edit", **edit}]

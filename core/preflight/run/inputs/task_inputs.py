@@ -28,6 +28,7 @@ from preflight.project.playbook.plugin_sources import (
     SourceLookup,
     may_be_path,
 )
+from preflight.run.inputs.plugin_logins import logins_of_run
 from preflight.run.inputs.source_watch import SourceWatch
 from preflight.run.inputs.task_items import TaskItems
 from preflight.sources.digests import (
@@ -160,16 +161,26 @@ class TaskInputs:
         """Return the names of the sources in the params and in a plugin's config."""
         return self.param_sources() | self.config_sources()
 
-    def config_sources(self) -> dict[str, list[str]]:
+    def config_sources(self, *, with_logins: bool = False) -> dict[str, list[str]]:
         """Return the names of what exists at the declared paths of a plugin's config, by key."""
         names: dict[str, list[str]] = {}
         for key in self.module.config_paths:
             with suppress(PreflightError):  # reported when the task runs
                 for name in texts_in(render(self.module.config.get(key), self.scope.root)):
-                    may_count = _may_name_source(name, is_source=self.is_source(key))
-                    if may_count and packed.exists(self.resolve_in_config(name)):
+                    if not _may_name_source(name, is_source=self.is_source(key)):
+                        continue
+                    path = self.resolve_in_config(name)
+                    if packed.exists(path) and (with_logins or not self._is_login(path)):
                         names.setdefault(_IN_CONFIG + key, []).append(self._name_for_task(name))
         return names
+
+    def _is_login(self, path: Path) -> bool:
+        return logins_of_run(self._playbook, self.module.run_began_at).include(path)
+
+    def logins(self) -> set[str]:
+        """Return the names that :meth:`config_sources` leaves out: see ``plugin_logins.py``."""
+        names = texts_in(self.config_sources(with_logins=True))
+        return set(names).difference(texts_in(self.config_sources()))
 
     async def written_config(self) -> set[str]:
         """Return the names in :meth:`config_sources` at which something was saved during the run.

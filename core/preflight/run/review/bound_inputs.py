@@ -159,10 +159,15 @@ class BoundInputs:
             if reviewed and reviewed != keyed_digest(key, digest):
                 raise difference([_source_part(name)], CHANGED)
 
+    def _has_same_config_names(self, expected: Fingerprint, key: bytes) -> bool:
+        # A review lists logins too if it was saved by 0.11.0, or where Git could not answer.
+        logins = {keyed_digest(key, name) for name in self._inputs.logins()}
+        return self.config_digests(key).keys() == expected.config.keys() - logins
+
     async def warn_of_unreviewed_config(self, expected: Fingerprint, ctx: TaskContext) -> None:
         """Warn if the review lists other files of the config than count now."""
         keys = b"", *self._context.review_keys
-        is_same = any(self.config_digests(key).keys() == expected.config.keys() for key in keys)
+        is_same = any(self._has_same_config_names(expected, key) for key in keys)
         if not is_same and not await self._inputs.written_config():  # that has its own warning
             ctx.warn(
                 Warn.PLUGIN_CONFIG_CHANGED.saying(

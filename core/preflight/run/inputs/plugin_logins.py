@@ -1,0 +1,37 @@
+"""Tell a plugin's login from the content that its config names.
+
+A file at a declared path of the config that Git ignores belongs to this computer. It is called a
+*login* here, whatever it holds. It does not count for the status, a review or a held change.
+``stage`` packs it, and warns.
+"""
+
+from __future__ import annotations
+
+import os
+from functools import cache, lru_cache
+from pathlib import Path
+
+from preflight.project.root import CONFIG_NAME, project_of
+from preflight.sources.git_ignored import would_ignore
+
+
+class PluginLogins:
+    """Asks Git once for each path, so that all tasks get the same answer."""
+
+    def __init__(self, playbook: Path) -> None:
+        playbook = Path(os.path.abspath(playbook))
+        self._project_files = playbook, project_of(playbook.parent) / CONFIG_NAME
+        self._is_ignored = cache(would_ignore)
+
+    def include(self, path: Path) -> bool:
+        """Return whether a declared path of a config is a login. Blocks the first time."""
+        if not (os.path.isfile(path) and self._is_ignored(Path(os.path.abspath(path)))):
+            return False
+        # Where Git ignores the whole project, its answer says nothing about this file.
+        return not all(map(self._is_ignored, self._project_files))
+
+
+@lru_cache(maxsize=32)
+def logins_of_run(playbook: Path, _began_at: float) -> PluginLogins:
+    """Share the answers within one run. The next run of a process such as ``watch`` asks again."""
+    return PluginLogins(playbook)
