@@ -70,11 +70,12 @@ class Reason(StrEnum):
 
 
 class ErrorParts(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """The parts of an error about a command, a plugin's process or an ``assert``.
+    """The parts of an error about a command, a plugin's process, an ``assert`` or a capture.
 
     ``cause`` explains the failure: a line of stderr, a diagnosis, or an assertion's ``fail_msg``.
     ``ending`` says how the process ended, for a reader who has seen the cause.
     ``stderr`` is a plugin's further output that the error quotes, and ``summary`` all before it.
+    ``is_display_down``: a capture found the display absent, switched off or frozen.
     """
 
     exit_code: int | None = None
@@ -83,6 +84,7 @@ class ErrorParts(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     ending: str = ""
     summary: str = ""
     stderr: str = ""
+    is_display_down: bool = False
 
     def after(self, prefix: str) -> ErrorParts:
         """Return the parts of the error with ``prefix``, for which its ending cannot stand."""
@@ -227,6 +229,10 @@ class TargetUnreachable(PreflightError):
 
 class TargetOfflineError(TargetUnreachable):
     """The target did not answer. Unlike a rejected login, this is safe to retry indefinitely."""
+
+
+class NoNetworkError(TargetOfflineError):
+    """The controller has no network that leads to the target, which may well be running."""
 
 
 class PluginError(PreflightError):

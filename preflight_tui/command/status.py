@@ -91,10 +91,7 @@ def _show_downtime(args: Namespace) -> int:
         raise ConfigError(f"--downtime only prints text, json or csv: omit it or {flag}")
     period = parse_period(args.downtime, int(time.time()))
     project, selectors = find_project(Path.cwd()), [*args.targets, *args.target]
-    hosts = select(project, selectors)
-    # The columns of a group's CSV must not depend on how many machines it has.
-    is_named = len(hosts) == 1 and selectors == [hosts[0].name]
-    print_downtime(project, hosts, period, args.output, lists_outages=is_named)
+    print_downtime(project, selectors, period, args.output)
     return EXIT_OK
 
 

@@ -449,10 +449,12 @@ class TargetUnreachableEvent(Event, frozen=True, kw_only=True, tag="target_unrea
 
     ``login_failed`` means that it is not simply offline: it refused the login, its identity could
     not be verified, or the login's settings are unusable.
+    ``no_network`` means that the controller itself has no network that leads to it.
     """
 
     reason: str
     login_failed: bool = False
+    no_network: bool = False
 
 
 class PlanRefused(Event, frozen=True, kw_only=True, tag="plan_refused"):
@@ -476,6 +478,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     A loop has ``items``, whose ``key`` is a digest of the item and whose ``name`` is its label.
     ``is_premature``: before a rollout's change, its command could not be started at all.
     ``exit_code`` is that of its command, if that has failed.
+    ``is_display_down``: it is unknown because the display is absent, switched off or frozen.
     ``digest`` identifies the check with its values. Only records of 0.5 have it, and ``is_new``.
     """
 
@@ -489,6 +492,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     is_new: bool = False
     is_premature: bool = False
     exit_code: int | None = None
+    is_display_down: bool = False
 
 
 class HealthStarted(Event, frozen=True, kw_only=True, tag="health_started"):

@@ -279,7 +279,7 @@ async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Pictur
         reason = Reason.TARGET_ERROR if exc.reason is Reason.TIMEOUT else exc.reason
         failure = ModuleError(f"cannot capture the screen: {exc.message}", reason)
         failure.may_retry = exc.may_retry
-        raise failure from exc
+        raise failure.with_parts(exc.parts) from exc
 
 
 def _measure(data: bytes, pictures: Sequence[_Picture], ctx: TaskContext) -> _Frame:

@@ -1,9 +1,15 @@
-"""Network addresses in facts and messages."""
+"""Network addresses in facts and messages, and whether the controller can reach them."""
 
 from __future__ import annotations
 
+import errno
+import socket
 from collections.abc import Iterable, Mapping
+from typing import TypeAlias
 
+AddressInfo: TypeAlias = tuple[int, int, int, str, tuple[object, ...]]
+
+NO_NETWORK = (errno.ENETUNREACH, errno.ENETDOWN)
 _LOCAL_PREFIXES = ("127.", "::1", "fe80:")  # loopback and link-local
 
 
@@ -24,3 +30,16 @@ def network_fact(
 def format_address(address: str, port: int) -> str:
     """Return ``address:port``, with an IPv6 address in brackets."""
     return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
+
+
+def lacks_network(address: AddressInfo) -> bool:
+    """Ask the system, where a library has dropped the error of one address.
+
+    Connecting a UDP socket only looks up the route, and sends nothing.
+    """
+    try:
+        with socket.socket(address[0], socket.SOCK_DGRAM) as probe:
+            probe.connect(address[4])
+    except OSError as exc:
+        return exc.errno in NO_NETWORK
+    return False

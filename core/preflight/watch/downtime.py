@@ -6,6 +6,7 @@ machine was both open and watched. Machines mostly share those times, so they ar
 
 from __future__ import annotations
 
+import time
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -91,6 +92,7 @@ def timelines(
     """Return timelines that cover ``period``. A machine without a history has today's hours."""
     opened, counted = dict[bytes, list[Span]](), dict[object, list[Span]]()
     result: dict[str, Timeline] = {}
+    oldest = min(history.last_pass_at, int(time.time())) - KEPT_DAYS * DAY_S
     for host in hosts:
         machine = history.machines.get(host.name, Machine())
         (_, first), *later = machine.hours or [(0, config.hours_of(host.name, host.groups))]
@@ -100,7 +102,7 @@ def timelines(
         watched = {it.names: it.stretches for it in history.watched if host.name in it.names}
         if (key := (hours_key, *watched)) not in counted:
             spans = _watched_spans(chain(*watched.values()))
-            spans = _within(spans, (history.last_pass_at - KEPT_DAYS * DAY_S, period[1]))
+            spans = _within(spans, (oldest, period[1]))
             counted[key] = [part for span in spans for part in _within(opened[hours_key], span)]
         result[host.name] = Timeline(machine.verdicts, opened[hours_key], counted[key])
     return result

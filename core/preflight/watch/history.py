@@ -8,11 +8,14 @@ A line for each machine and pass would take gigabytes. So two things are stored 
 
 A verdict counts only within a stretch. ``downtime.py`` puts the two together again. All times are
 Unix times, in whole seconds.
+
+Any one pass may have a wrong clock, so its time is trusted only once a later pass has followed.
+Until then it can be taken back, and it makes nothing old enough to be forgotten.
 """
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Mapping
 from contextlib import suppress
 from operator import itemgetter
@@ -58,11 +61,26 @@ class Machine(msgspec.Struct):
     hours: list[tuple[int, list[Hours]]] = []
 
 
+class Undo(NamedTuple):
+    """What the last pass has replaced. Without a ``stretch``, it has extended none."""
+
+    same_hold: Stretch
+    stretch: Stretch | None = None
+
+
 class History(msgspec.Struct):
     format: int = 1
     same_hold: Stretch = Stretch(0, 0, 0)  # the passes since ``--every`` last changed the hold
     watched: list[Watched] = []
     machines: dict[str, Machine] = {}
+    # Release 0.11.0 ignores these two, and drops them when it writes.
+    undo: Undo | None = None
+    serial: int = 0
+
+    @property
+    def version(self) -> int:
+        """Grows with each pass, even if the clock goes back."""
+        return self.serial or self.last_pass_at
 
     @property
     def last_pass_at(self) -> int:
@@ -71,6 +89,34 @@ class History(msgspec.Struct):
     def is_up(self, name: str, now: int) -> bool:
         holds = any(name in each.names and now <= each.stretches[-1].end for each in self.watched)
         return holds and self.machines[name].verdicts[-1][1] == UP
+
+    def make_room_for(self, now: int) -> bool:
+        """Return whether a pass can be added, since entries must stay in order.
+
+        If only the last pass lies after ``now``, its clock was fast, and it is taken back.
+        If more do, the present clock is taken to be slow.
+        """
+        if now >= self.last_pass_at:
+            return True
+        undo = self.undo or self._undo_from_stretches()
+        if now < undo.same_hold.last:
+            return False
+        for each in self.watched:
+            if each.stretches[-1].last > now:
+                each.stretches[-1:] = [undo.stretch] if undo.stretch else []
+        self.watched = [each for each in self.watched if each.stretches]
+        for machine in self.machines.values():
+            for entries in (machine.verdicts, machine.hours):
+                del entries[bisect_right(entries, now, key=itemgetter(0)) :]
+        self.serial = self.version
+        self.same_hold, self.undo = undo.same_hold, None
+        return True
+
+    def _undo_from_stretches(self) -> Undo:
+        """A last pass of 0.11.0 can be taken back only if it has extended no stretch."""
+        stretches = (stretch for each in self.watched for stretch in each.stretches)
+        before = max((it.last for it in stretches if it.first < self.last_pass_at), default=0)
+        return Undo(Stretch(before, before, 0))
 
     def add_pass(
         self,
@@ -82,7 +128,8 @@ class History(msgspec.Struct):
         """Add the latest pass. ``hours`` has all machines, and ``verdicts`` those that it saw."""
         hold_s = max(MIN_HOLD_S, round(2 * (every_s or 0)))
         since = self.same_hold.first if hold_s == self.same_hold.hold_s else now
-        self.same_hold = Stretch(since, now, hold_s)
+        self.serial = max(self.version + 1, now)
+        before, self.same_hold = self.same_hold, Stretch(since, now, hold_s)
         for name, own_hours in hours.items():
             machine = self.machines.setdefault(name, Machine())
             if not machine.hours or machine.hours[-1][1] != own_hours:
@@ -91,18 +138,20 @@ class History(msgspec.Struct):
             entries = self.machines[name].verdicts
             if not entries or entries[-1][1] != verdict:
                 entries.append((now, verdict))
-        if verdicts:
-            self._extend_stretch(frozenset(verdicts))
-        self._forget_before(now - KEPT_DAYS * DAY_S, set(hours))
+        self.undo = Undo(before, self._extend_stretch(frozenset(verdicts)) if verdicts else None)
+        self._forget_before(before.last - KEPT_DAYS * DAY_S, set(hours))
 
-    def _extend_stretch(self, names: frozenset[str]) -> None:
+    def _extend_stretch(self, names: frozenset[str]) -> Stretch | None:
+        """Return the stretch as it was, unless a new one begins."""
         since, now, hold_s = self.same_hold
         watched = next((each for each in self.watched if each.names == names), None)
         if watched is None:
             self.watched.append(watched := Watched(names))
         stretches = watched.stretches
         goes_on = stretches and since <= stretches[-1].last and now <= stretches[-1].end
-        stretches.append(Stretch(stretches.pop().first if goes_on else now, now, hold_s))
+        replaced = stretches.pop() if goes_on else None
+        stretches.append(Stretch(replaced.first if replaced else now, now, hold_s))
+        return replaced
 
     def _forget_before(self, oldest: int, inventory: set[str]) -> None:
         for each in self.watched:
@@ -128,7 +177,7 @@ def read_history(project: Path) -> History:
     except (FileNotFoundError, NotADirectoryError):
         return History()
     with suppress(OSError, ValueError):
-        if (reserve := read_json(reserve_of(path), History)).last_pass_at > history.last_pass_at:
+        if (reserve := read_json(reserve_of(path), History)).version > history.version:
             return reserve
     return history
 

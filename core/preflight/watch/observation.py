@@ -52,11 +52,16 @@ _MAX_SUBJECTS = 3
 
 
 class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One thing that is wrong with a target. ``subject`` names its task or health check."""
+    """One thing that is wrong with a target. ``subject`` names its task or health check.
+
+    The flags matter only to the history of downtime, so a summary leaves them out.
+    """
 
     kind: Kind
     detail: str
     subject: str = ""
+    is_display_down: bool = False
+    no_network: bool = False
 
 
 def summarize(findings: Sequence[Finding]) -> Finding:
@@ -152,10 +157,23 @@ class Observation:
         """Note that a cause is in order, unless this pass has already found it at fault."""
         self.examined.setdefault(cause, None)
 
-    def found(self, cause: str, kind: Kind, detail: str, subject: str = "") -> None:
+    def found(
+        self,
+        cause: str,
+        kind: Kind,
+        detail: str,
+        subject: str = "",
+        *,
+        is_display_down: bool = False,
+        no_network: bool = False,
+    ) -> None:
         """Note a fault. Its texts may come from the target, so they are cut to a printable line."""
         self.examined[cause] = Finding(
-            kind, _one_line(detail, _MAX_DETAIL_CHARS), _one_line(subject, _MAX_SUBJECT_CHARS)
+            kind,
+            _one_line(detail, _MAX_DETAIL_CHARS),
+            _one_line(subject, _MAX_SUBJECT_CHARS),
+            is_display_down,
+            no_network,
         )
 
     def needs_no_verdict(self, playbook: str) -> None:
@@ -223,7 +241,10 @@ class Observation:
             for path in paths:
                 self.passed(path)
         elif not check.ignored:
-            self.found(cause, check.verdict, f"{check.name}: {check.message}", check.name)
+            detail = f"{check.name}: {check.message}"
+            self.found(
+                cause, check.verdict, detail, check.name, is_display_down=check.is_display_down
+            )
             self._hidden.add(cause)  # its items, if it is a loop
         for item in check.items:
             if item.verdict == "healthy":
@@ -232,7 +253,13 @@ class Observation:
             elif not check.ignored:
                 subject = f"{check.name}: item {item.name}"
                 detail = f"{subject}: {item.message}"
-                self.found(f"{cause}#{item.key}", item.verdict, detail, subject)
+                self.found(
+                    f"{cause}#{item.key}",
+                    item.verdict,
+                    detail,
+                    subject,
+                    is_display_down=item.is_display_down,
+                )
 
 
 def task_cause(playbook: str, key: str) -> str:

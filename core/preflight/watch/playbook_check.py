@@ -142,7 +142,7 @@ class PlaybookCheck:
                 observation.has_newer_commit = True
             case TargetUnreachableEvent():
                 kind = "no_login" if event.login_failed else "offline"
-                observation.found(LOGIN, kind, event.reason)
+                observation.found(LOGIN, kind, event.reason, no_network=event.no_network)
             case TaskFinished():
                 observation.add_task(self._name, event)
                 if event.status == "changed":

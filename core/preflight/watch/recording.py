@@ -24,8 +24,8 @@ def record_pass(
     path = history_path(project.folder)
     try:
         history, error = _read_or_set_aside(project)
-        if now < history.last_pass_at:
-            return ""  # the clock was set back, and entries must stay in order
+        if not history.make_room_for(now):
+            return ""
         hours = {h.name: project.watch.hours_of(h.name, h.groups) for h in project.hosts}
         verdicts = {
             name: verdict_of(outcome, was_up=history.is_up(name, now))
@@ -45,9 +45,11 @@ def verdict_of(outcome: Outcome, *, was_up: bool) -> str:
     """A cause leaves out what the check printed, which may differ in every pass."""
     kinds = {problem.kind for problem in outcome.problems}
     if "offline" in kinds:
-        return "offline"
+        return NOT_KNOWN if outcome.no_network else "offline"
     if "unhealthy" in kinds:
         return f'check "{outcome.failed_check}" failed'
+    if outcome.is_display_down:
+        return "display absent, off or frozen"
     if kinds & {"no_login", "unknown"} or outcome.status in ("busy", "not_set_up", "cancelled"):
         return NOT_KNOWN
     return UP if was_up or outcome.status != "checking" else NOT_KNOWN

@@ -48,6 +48,8 @@ class Outcome(NamedTuple):
     problems: Sequence[Finding] = ()
     news: Observation | None = None
     failed_check: str = ""  # the first one, if it is unhealthy
+    is_display_down: bool = False
+    no_network: bool = False  # on the watcher's side
 
 
 class Schedule:
@@ -167,8 +169,16 @@ class Schedule:
             status = "newer"
         else:
             status = "ok" if latest.has_playbook else "up"
-        failed = (it.subject for it in found.examined.values() if it and it.kind == "unhealthy")
-        return Outcome(status, found.summary(), news, next(failed, ""))
+        findings = [it for it in found.examined.values() if it]
+        failed = (it.subject for it in findings if it.kind == "unhealthy")
+        return Outcome(
+            status,
+            found.summary(),
+            news,
+            next(failed, ""),
+            is_display_down=any(it.is_display_down for it in findings),
+            no_network=any(it.no_network for it in findings),
+        )
 
     def _tell_status(self, hosts: Sequence[Host], options: SurveyOptions) -> None:
         """Store where the health could not be judged, so that no older verdict stands."""

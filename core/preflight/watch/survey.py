@@ -25,7 +25,7 @@ from msgspec.structs import replace
 from preflight import debug_log
 from preflight.engine.lifecycle import Engine
 from preflight.engine.queries import connect, mask_credentials
-from preflight.errors import ConfigError, PreflightError, TargetOfflineError
+from preflight.errors import ConfigError, NoNetworkError, PreflightError, TargetOfflineError
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project
@@ -347,7 +347,8 @@ class Survey:
                 pass
         except PreflightError as exc:
             kind = "offline" if isinstance(exc, TargetOfflineError) else "no_login"
-            observation.found(LOGIN, kind, mask_credentials(exc.message, host))
+            detail = mask_credentials(exc.message, host)
+            observation.found(LOGIN, kind, detail, no_network=isinstance(exc, NoNetworkError))
         except TimeoutError:
             observation.found(LOGIN, "offline", "connection timed out")
         else:

@@ -54,6 +54,17 @@ def screenshot(machine):
     return json.loads(outcome.out)["screenshots"][0]
 
 
+def counts_as_down(machine):
+    async def failure():
+        async with SshTarget(Host(**machine.host("lab"), ssh_config=False)) as target:
+            with pytest.raises(TargetError) as caught:
+                await capture(target)
+        return caught.value
+
+    parts = asyncio.run(failure()).parts
+    return parts is not None and parts.is_display_down
+
+
 def picture(machine):
     shot = screenshot(machine)
     assert not shot["error"]
@@ -157,11 +168,13 @@ async def test_the_wall_and_a_check_can_capture_at_once(gnome):
 def test_a_missing_package_is_named(machine, file, advice):
     with without(machine, file):
         assert advice in screenshot(machine)["error"]
+        assert not counts_as_down(machine)
 
 
 def test_an_unreachable_pipewire_is_named(gnome):
     with without(gnome, "/run/user/*/pipewire-0"):
         assert screenshot(gnome)["error"].startswith("PipeWire is not running")
+        assert not counts_as_down(gnome)
 
 
 async def test_a_stalled_wireplumber_is_named(gnome):
@@ -173,6 +186,7 @@ async def test_a_stalled_wireplumber_is_named(gnome):
 def test_a_frozen_shell_is_named(gnome):
     with frozen(gnome, "gnome-shell"):
         assert "may be frozen" in screenshot(gnome)["error"]
+        assert counts_as_down(gnome)
 
 
 @pytest.mark.parametrize(("desktop", "program"), [("gnome", "gnome-shell"), ("labwc", "labwc")])
@@ -189,11 +203,13 @@ async def test_a_frozen_desktop_is_given_up(request, monkeypatch, desktop, progr
 def test_disabled_outputs_are_named(labwc):
     labwc.run("wlr-randr --output HEADLESS-1 --off --output HEADLESS-2 --off", "visitor")
     assert screenshot(labwc)["error"] == "the screen is switched off or unplugged"
+    assert counts_as_down(labwc)
 
 
 def test_a_crashed_desktop_needs_no_package(labwc):
     labwc.wait_for("rm -f /usr/bin/grim; ! pkill -KILL -x labwc")
     assert screenshot(labwc)["error"].endswith("is a desktop running?")
+    assert counts_as_down(labwc)
 
 
 def test_kde_is_named_as_a_limit(labwc):
@@ -207,6 +223,7 @@ def test_kde_is_named_as_a_limit(labwc):
 def test_sudo_is_advised_only_for_another_accounts_session(labwc):
     labwc.run("rm /etc/sudoers.d/admin")
     assert "that this account can read (to capture another" in screenshot(labwc)["error"]
+    assert not counts_as_down(labwc)
     labwc.sign_out()
     labwc.sign_in("admin")
     labwc.run("wlopm --off '*'", "admin")
@@ -219,6 +236,7 @@ def test_the_timer_switches_the_screen(machine):
             switched = switch_screen(machine, state)
             assert (switched.returncode, switched.stderr) == (0, "")
         assert screenshot(machine)["error"] == error
+        assert state == "on" or counts_as_down(machine)
 
 
 def test_the_timer_is_installed_without_a_session(tmp_path):

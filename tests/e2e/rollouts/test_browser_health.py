@@ -110,7 +110,10 @@ def manuals_checks():
     (recipe,) = (
         text for text in blocks("docs/guides/health.md", "yaml") if "linux-browser" in text
     )
-    checks = [check | {"retries": 0} for check in yaml.safe_load(recipe)["health"]]
+    (request,) = (text for text in blocks("docs/guides/health.md", "yaml") if "curl" in text)
+    assert "{{" not in request + recipe  # a halt can hold a variable
+    texts = request.replace("https://example.org/", "{{ page }}"), recipe
+    checks = [check | {"retries": 0} for text in texts for check in yaml.safe_load(text)["health"]]
     assert checks.pop(1)["shell"]["cmd"] == "preflight-app"  # see apps/test_page_health.py
     checks[-1]["screen"]["interval"] = "1ms"
     return checks

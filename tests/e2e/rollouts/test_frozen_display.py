@@ -80,6 +80,7 @@ async def test_a_stopped_x_server_is_given_up(frozen, tmp_path, section, keys, e
         await engine.run()
     record = list_runs(tmp_path)[0].record.read_text()
     assert expected in record
+    assert ('"is_display_down":true' in record) == ("timeout" not in keys)
     assert ('"verdict":"unknown"' in record) == (section == "health")
 
 

@@ -23,6 +23,7 @@ from preflight.watch.observation import Finding
 from preflight.watch.recording import record_pass
 from preflight.watch.schedule import Outcome
 from preflight_tui.command.shared.formats.downtime import parse_period
+from tests.support.command import preflight
 from tests.support.site import Site, sh
 from tests.support.waiting import wait_until
 
@@ -131,6 +132,7 @@ def test_full_disk_loses_no_pass(site):
             (folder / "filler").write_bytes(bytes(2**20))
         assert "No space" in record_pass(project, down, 200, None)
         assert "No space" in record_pass(project, up, 300, None)
+        assert "No space" in record_pass(project, up, DAY_S, None)  # a fast clock
         (folder / "filler").unlink()
         assert record_pass(project, down, 400, None) == ""
         verdicts = read_history(site.folder).machines["a"].verdicts
@@ -140,10 +142,14 @@ def test_full_disk_loses_no_pass(site):
 
 
 def test_clock_that_was_set_back_fails_no_pass_and_keeps_the_history(site):
-    record_pass(find_project(site.folder), {"a": Outcome("busy")}, int(time.time()) + DAY_S, None)
+    for ahead_s in (DAY_S, 2 * DAY_S):
+        record_pass(
+            find_project(site.folder), {"a": Outcome("busy")}, int(time.time()) + ahead_s, None
+        )
     before = read_history(site.folder)
     site.run("watch")
     assert read_history(site.folder) == before
+    assert "Check the clock" in report(site, "text")
 
 
 @pytest.mark.parametrize(("pause_s", "verdict"), [(300, UP), (DAY_S, NOT_KNOWN)])
@@ -154,3 +160,37 @@ def test_slow_machine_stays_up_only_while_its_verdict_holds(site, pause_s, verdi
         )
     machines = read_history(site.folder).machines
     assert (machines["a"].verdicts[-1][1], machines["b"].verdicts) == (verdict, [])
+
+
+@pytest.mark.parametrize("lacking", [(), ("undo", "serial")], ids=["now", "0.11.0"])
+def test_one_pass_with_a_fast_clock_neither_erases_nor_stops_the_history(site, lacking):
+    project, start = find_project(site.folder), int(time.time()) - 1000
+    up, down = {"a": Outcome("ok")}, {"a": Outcome("ok", [Finding("offline", "")])}
+    for after_s, outcomes in ((0, down), (100, up), (500 * DAY_S, down)):
+        record_pass(project, outcomes, start + after_s, None)
+    path = history_path(site.folder)
+    stored = json.loads(path.read_text())
+    path.write_text(json.dumps({key: stored[key] for key in stored if key not in lacking}))
+    assert (
+        json.loads(preflight(site.folder, "status", "--downtime", "1d", "--output", "json").out)[0][
+            "down_s"
+        ]
+        == 100
+    )
+    record_pass(project, down, start + 200, None)
+    record_pass(project, up, start + 250, None)
+    assert json.loads(report(site, "json"))[0]["down_s"] == 150
+
+
+def test_saved_report_has_its_period_and_the_machines_that_have_left(site):
+    history, now = History(), int(time.time())
+    history.add_pass(now - 40 * DAY_S, {"older": UP}, {"older": []})
+    history.add_pass(now - DAY_S, {"gone": "offline", "a": UP}, {"gone": [], "a": []})
+    write_history(site.folder, history)
+    listed = {row["name"]: row["in_inventory"] for row in json.loads(report(site, "json"))}
+    assert listed == {"gone": False, "a": True, "b": True}
+    saved = preflight(site.folder, "status", "--downtime", "30d").out
+    assert "gone (not in inventory)" in saved
+    assert "Open hours from 2" in saved
+    assert ",90,offline" in report(site, "csv", "gone")
+    assert "gone" not in report(site, "text", "a")

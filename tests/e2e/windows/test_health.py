@@ -12,9 +12,14 @@ from tests.support.windows.targets import write_project
 
 def test_a_failed_capture_is_unknown_and_failed_commands_are_unhealthy(server, tmp_path):
     write_project(tmp_path, server)
-    page = (ROOT / "docs/guides/health.md").read_text()
-    example = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[-1])
-    checks = [check | {"retries": 0, "ignore_errors": True} for check in example["health"]]
+    page = (
+        (ROOT / "docs/guides/health.md").read_text().replace("https://example.org/", "{{ page }}")
+    )
+    *_, browser, _, request = map(yaml.safe_load, re.findall(r"```yaml\n(.*?)```", page, re.DOTALL))
+    checks = [
+        check | {"retries": 0, "ignore_errors": True}
+        for check in request["health"] + browser["health"]
+    ]
     checks.append({"screen": {}})
     playbook = {
         "vars": {"page": "no-scheme://"},

@@ -7,7 +7,7 @@ import base64
 import binascii
 from importlib.resources import files
 
-from preflight.errors import Reason, TargetError
+from preflight.errors import ErrorParts, Reason, TargetError
 from preflight.events import Stream
 from preflight.interfaces.target import Become, ExecResult, Target
 from preflight.modules.capture.blocks import unless_blocked
@@ -16,8 +16,8 @@ MAX_BYTES = 32 * 1024 * 1024
 # JPEG blurs text, which would add content to an error page. Such pages are far smaller than this.
 JPEG_ABOVE_BYTES = 400_000
 ANSWER_WITHIN_S = 30
-_NO_ACCESS = 3  # an exit code of capture.sh
-_NO_ANSWER = 5  # of both scripts
+# The scripts' exit codes, which the top of capture.sh explains.
+_NO_ACCESS, _FROZEN, _DOWN, _ABSENT, _NO_ANSWER = 3, 5, 6, 7, 8
 
 
 class NoAnswerError(TargetError):
@@ -68,14 +68,15 @@ async def capture(
         "PREFLIGHT_WAKE": str(int(may_wake)),
     }
     result = await _run(target, "capture.sh", env)
-    if result.exit_code == _NO_ACCESS and target.account.uid != 0:
+    if result.exit_code in (_NO_ACCESS, _ABSENT) and target.account.uid != 0:
         try:
             result = await _run(target, "capture.sh", env, become or Become())
         except TargetError as exc:
             if not exc.reason.startswith("sudo"):
                 raise
             hint = "to capture another user's session, log in as that user or allow sudo"
-            raise TargetError(f"{result.error_text.strip()} ({hint})", exc.reason) from exc
+            error = TargetError(f"{result.error_text.strip()} ({hint})", exc.reason)
+            raise error.with_parts(_parts(result)) from exc
     return _output(result)
 
 
@@ -125,12 +126,17 @@ def _read(script: str) -> str:
 
 
 def _output(result: ExecResult) -> bytes:
-    if result.exit_code == _NO_ANSWER:
+    if result.exit_code in (_FROZEN, _NO_ANSWER):
         hint = result.error_text.strip() or "it may be frozen"
         message = f"the display did not answer within {ANSWER_WITHIN_S} s, so {hint}"
-        raise NoAnswerError(message, Reason.TIMEOUT)
+        raise NoAnswerError(message, Reason.TIMEOUT).with_parts(_parts(result))
     if result.exit_code:
         raise TargetError(
             result.error_text.strip() or f"the capture exited with code {result.exit_code}"
-        )
+        ).with_parts(_parts(result))
     return result.stdout
+
+
+def _parts(result: ExecResult) -> ErrorParts | None:
+    is_down = result.exit_code in (_FROZEN, _DOWN, _ABSENT)
+    return ErrorParts(is_display_down=True) if is_down else None

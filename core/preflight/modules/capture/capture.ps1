@@ -2,7 +2,9 @@
 # temporary scheduled task captures it in the user's session and returns it through a named pipe.
 # Unless PREFLIGHT_JPEG_ABOVE is 0, a PNG of more bytes gives way to a smaller JPEG.
 # Unless PREFLIGHT_ANSWER_S is 0, exit with 5 if the desktop does not answer in so many seconds.
+# Exit with 6 if there is no desktop. Both count as downtime.
 $ErrorActionPreference = 'Stop'
+$noDesktop = '!nobody is signed in at the screen, and the sign-in screen cannot be captured'
 $startLimitMs = 60000
 $jpegAbove = [int]$env:PREFLIGHT_JPEG_ABOVE
 $answerSeconds = [int]$env:PREFLIGHT_ANSWER_S
@@ -75,7 +77,7 @@ function Remove-AbandonedTasks {
 function Get-ConsoleCapture {
     $user = (Get-CimInstance -ClassName Win32_ComputerSystem).UserName
     if (-not $user) {
-        return '!nobody is signed in at the screen, and the sign-in screen cannot be captured'
+        return $noDesktop
     }
     Remove-AbandonedTasks
     $name = 'preflight-screen-' + [Guid]::NewGuid().ToString('N') + "-$PID"
@@ -120,6 +122,7 @@ else {
 if ($result -eq '?') { exit 5 }
 if ($result.StartsWith('!')) {
     [Console]::Error.WriteLine($result.Substring(1))
+    if ($result -eq $noDesktop) { exit 6 }
     exit 1
 }
 [Console]::Out.WriteLine($result)

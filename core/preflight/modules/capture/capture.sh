@@ -1,9 +1,16 @@
 # Write the screen to stdout, as PNG or as gzipped XWD. PREFLIGHT_DISPLAY may name the display.
 # PREFLIGHT_GNOME_JS holds the text of gnome.js.
 # Unless PREFLIGHT_JPEG_ABOVE is 0, a frame of more bytes gives way to a smaller JPEG.
-# Unless PREFLIGHT_ANSWER_S is 0, exit with 5 if the display does not answer in so many seconds.
+# Unless PREFLIGHT_ANSWER_S is 0, give up if the display does not answer in so many seconds.
 # If PREFLIGHT_WAKE is 1, wake a kiosk's screen that is dark because of its screen_hours.
-# Exit with 3 if root may find a session that this account cannot read, and otherwise fail with 4.
+#
+# Exit codes, of which 5, 6 and 7 count as downtime:
+#   3  root may find a session that this account cannot read
+#   4  any other failure, such as a missing tool
+#   5  the display did not answer in time
+#   6  the display is switched off, unplugged, locked or frozen
+#   7  like 3, but no display server is listening for any account
+#   8  the time ran out, and a tool may be at fault
 
 has() { command -v "$1" >/dev/null 2>&1; }
 fail() { printf '%s\n' "$2" >&2; exit "$1"; }
@@ -84,6 +91,20 @@ owners_process() {
 # A compositor that has crashed leaves its socket behind.
 is_listening() { grep -qsF "${path%/}/$display" /proc/net/unix; }
 
+# Every account can list all sockets, so this tells a dead display from a missing right.
+is_absent() {
+  case $PREFLIGHT_DISPLAY in
+    '') socket='\.X11-unix/X[0-9]+|wayland-[0-9]+' ;;
+    :*) number=${PREFLIGHT_DISPLAY#:}; socket="\.X11-unix/X${number%.*}" ;;
+    *) socket=${PREFLIGHT_DISPLAY##*/} ;;
+  esac
+  ! printf '%s\n' "$servers" | grep -q "^${main_x:-none}|" || return
+  grep -qsE "/($socket)\$" /proc/net/unix
+  [ $? = 1 ]
+}
+
+display_is_down() { cause=$1 cause_code=6; }
+
 # Whether the command line $1 writes more than $2 bytes. It is cut off there, to save time.
 writes_more_than() { [ "$(in_session sh -c "$1" | head -c "$(($2 + 1))" | wc -c)" -gt "$2" ]; }
 
@@ -105,6 +126,7 @@ send_when_complete() {
   picture=$({ { in_time "$@" || echo "!$?!" >&8; } | base64 -w 0; } 8>&1)
   case $picture in
     *!124!*) return 124 ;;
+    *!6!*) return 6 ;;
     *!*) return 1 ;;
   esac
   printf %s "$picture" | base64 -d
@@ -125,7 +147,10 @@ capture_gnome() {
   home=$(getent passwd "${owner%:*}" | cut -d: -f6) # has GStreamer's cached list of plugins
   { error=$(send_when_complete env HOME="$home" DBUS_SESSION_BUS_ADDRESS="${bus:-unix:path=$path/bus}" \
     gjs -c "$PREFLIGHT_GNOME_JS" 2>&1 >&9); } 9>&1 && exit
-  [ $? != 124 ] || fail 5 "GNOME or PipeWire may be frozen: is wireplumber running?"
+  case $? in
+    124) fail 8 "GNOME or PipeWire may be frozen: is wireplumber running?" ;;
+    6) cause_code=6 ;;
+  esac
   cause=$(printf '%s\n' "$error" | sed -n 's/^cause: //p') # without the libraries' warnings
   cause=${cause:-"cannot capture GNOME: $error"}
 }
@@ -134,7 +159,7 @@ capture_wlroots() {
   wake_kiosk
   trial grim -t ppm - # other failures are explained below
   if has_only_fallback; then
-    cause="the screen is switched off or unplugged"
+    display_is_down "the screen is switched off or unplugged"
     return
   fi
   if has cjpeg; then
@@ -150,12 +175,12 @@ capture_wlroots() {
   fi
   has grim || fail 4 "grim is missing: install it to capture labwc, sway or cage"
   case $error in
-    *'no wl_output'*) cause="the screen is switched off or unplugged" ;;
+    *'no wl_output'*) display_is_down "the screen is switched off or unplugged" ;;
     *'failed to copy output'*)
       if [ "$PREFLIGHT_WAKE" != 1 ] && [ -e "$path/preflight-darkened" ]; then
         cause="the screen is dark outside its screen_hours"
-      elif in_session wlopm 2>/dev/null | grep -q ' off$'; then cause="the screen is switched off"
-      else cause="the screen gives no picture, so it may be switched off: $error"
+      elif in_session wlopm 2>/dev/null | grep -q ' off$'; then display_is_down "the screen is switched off"
+      else display_is_down "the screen gives no picture, so it may be switched off: $error"
       fi
       ;;
     *"compositor doesn't support"*)
@@ -200,11 +225,11 @@ while IFS='|' read -r display owner path; do
       ;;
     *)
       [ "$display" = "${PREFLIGHT_DISPLAY:-$display}" ] && [ -S "$path/$display" ] || continue
-      cause=
+      cause='' cause_code=4
       if shell=$(owners_process gnome-shell) && is_listening; then capture_gnome "$shell"
       else capture_wlroots
       fi
-      wayland_problem=${wayland_problem:-$cause}
+      [ -n "$wayland_problem" ] || wayland_problem=$cause wayland_code=$cause_code
       [ -z "$cause" ] || main_x=${main_x:-none}  # Xwayland has no picture of the whole screen
       ;;
   esac
@@ -212,7 +237,9 @@ done <<EOF
 $(printf '%s\n' "$sessions" | grep -v '^:')
 $(printf '%s\n' "$sessions" | grep '^:')
 EOF
-if [ -n "$wayland_problem" ] && [ -z "$servers" ] && ! others_are_signed_in; then
-  fail 4 "$wayland_problem"
+if [ -z "$wayland_problem" ]; then
+  ! is_absent || fail 7 "$problem"
+elif [ "$(id -u)" = 0 ] || { [ -z "$servers" ] && ! others_are_signed_in; }; then
+  fail "$wayland_code" "$wayland_problem"
 fi
 fail 3 "${wayland_problem:-$problem}"

@@ -9,6 +9,7 @@ const { Gio, GLib } = imports.gi;
 const CAST = "org.gnome.Mutter.ScreenCast", CAST_PATH = "/org/gnome/Mutter/ScreenCast";
 const DISPLAY = "org.gnome.Mutter.DisplayConfig", DISPLAY_PATH = "/org/gnome/Mutter/DisplayConfig";
 const PHYSICAL_LAYOUT = 2;
+const DISPLAY_DOWN = 6; // an exit code of capture.sh
 const PATIENCE_S = 15;
 const JPEG_ABOVE = Number(GLib.getenv("PREFLIGHT_JPEG_ABOVE"));
 const PACKAGES = { // on Debian and on Fedora
@@ -17,9 +18,9 @@ const PACKAGES = { // on Debian and on Fedora
   pngenc: ["gstreamer1.0-plugins-good", "gstreamer1-plugins-good"],
 };
 
-function fail(cause) {
+function fail(cause, code = 1) {
   printerr(`cause: ${cause}`);
-  imports.system.exit(1);
+  imports.system.exit(code);
 }
 
 function failForPackages(packages) {
@@ -52,13 +53,13 @@ function call(service, path, iface, method, signature, ...args) {
 function expectScreenOn() {
   const [powerSaving] = call(
     DISPLAY, DISPLAY_PATH, "org.freedesktop.DBus.Properties", "Get", "(ss)", DISPLAY, "PowerSaveMode");
-  if (powerSaving > 0) fail("the screen is switched off");
+  if (powerSaving > 0) fail("the screen is switched off", DISPLAY_DOWN);
 }
 
 // The width and height that enclose all monitors. Mutter's layouts always start at 0, 0.
 function desktopSize() {
   const [, monitors, layout, options] = call(DISPLAY, DISPLAY_PATH, DISPLAY, "GetCurrentState");
-  if (!layout.length) fail("the screen is switched off or unplugged");
+  if (!layout.length) fail("the screen is switched off or unplugged", DISPLAY_DOWN);
   const corners = layout.map(([x, y, scale, transform, , [[connector]]]) => {
     const [, modes] = monitors.find(([[other]]) => other == connector);
     let [, width, height] = modes.find(mode => mode[6]["is-current"]);
@@ -128,15 +129,15 @@ function writeToStdout(bytes) {
   new UnixOutputStream({ fd: 1, close_fd: false }).write_all(bytes, null);
 }
 
-function explain(error) {
+function failFor(error) {
   if (error.matches?.(Gio.IOErrorEnum, Gio.IOErrorEnum.TIMED_OUT))
-    return `GNOME did not answer within ${PATIENCE_S} s, so it may be frozen`;
-  if (error.matches?.(Gio.DBusError, Gio.DBusError.NAME_HAS_NO_OWNER)) return "GNOME has not finished starting";
+    fail(`GNOME did not answer within ${PATIENCE_S} s, so it may be frozen`, DISPLAY_DOWN);
+  if (error.matches?.(Gio.DBusError, Gio.DBusError.NAME_HAS_NO_OWNER)) fail("GNOME has not finished starting");
   // Mutter gives the next two errors no code of their own.
-  if (/Session creation inhibited/.test(error.message)) return "GNOME is locked, or shows its sign-in screen";
+  if (/Session creation inhibited/.test(error.message)) fail("GNOME is locked, or shows its sign-in screen", DISPLAY_DOWN);
   if (/connect pipewire/i.test(error.message))
-    return "PipeWire is not running: restart the machine, or start the account's services pipewire and wireplumber";
-  return `cannot capture GNOME: ${error.message}`;
+    fail("PipeWire is not running: restart the machine, or start the account's services pipewire and wireplumber");
+  fail(`cannot capture GNOME: ${error.message}`);
 }
 
 try {
@@ -145,5 +146,5 @@ try {
   const png = takePng(Gst, startCast(...desktopSize()));
   writeToStdout(shrink(png));
 } catch (error) {
-  fail(explain(error));
+  failFor(error);
 }

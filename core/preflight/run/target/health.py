@@ -162,6 +162,7 @@ async def _run_check(
         message=_one_line(context.mask(message)),
         ignored=status == "ignored",
         exit_code=_exit_code(finished[0]) if finished else None,
+        is_display_down=any(map(_is_display_down, finished)),
     )
     if phase == "before" and isinstance(task_run.failure, NotStartedError):
         return replace(outcome, message="its command is not on the target yet", is_premature=True)
@@ -193,6 +194,10 @@ def _exit_code(event: TaskFinished | ItemFinished) -> int | None:
     return event.error_parts.exit_code if event.error_parts else None
 
 
+def _is_display_down(event: TaskFinished | ItemFinished) -> bool:
+    return event.error_parts is not None and event.error_parts.is_display_down
+
+
 def _item_outcomes(
     check: CheckOutcome,
     entries: Sequence[Result],
@@ -215,6 +220,7 @@ def _item_outcomes(
                 verdict=_verdict_of(event, is_command),
                 message=_one_line(mask(event.error)),
                 exit_code=_exit_code(event),
+                is_display_down=_is_display_down(event),
             )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 
 from preflight.control import CancelRequest
-from preflight.errors import PreflightError, Reason, TargetOfflineError
+from preflight.errors import NoNetworkError, PreflightError, Reason, TargetOfflineError
 from preflight.events import (
     Diagnostic,
     HaltNotice,
@@ -232,7 +232,12 @@ class TargetReport:
     def unreachable(self, exc: PreflightError) -> str:
         login_failed = not isinstance(exc, TargetOfflineError)
         self._context.emit(
-            TargetUnreachableEvent(target=self._name, reason=exc.message, login_failed=login_failed)
+            TargetUnreachableEvent(
+                target=self._name,
+                reason=exc.message,
+                login_failed=login_failed,
+                no_network=isinstance(exc, NoNetworkError),
+            )
         )
         self.health_unknown("after", exc.message, is_unreachable=True)
         for task in self._plan.tasks[:1]:

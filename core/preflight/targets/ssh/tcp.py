@@ -6,6 +6,7 @@ A handshake that makes no progress releases its slot, so unresponsive machines d
 from __future__ import annotations
 
 import asyncio
+import errno
 import socket
 import threading
 import weakref
@@ -16,8 +17,8 @@ from contextlib import asynccontextmanager, suppress
 
 from aiohappyeyeballs import start_connection  # pyright: ignore[reportUnknownVariableType]
 
-from preflight.errors import TargetOfflineError, TargetUnreachable
-from preflight.targets.network import format_address
+from preflight.errors import NoNetworkError, TargetOfflineError, TargetUnreachable
+from preflight.targets.network import NO_NETWORK, AddressInfo, format_address, lacks_network
 
 MAX_HANDSHAKES = 10
 """Concurrent handshakes per process. More would only make each one slower."""
@@ -28,9 +29,6 @@ _GROW_AFTER = 8  # successful logins after which a server's limit grows by one
 _SLOT_S = 0.02  # a handshake that stalls this long is waiting for the network
 
 _FALLBACK_DELAY_S = 0.25  # before the next address is tried in parallel (RFC 8305)
-
-
-_AddressInfo = tuple[int, int, int, str, tuple[object, ...]]
 
 _FAMILIES = {"": socket.AF_UNSPEC, "inet": socket.AF_INET, "inet6": socket.AF_INET6}
 
@@ -62,7 +60,7 @@ async def open_tcp(
     Raises :class:`TargetUnreachable`.
     """
     peer = format_address(address, port)
-    addresses: Sequence[_AddressInfo] = []
+    addresses: Sequence[AddressInfo] = []
     try:
         async with asyncio.timeout(within_s):
             addresses = await _resolve(address, port, _FAMILIES[family])
@@ -82,10 +80,15 @@ async def open_tcp(
     except ConnectionRefusedError as exc:
         raise TargetOfflineError(f"connection refused by {peer}") from exc
     except OSError as exc:
-        raise TargetOfflineError(f"connection to {peer} failed: {exc.strerror or exc}") from exc
+        is_own = exc.errno in NO_NETWORK
+        # Errors that differ between addresses have no number. On Windows, asyncio gives EINVAL.
+        if addresses and exc.errno in (None, errno.EINVAL):
+            is_own = all(map(lacks_network, addresses))
+        error = NoNetworkError if is_own else TargetOfflineError
+        raise error(f"connection to {peer} failed: {exc.strerror or exc}") from exc
 
 
-async def _resolve(address: str, port: int, family: int) -> Sequence[_AddressInfo]:
+async def _resolve(address: str, port: int, family: int) -> Sequence[AddressInfo]:
     """Resolve a name in a daemon thread of its own.
 
     Without a name server, a lookup blocks for half a minute. In the default executor, it would
@@ -94,7 +97,7 @@ async def _resolve(address: str, port: int, family: int) -> Sequence[_AddressInf
     with suppress(socket.gaierror, UnicodeError):
         numeric = socket.AI_NUMERICHOST
         return socket.getaddrinfo(address, port, family, socket.SOCK_STREAM, flags=numeric)
-    future: Future[Sequence[_AddressInfo]] = Future()
+    future: Future[Sequence[AddressInfo]] = Future()
     future.set_running_or_notify_cancel()  # a lookup cannot be cancelled
 
     def resolve() -> None:

@@ -7,6 +7,7 @@ localises their text. Every result is a :class:`PreflightError`, so it fails onl
 from __future__ import annotations
 
 import re
+import socket
 from http import HTTPStatus
 from xml.etree.ElementTree import ParseError
 
@@ -19,8 +20,15 @@ from winrm.exceptions import (
     WSManFaultError,
 )
 
-from preflight.errors import PreflightError, TargetError, TargetOfflineError, TargetUnreachable
+from preflight.errors import (
+    NoNetworkError,
+    PreflightError,
+    TargetError,
+    TargetOfflineError,
+    TargetUnreachable,
+)
 from preflight.project.untemplated import password_hint
+from preflight.targets.network import NO_NETWORK, lacks_network
 from preflight.targets.winrm.config import WinrmConfig
 
 SOAP_FAULTS = (WinRMOperationTimeoutError, WSManFaultError)
@@ -127,7 +135,8 @@ def classify(exc: Exception, config: WinrmConfig, *, established: bool) -> Prefl
         case requests.exceptions.SSLError():
             return TargetUnreachable(_describe_tls_error(detail, config))
         case requests.exceptions.RequestException() | OSError():
-            return TargetOfflineError(_describe_network_error(exc, config))
+            error = NoNetworkError if _has_no_network(exc, config) else TargetOfflineError
+            return error(_describe_network_error(exc, config))
         case ParseError() | ValueError():
             return NotWinrmError(config, detail)
         case _:
@@ -201,9 +210,25 @@ def _describe_tls_error(detail: str, config: WinrmConfig) -> str:
     return f"TLS with {config} failed: {detail}"
 
 
-def _describe_network_error(exc: Exception, config: WinrmConfig) -> str:
+def _reason_of(exc: Exception) -> object:
     inner = exc.args[0] if exc.args else exc
-    reason = getattr(inner, "reason", inner)
+    return getattr(inner, "reason", inner)
+
+
+def _has_no_network(exc: Exception, config: WinrmConfig) -> bool:
+    """urllib3 keeps only the error of a name's last address, which is often an unused IPv6 one."""
+    cause = getattr(_reason_of(exc), "__cause__", None)
+    if not isinstance(cause, OSError) or cause.errno not in NO_NETWORK:
+        return False
+    try:
+        addresses = socket.getaddrinfo(config.address, config.port, type=socket.SOCK_STREAM)
+    except OSError:
+        return False
+    return len(addresses) == 1 or all(map(lacks_network, addresses))
+
+
+def _describe_network_error(exc: Exception, config: WinrmConfig) -> str:
+    reason = _reason_of(exc)
     match reason:
         case urllib3.exceptions.NameResolutionError():
             return f"the name {config.address} cannot be resolved"

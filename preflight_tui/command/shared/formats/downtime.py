@@ -5,15 +5,18 @@ from __future__ import annotations
 import math
 import re
 import sys
+import time
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
+
+from msgspec.structs import replace
 
 from preflight.errors import ConfigError
 from preflight.events.types import timestamp
 from preflight.project.inventory.hosts import Host
-from preflight.project.inventory.loader import Project
+from preflight.project.inventory.loader import Project, select
 from preflight.watch.downtime import Downtime, Span, timelines
-from preflight.watch.history import DAY_S, KEPT_DAYS, history_path, read_history
+from preflight.watch.history import DAY_S, KEPT_DAYS, History, history_path, read_history
 from preflight_tui.command.shared.formats.spreadsheet import print_csv
 from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_table
 
@@ -33,9 +36,7 @@ def parse_period(text: str, now: int) -> Span:
     return start, min(end, now)
 
 
-def print_downtime(
-    project: Project, hosts: Sequence[Host], period: Span, output: str, *, lists_outages: bool
-) -> None:
+def print_downtime(project: Project, selectors: Sequence[str], period: Span, output: str) -> None:
     if project.watch_problems:
         raise ConfigError(project.watch_problems)
     try:
@@ -43,17 +44,50 @@ def print_downtime(
     except (OSError, ValueError) as exc:
         problem = f"cannot read {history_path(project.folder)}: {exc}"
         raise ConfigError(f"{problem}; use the watcher's account, or restore the file") from None
-    lines = timelines(history, project.watch, hosts, period)
-    unsorted = [(name, line.during(period)) for name, line in lines.items()]
-    figures = dict(sorted(unsorted, key=lambda each: _badness(each[1]), reverse=True))
+    former = history.machines.keys() - {host.name for host in select(project, [], allow_empty=True)}
+    hosts = _select(project, sorted(former), selectors)
+    unsorted = [
+        (name, line.during(period))
+        for name, line in timelines(history, project.watch, hosts, period).items()
+        if name not in former or line.counted or name in selectors
+    ]
+    figures = sorted(unsorted, key=lambda each: _badness(each[1]), reverse=True)
+    marked = {f"{name} (not in inventory)" if name in former else name: it for name, it in figures}
     if output == "json":
-        print_json([_fields(name, each, period) for name, each in figures.items()])
+        print_json(
+            [
+                _fields(name, it, period) | {"in_inventory": name not in former}
+                for name, it in figures
+            ]
+        )
     elif output == "csv":
-        (_print_outages_csv if lists_outages else _print_totals_csv)(figures)
+        # The columns of a group's CSV must not depend on how many machines it has.
+        is_named = len(hosts) == 1 and [*selectors] == [hosts[0].name]
+        (_print_outages_csv if is_named else _print_totals_csv)(marked)
     else:
-        _print_text(figures, period)
+        _print_text(marked, period)
+    _explain_missing_passes(history)
+
+
+def _select(project: Project, former: Sequence[str], selectors: Sequence[str]) -> list[Host]:
+    """Select as if the ``former`` machines were still in the inventory, but in no group."""
+    hosts = [Host(name=name) for name in former]
+    if hosts and not selectors:
+        return [*select(project, [], allow_empty=True), *hosts]
+    return select(replace(project, hosts=[*project.hosts, *hosts]), selectors)
+
+
+def _explain_missing_passes(history: History) -> None:
+    sys.stdout.flush()
     if not history.watched:
-        print_error("No pass is recorded in this folder yet. Run: preflight watch --every 5m")
+        print_error(
+            "No pass is recorded in this folder. The history is kept where the watcher runs, "
+            "in .preflight/watch/, and Git does not copy it. Ask for the report there."
+        )
+        print_error("If nothing watches this fleet yet, see: preflight help monitoring")
+    elif history.last_pass_at > time.time():
+        last = _date(history.last_pass_at)
+        print_error(f"The last pass is dated {last}, so passes may be missing. Check the clock.")
 
 
 def _badness(downtime: Downtime) -> tuple[int, int, int]:
@@ -98,9 +132,9 @@ def _print_text(figures: Mapping[str, Downtime], period: Span) -> None:
             rows.append([_date(outage.start), end, format_time(outage.down_s), outage.cause])
         print()
         print_table(["from", "until", "down", "cause"], rows, wrap=True)
-    sys.stdout.flush()
-    print_error(f"Open hours from {_date(period[0])} to {_date(period[1])} {_local(period[1]):%Z}.")
-    print_error("Uptime is a share of the known time.")
+    print()
+    print(f"Open hours from {_date(period[0])} to {_date(period[1])} {_local(period[1]):%Z}.")
+    print("Uptime is a share of the known time.")
 
 
 def _print_totals_csv(figures: Mapping[str, Downtime]) -> None:

@@ -24,6 +24,16 @@ HOURS = [
         Hours(timezone="UTC", open=["mon 00:00-24:00"]),
     ],
 ]
+DEAD = "display absent, off or frozen"
+DOWN = ("offline", 'check "Player" failed', DEAD)
+EVENTS = [  # what a pass finds, and how the model counts it
+    *[(Outcome("ok"), UP)] * 4,
+    (Outcome("ok", [Finding("unknown", "")]), NOT_KNOWN),
+    (Outcome("ok", [Finding("unknown", "")], is_display_down=True), DEAD),
+    (Outcome("ok", [Finding("offline", "")]), "offline"),
+    (Outcome("ok", [Finding("offline", "")], no_network=True), NOT_KNOWN),
+    (Outcome("ok", [Finding("unhealthy", "")], failed_check="Player"), DOWN[1]),
+]
 
 
 def figures(history, name, period):
@@ -35,19 +45,26 @@ def generated_month(rng, start):
     """Return the history, and for each machine and minute: its verdict, or None if closed."""
     history, minutes = History(), {name: {} for name in "abcd"}
     hours = dict(zip(minutes, HOURS, strict=True))
-    state, held = dict.fromkeys(minutes, UP), dict.fromkeys(minutes, (NOT_KNOWN, 0))
+    state, held = dict.fromkeys(minutes, EVENTS[0]), dict.fromkeys(minutes, (NOT_KNOWN, 0))
     next_pass = start + 60 * rng.randrange(3000)
     for now in range(start, start + 32 * DAY_S, 60):
         if now == next_pass and history.machines and rng.random() < 0.01:
             hours = hours | {rng.choice("ab"): rng.choice(HOURS)}
         opened = [n for n in hours if not hours[n] or any(it.is_open(now) for it in hours[n])]
         if now == next_pass:
-            state[rng.choice("abcd")] = rng.choice([UP, UP, UP, NOT_KNOWN, "offline", "dark"])
-            verdicts = {name: state[name] for name in opened if rng.random() < 0.8}
+            state[rng.choice("abcd")] = rng.choice(EVENTS)
+            listed = {n: hours[n] for n in hours if n != "d" or now < start + 25 * DAY_S}
+            seen = [name for name in opened if name in listed and rng.random() < 0.8]
+            verdicts = {name: verdict_of(state[name][0], was_up=False) for name in seen}
             every_s = rng.choice([None] * 8 + [300, 3 * 3600])
-            history.add_pass(now, verdicts, hours, every_s)
-            for name, verdict in verdicts.items():
-                held[name] = verdict, now + max(90 * 60, 2 * (every_s or 0))
+            if now > start + 5 * DAY_S and rng.random() < 0.1:  # the model ignores this pass
+                wrong = now + rng.choice([60, 3600, DAY_S, 500 * DAY_S, -5 * DAY_S, -500 * DAY_S])
+                if history.make_room_for(wrong):
+                    history.add_pass(wrong, dict.fromkeys(seen, "wrong clock"), listed)
+            assert history.make_room_for(now)
+            history.add_pass(now, verdicts, listed, every_s)
+            for name in seen:
+                held[name] = state[name][1], now + max(90 * 60, 2 * (every_s or 0))
             next_pass += 60 * rng.choices([5, 60, 90, 91, 200, 2000], [150, 30, 5, 5, 5, 1])[0]
         for name, (verdict, until) in held.items():
             minutes[name][now] = (verdict if now < until else NOT_KNOWN) if name in opened else None
@@ -68,12 +85,12 @@ def test_figures_equal_those_of_counting_minutes(first_day):
             seconds, outages = Counter(), [{}]
             for at in range(*period, 60):
                 seconds[verdicts[at]] += 60
-                if verdicts[at] in ("offline", "dark"):
+                if verdicts[at] in DOWN:
                     outages[-1][at] = verdicts[at]
                 elif verdicts[at] == UP and outages[-1]:
                     outages.append({})
             found = figures(history, name, period)
-            down_s = seconds["offline"] + seconds["dark"]
+            down_s = sum(seconds[cause] for cause in DOWN)
             assert found[:3] == (seconds[UP], down_s, seconds[NOT_KNOWN])
             assert [outage[:4] for outage in found.outages] == [
                 (min(it), max(it) + 60, 60 * len(it), Counter(it.values()).most_common()[0][0])
@@ -100,7 +117,7 @@ def test_400_days_are_kept():
         history.add_pass(day * DAY_S, {"a": "offline" if day % 2 else UP}, {"a": []}, DAY_S)
     assert figures(history, "a", (0, 500 * DAY_S))[:3] == (200 * DAY_S, 200 * DAY_S, 100 * DAY_S)
     assert figures(history, "a", (0, 30 * DAY_S)).uptime is None
-    assert [len(machine.verdicts) for machine in history.machines.values()] == [402]
+    assert [len(machine.verdicts) for machine in history.machines.values()] == [403]
 
 
 @pytest.mark.parametrize(
