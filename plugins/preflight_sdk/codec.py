@@ -171,9 +171,14 @@ def encode(value: object) -> bytes:
     cannot represent, including NaN.
     """
     try:
-        return b"".join(_chunks(value, _quote))
+        data = b"".join(_chunks(value, _quote))
     except UnicodeEncodeError:
-        return b"".join(_chunks(value, _quote_ascii))
+        data = b"".join(_chunks(value, _quote_ascii))
+    # JSON allows these characters in a string, but some readers end a line at them.
+    if not data.isascii():
+        for end in "\x85\u2028\u2029":
+            data = data.replace(end.encode(), b"\\u%04x" % ord(end))
+    return data
 
 
 def _chunks(value: object, quote: Callable[[str], str]) -> list[bytes]:

@@ -15,7 +15,7 @@ from preflight.events.from_text.changes import read_change
 from preflight.interfaces.module import CheckResult, Item, ItemResult
 from preflight.plugins.protocol import BatchResult, CheckResponse, Response
 from preflight.plugins.results import failure_of
-from preflight.plugins.rpc.messages import decode
+from preflight.plugins.rpc.messages import decode, escape_line_ends
 
 Accept = Callable[[Response, int], bool | None]  # takes the item's index; see results.accept
 
@@ -84,14 +84,14 @@ def split_batches(
     """Split items into requests, sending the shared args once per request."""
     first = items[0].args if items else {}
     common = {name: value for name, value in first.items() if name in shared}
-    head = msgspec.json.encode(common)
+    head = escape_line_ends(msgspec.json.encode(common))  # escapes count toward the limit
     max_bytes = max(1, min(_MAX_BYTES, int(limit_bytes * _LIMIT_SHARE)) - len(head))
     group: list[bytes] = []
     indexes: list[int] = []
     size = 0
     for item in items:
         args = {name: value for name, value in item.args.items() if name not in common}
-        raw = msgspec.json.encode({"index": item.index, "args": args})
+        raw = escape_line_ends(msgspec.json.encode({"index": item.index, "args": args}))
         if group and (size + len(raw) > max_bytes or len(group) >= _MAX_ITEMS):
             yield Batch(_params(head, group, concurrency), indexes, flags=flags)
             group, indexes, size = [], [], 0

@@ -74,7 +74,8 @@ def _quoted(text: str) -> Iterator[str]:
 
     for as_json in (json.dumps(text)[1:-1], json.dumps(text, ensure_ascii=False)[1:-1]):
         yield as_json
-        for special in ("[<>&]", "[<>&']"):  # escaped by Go, and by Jinja and Windows PowerShell
+        # These are escaped by Go, by Jinja and Windows PowerShell, and in our frames to plugins.
+        for special in ("[<>&]", "[<>&']", "[\x85\u2028\u2029]"):
             yield re.sub(special, lambda match: f"\\u{ord(match[0]):04x}", as_json)
     for other in ("", '"'):  # a double quote in the same string makes Python escape single ones
         for literal in (repr(text + other), ascii(text + other)):

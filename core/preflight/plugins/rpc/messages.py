@@ -181,25 +181,40 @@ def peek_method_and_id(head: bytes) -> tuple[str, Id | None]:
     return method, id
 
 
+def escape_line_ends(data: bytes) -> bytes:
+    """Escape the characters that JSON allows in a string, but at which some readers end a line.
+
+    Among them are Node 24's ``readline``, Java's ``Scanner`` and Python's ``splitlines``.
+    """
+    if not data.isascii():
+        for end in "\x85\u2028\u2029":
+            data = data.replace(end.encode(), b"\\u%04x" % ord(end))
+    return data
+
+
 def encode_request(id: int, method: str, params: bytes) -> bytes:
     """Encode a request. ``params`` is already JSON."""
-    return b'{"jsonrpc":"2.0","id":%d,"method":"%b","params":%b}' % (id, method.encode(), params)
+    frame = b'{"jsonrpc":"2.0","id":%d,"method":"%b","params":%b}' % (id, method.encode(), params)
+    return escape_line_ends(frame)
 
 
 def encode_notification(method: str, params: bytes) -> bytes:
     """Encode a notification. ``params`` is already JSON."""
-    return b'{"jsonrpc":"2.0","method":"%b","params":%b}' % (method.encode(), params)
+    frame = b'{"jsonrpc":"2.0","method":"%b","params":%b}' % (method.encode(), params)
+    return escape_line_ends(frame)
 
 
 def encode_result(id: Id, result: bytes) -> bytes:
     """Encode a response. ``result`` is already JSON."""
-    return b'{"jsonrpc":"2.0","id":%b,"result":%b}' % (_encode_id(id), result)
+    frame = b'{"jsonrpc":"2.0","id":%b,"result":%b}' % (_encode_id(id), result)
+    return escape_line_ends(frame)
 
 
 def encode_error(id: Id | None, code: int, message: str, kind: str = "") -> bytes:
     data = {"data": {"kind": kind}} if kind else {}
     error = msgspec.json.encode({"code": code, "message": message, **data})
-    return b'{"jsonrpc":"2.0","id":%b,"error":%b}' % (_encode_id(id), error)
+    frame = b'{"jsonrpc":"2.0","id":%b,"error":%b}' % (_encode_id(id), error)
+    return escape_line_ends(frame)
 
 
 def _parse_call(envelope: _Envelope, raw: bytes) -> Message:

@@ -17,6 +17,7 @@ import msgspec
 from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import COPY, DEVICE, FILE_ERRORS, FILES, RESULTS, DeviceInfo, is_int
+from preflight.plugins.rpc.messages import escape_line_ends
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.targets import LINUX, KitTarget, OperationError
 
@@ -385,7 +386,8 @@ def encode_frame(frame: Mapping[str, object]) -> bytes:
 
 def serialize(frame: Frame) -> str:
     """Serialize a frame as the host does, for plugins that match text instead of parsing JSON."""
-    return json.dumps(frame, ensure_ascii=False, separators=(",", ":"))
+    text = json.dumps(frame, ensure_ascii=False, separators=(",", ":"))
+    return escape_line_ends(text.encode(errors="surrogatepass")).decode(errors="surrogatepass")
 
 
 def id_key(id: object) -> str:
