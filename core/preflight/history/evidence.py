@@ -19,6 +19,7 @@ from __future__ import annotations
 
 import zlib
 from collections.abc import Iterable, Mapping
+from functools import cached_property
 from typing import NamedTuple
 
 import msgspec
@@ -29,6 +30,8 @@ from preflight.events import TargetFinished, TaskFinished, TaskStarted
 from preflight.events.types import Basis
 from preflight.history.findings import Cause
 from preflight.interfaces.transfers import CONNECTION_LOST
+
+_TaskName = str | tuple[str, str]
 
 _MAX_ERROR_CHARS = 1000
 _MAX_BASES = 4  # per task, so that checks with -e do not displace the plain one at once
@@ -151,7 +154,7 @@ def keys_checksum(keys: Iterable[str]) -> int:
     return zlib.crc32(ascii(sorted(keys)).encode())
 
 
-class Ledger(msgspec.Struct, omit_defaults=True):
+class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
     """A target's attempts by playbook, its evidence by basis, and its writes by what they set.
 
     Evidence is not tied to a task's name or playbook, so it survives renames, and holds for every
@@ -186,16 +189,11 @@ class Ledger(msgspec.Struct, omit_defaults=True):
 
     def begin_change(self, run: Run, event: TaskStarted) -> None:
         """Count a task as died until it finishes, and drop what was found for it on other bases."""
-
-        def is_same_task(entry: Evidence) -> bool:
-            if entry.basis is None:
-                return False
-            is_written_alike = event.basis is not None and entry.basis.task == event.basis.task
-            return is_written_alike or (entry.playbook, entry.key) == (run.playbook, event.task)
-
-        self.evidence = {
-            identity: entry for identity, entry in self.evidence.items() if not is_same_task(entry)
-        }
+        for name in _task_names(_entry_for(run, event)):
+            for identity in self._by_task.pop(name, ()):
+                entry = self.evidence.get(identity)
+                if entry is not None and entry.basis is not None and name in _task_names(entry):
+                    del self.evidence[identity]
         if event.basis is not None:
             self._add(replace(_entry_for(run, event), differs=True, incomplete=Cause.DIED))
             for claim, value in event.claims.items():
@@ -280,6 +278,30 @@ class Ledger(msgspec.Struct, omit_defaults=True):
         identity = _identity(basis) if basis else legacy_identity(entry.playbook, entry.key)
         self.evidence.pop(identity, None)  # the newest comes last
         self.evidence[identity] = replace(entry, step=self.step)
+        if "_by_task" in vars(self):  # a run without changes never builds it
+            _index(self._by_task, identity, entry)
+
+    @cached_property
+    def _by_task(self) -> dict[_TaskName, list[str]]:
+        """Where to look for a task's evidence, so that a change need not read all of it.
+
+        It is not stored. An entry that it names may have gone since, or passed to another task.
+        """
+        by_task: dict[_TaskName, list[str]] = {}
+        for identity, entry in self.evidence.items():
+            _index(by_task, identity, entry)
+        return by_task
+
+
+def _task_names(entry: Evidence) -> list[_TaskName]:
+    """Return a task's place and the digest of its definition. Either makes it the same task."""
+    place = entry.playbook, entry.key
+    return [place] if entry.basis is None else [place, entry.basis.task]
+
+
+def _index(by_task: dict[_TaskName, list[str]], identity: str, entry: Evidence) -> None:
+    for name in _task_names(entry):
+        by_task.setdefault(name, []).append(identity)
 
 
 def _entry_for(run: Run, event: TaskStarted | TaskFinished) -> Evidence:

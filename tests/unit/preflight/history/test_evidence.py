@@ -1,5 +1,7 @@
 """What the ledger keeps of each result."""
 
+import random
+
 import msgspec
 import pytest
 
@@ -145,3 +147,24 @@ def test_a_stored_ledger_opens():
     ledger = msgspec.json.decode(stored, type=Ledger)
     assert (ledger.attempts["site.yml"].mode, ledger.writes["path"].name) == ("apply", "Note")
     assert (ledger.evidence["id"].differs, ledger.evidence["id"].incomplete) == (True, Cause.DIED)
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_change_drops_exactly_the_evidence_of_its_task(seed):
+    choose, ledger = random.Random(seed).choice, Ledger()
+    for step in range(400):
+        task = choose("abcd")
+        basis = msgspec.structs.replace(BASIS, task=choose("wxyz"), variables=choose("12"))
+        if step % 50 == 0:
+            ledger = msgspec.json.decode(msgspec.json.encode(ledger), type=Ledger)
+        if step % 4:
+            event = TaskFinished(task=task, status="changed", basis=choose([basis, basis, None]))
+            ledger.finish_task(CHECK, event)
+            continue
+        others = [
+            entry
+            for entry in ledger.evidence.values()
+            if entry.basis is None or (entry.key != task and entry.basis.task != basis.task)
+        ]
+        begin_change(ledger, APPLY, task=task, basis=basis)
+        assert list(ledger.evidence.values())[:-1] == others
