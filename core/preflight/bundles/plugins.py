@@ -154,7 +154,8 @@ async def stage_plugin(
         obstacle = result.error_line.replace(str(path), str(build.path))
         is_for_elsewhere = is_foreign and (has_packages or build.path != plugin.path)
         if not is_for_elsewhere and not (has_packages and python != PYTHON_VERSION):
-            hint = f"files that it does not import belong in {PREFIX}{plugin.name}{FILES_SUFFIX}"
+            files = "files that it does not import" if is_python(path) else "files that it reads"
+            hint = f"{files} belong in {PREFIX}{plugin.name}{FILES_SUFFIX}"
             message = f"cannot bundle plugin {plugin.name}: its staged copy fails: {obstacle}"
             raise ConfigError([Problem(message), Problem(hint)])
     warn(

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from preflight.errors import ErrorParts, PluginError, Reason
 from preflight.plugins.crash_cause import find_cause
-from preflight.plugins.exec_errors import env_failure_reason
+from preflight.plugins.exec_errors import env_failure_reason, is_python
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, PARSE_ERROR, TOO_LARGE, RpcError
 from preflight.plugins.rpc.state import MessageTooLargeError
 from preflight.system.processes import describe_exit, signal_name
@@ -28,12 +28,17 @@ _HINTS = (  # matched against the cause of a crash; the first match wins
         re.compile("future feature annotations is not defined$"),
         "the Python in the plugin's #! line is too old: preflight_sdk needs 3.11",
     ),
+    (
+        re.compile("Cannot find (module|package) '"),
+        "build a Node plugin and its imports into one file: see preflight help esbuild",
+    ),
 )
 # Exit codes for an uncaught error in Python or Node, Go, the SDK and Rust. With any other code, a
 # traceback comes from a handled exception and is not the cause.
 _UNCAUGHT = (1, 2, 70, 101)
 _NOT_FOUND = 127  # the exit code of env and sh for a missing program
-_NOT_SERVED = "a plugin must run until stdin closes: in Python, end the file with a serve call"
+_NOT_SERVED = "a plugin must run until stdin closes"
+_HOW_TO_SERVE = "in Python, end the file with a serve call"
 _START_REASONS = {
     NO_COMMON_VERSION: Reason.PLUGIN_PROTOCOL,
     PARSE_ERROR: Reason.PLUGIN_PROTOCOL,
@@ -80,7 +85,8 @@ def start_error(
         return _with_stderr(reason, message, stderr)
     status = "closed its stdout" if returncode is None else describe_exit(returncode)
     hint = env_failure_reason(path) if returncode == _NOT_FOUND else ""
-    hint = _NOT_SERVED if returncode == 0 else hint
+    if returncode == 0:
+        hint = f"{_NOT_SERVED}: {_HOW_TO_SERVE}" if is_python(path) else _NOT_SERVED
     message = f"{path} {status} before responding to {method}"
     return _with_stderr(Reason.PLUGIN_START, message, stderr, returncode, diagnosis=hint)
 

@@ -12,7 +12,7 @@ from preflight.plugins.failures import crash_error, response_error, start_error
 from preflight.plugins.pins import spawn_failure
 from preflight.plugins.rpc.messages import RpcError
 
-PATH = Path("/p/preflight-plugin-x")
+PATH = Path("/p/preflight-plugin-x.py")
 
 
 def start_failure(exc: Exception, returncode: int | None = None) -> PluginError:

@@ -62,7 +62,8 @@ def _cancel_when_busy(kit: Kit, conversation: Conversation, method: str) -> bool
     if conversation.read_until(lambda new: is_response(new, id), GRACE_S) is None:
         raise ConformanceError(
             f"no response within {GRACE_S:g} s after {method} was cancelled with no operation "
-            "pending: in Python, use ctx.wait or ctx.interruptible for slow work"
+            "pending: let a cancel interrupt slow work "
+            "(in Python, use ctx.wait or ctx.interruptible)"
         )
     return True
 
