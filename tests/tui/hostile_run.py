@@ -93,7 +93,10 @@ def _beginning() -> list[Event]:
         PluginFile(name=bad("filed"), path=bad("/path"), problem=bad("problem")),
         PluginFile(name=PLUGIN, path=bad("/path")),
     ]
-    both = Capabilities(host=[bad("hostcap")], plugin=[bad("plugcap")], negotiated=[bad("bothcap")])
+    shared = [bad("bothcap")]
+    both = Capabilities(
+        host=[bad("hostcap"), *shared], plugin=[bad("plugcap"), *shared], negotiated=shared
+    )
     info = TargetInfo(name=bad("osname"), hostname=bad("hostname"), runtime_kind=bad("kind"))
     change = Change(path=bad("/changed"), before=bad("before"), after=bad("after"))
     return [
