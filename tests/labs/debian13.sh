@@ -11,11 +11,13 @@ packages=(
   chromium firefox-esr fonts-dejavu-core
   mpv apache2-bin media-types pipewire-pulse pipewire-alsa wl-clipboard tzdata
 )
+# These wait in a repository, /srv/apt, so that a test sees whether a recipe installs what it needs.
+offered=(kanshi wayvnc pulseaudio-utils cups cups-client libnss3-tools nodejs python3)
 lab=${PREFLIGHT_LABS:-$HOME/.cache/preflight-labs}/debian13
 root=$lab/root
 
 install_tools() {
-  local tools=(mmdebstrap openssh-client)
+  local tools=(mmdebstrap dpkg-dev openssh-client)
   [ -n "$(apt-get indextargets 'Label: Debian')" ] || apt-get update -qq
   dpkg -s "${tools[@]}" >/dev/null 2>&1 && return
   DEBIAN_FRONTEND=noninteractive \
@@ -32,7 +34,16 @@ bootstrap() {
     --dpkgopt='path-exclude=/usr/share/doc/*' \
     --dpkgopt='path-exclude=/usr/share/man/*/*' \
     --dpkgopt='path-exclude=/usr/share/locale/*' \
+    --customize-hook='mkdir -p "$1/srv/apt/partial" && APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install -qqy \
+      --download-only -o "Dir::Cache::Archives=$1/srv/apt" '"${offered[*]}" \
     trixie "$root" "deb $mirror trixie main"
+}
+
+create_repository() {
+  (cd "$root/srv/apt" && dpkg-scanpackages . >Packages)
+  rm -f "$root"/etc/apt/sources.list.d/*
+  echo 'deb [trusted=yes] file:/srv/apt ./' >"$root/etc/apt/sources.list"
+  chroot "$root" apt-get update -qq
 }
 
 umask 022
@@ -43,4 +54,5 @@ install_tools
 rm -rf --one-file-system "$lab"
 mkdir -p "$lab"
 bootstrap
+create_repository
 echo "$fingerprint" >"$lab/.ready"
