@@ -3,10 +3,19 @@ targets: exhibits
 become: true
 rollout: {waves: [1, 25%, rest], soak: 2m}
 
+health:
+  - {name: Crystal stays up, shell: {cmd: preflight-app, args: [health, crystal]}}
+  - {name: Crystal moves, retries: 4, screen: {motion: true}}
+
 tasks:
-  - {name: Exhibit desktop, uses: museum/desktop}
-  - {name: Exhibit at night, uses: museum/night}
-  - {name: Tool for start.sh, system_package: {packages: [wmctrl]}}
+  - {name: Exhibit time zone, timezone: {name: "{{ time_zone }}"}}
+  - {name: Exhibit updates, tags: updates, uses: preflight/linux-updates, with: {start: 2, end: 5}}
+
+  - name: Exhibit kiosk # with no url or folder, it shows only the app
+    uses: preflight/linux-kiosk
+    with: {screen_hours: "{{ opening_hours }}", rotate: "{{ rotation }}", hide_pointer: true}
+
+  - {name: What Crystal needs, system_package: {packages: [x11-apps]}}
 
   - name: Crystal
     tags: app
@@ -18,14 +27,3 @@ tasks:
       command: start.sh
       args: [800x600]
       keep: [/settings.conf]
-
-  - name: Restart the exhibit
-    on_change: [Exhibit desktop]
-    reboot: {condition: always}
-
-health:
-  - name: The screen is awake # at night, it goes dark again after five minutes
-    retries: 6 # a minute, for a machine that has just restarted
-    shell: {cmd: /usr/local/bin/screen-hours, args: [wake]}
-  - {name: Crystal stays up, shell: {cmd: preflight-app, args: [health, crystal]}}
-  - {name: Crystal moves, retries: 4, screen: {motion: true}}

@@ -1,5 +1,10 @@
 project: museum
 
+# Outside these hours, the Linux screens are dark and silent. "watch", below, uses the same values.
+vars:
+  time_zone: &zone Europe/Berlin
+  opening_hours: &hours ["09:30-18:30"] # or by day: ["tue-fri 09:30-18:30", "sat,sun 10:00-20:00"]
+
 # These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
 warnings:
   app_edits_saved: error
@@ -49,6 +54,6 @@ inventory:
 # For "preflight watch".
 watch:
   hours:
-    all: {timezone: Europe/Berlin, open: ["10:00-18:00"]}
+    all: {timezone: *zone, open: *hours}
   alerts:
     technicians: {webhook: secret:chat-hook}

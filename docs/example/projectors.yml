@@ -2,6 +2,11 @@ name: Projectors
 targets: projectors
 
 # pjlink is a plugin in plugins/. It runs on your computer, since a projector has no shell.
+health:
+  - name: The projector is switched as it should be
+    module: pjlink
+    params: {power: "{{ projector_power }}"}
+
 tasks:
   - name: Power
     module: pjlink
@@ -11,8 +16,3 @@ tasks:
     when: projector_power == 'on'
     module: pjlink
     params: {input: digital1}
-
-health:
-  - name: The projector is switched as it should be
-    module: pjlink
-    params: {power: "{{ projector_power }}"}

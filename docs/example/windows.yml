@@ -2,6 +2,24 @@ name: Windows kiosks
 targets: windows
 rollout: {waves: [1, 25%, rest], soak: 2m}
 
+# These checks need the restart, so "--skip-tags restart" leaves them out too.
+# There is no "screen" check, because Defender may block it: see "preflight help antivirus".
+health:
+  - name: The account is signed in
+    tags: restart
+    retries: 10 # the first sign-in takes minutes
+    shell:
+      script: |
+        $user = (Get-CimInstance Win32_ComputerSystem).UserName
+        if ("$user" -notlike '*\kiosk') { throw 'kiosk is not signed in at the screen' }
+  - name: Edge runs
+    tags: restart
+    retries: 7
+    shell:
+      script: |
+        $edge = Get-CimInstance Win32_Process -Filter "Name = 'msedge.exe'"
+        if (-not ($edge.CommandLine -like '*--kiosk*')) { throw 'Edge does not run as a kiosk' }
+
 # Windows Update stays on, and may restart a PC during opening hours: see "preflight help patch day".
 tasks:
   - name: Account
@@ -46,21 +64,3 @@ tasks:
     tags: restart
     on_change: [No gestures, Sign in]
     reboot: {condition: always}
-
-# These need the restart, so "--skip-tags restart" leaves them out too.
-# There is no "screen" check, because Defender may block it: see "preflight help antivirus".
-health:
-  - name: The account is signed in
-    tags: restart
-    retries: 10 # the first sign-in takes minutes
-    shell:
-      script: |
-        $user = (Get-CimInstance Win32_ComputerSystem).UserName
-        if ("$user" -notlike '*\kiosk') { throw 'kiosk is not signed in at the screen' }
-  - name: Edge runs
-    tags: restart
-    retries: 7
-    shell:
-      script: |
-        $edge = Get-CimInstance Win32_Process -Filter "Name = 'msedge.exe'"
-        if (-not ($edge.CommandLine -like '*--kiosk*')) { throw 'Edge does not run as a kiosk' }

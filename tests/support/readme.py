@@ -1,6 +1,7 @@
 """Follow the README's section "Your first kiosks"."""
 
 import shlex
+import subprocess
 
 from tests.support.command import RunningCommand, preflight
 from tests.support.pages import blocks
@@ -24,22 +25,34 @@ def write_project(folder, machines):
     assert preflight(folder, "init").code == 0
     write_block(folder, hosts)
     write_block(folder, playbook)
+    _edit(folder, "\n".join(_commands()[:2]))
+
+
+def _commands():
+    return blocks("README.md", "sh")[1].splitlines()
+
+
+def _edit(folder, script):
+    subprocess.run(["sh", "-ec", script], cwd=folder, check=True)
 
 
 def follow_commands(folder, machines):
     def greetings():
-        pages = [machine.run("cat /srv/kiosk/index.html") for machine in machines]
+        pages = [each.run("cat /var/lib/preflight-kiosk/site/index.html") for each in machines]
         return [page.removeprefix("<h1>").split()[0] for page in pages]
 
-    set_up, check, break_page, repair = blocks("README.md", "sh")[1].splitlines()
+    set_up, break_page, check, send_broken, repair_page, send_repaired = _commands()[2:]
     run(folder, set_up)
-    assert greetings() == ["Welcome"] * len(machines)
     assert_all_is_well(folder)
     assert "changed" not in run(folder, set_up).splitlines()[-1]
-    assert "Hello to the" in run(folder, check)
 
-    assert "the screen stayed blank" in run(folder, break_page, code=1)
+    _edit(folder, break_page)
+    assert "index.html" in run(folder, check)
+    assert greetings() == ["Welcome"] * len(machines)
+    assert "the screen stayed blank" in run(folder, send_broken, code=1)
     assert greetings() == ["<!--"] + ["Welcome"] * (len(machines) - 1)
 
-    run(folder, repair)
+    _edit(folder, repair_page)
+    run(folder, send_repaired)
+    assert greetings() == ["Hello"] * len(machines)
     assert_all_is_well(folder)

@@ -7,6 +7,8 @@ import shlex
 import shutil
 from pathlib import Path
 
+import yaml
+
 from tests.support import pages
 from tests.support.on_terminal import on_terminal
 
@@ -14,14 +16,21 @@ _ADDRESS = "192.0.2.10"
 
 
 def write_block(folder: Path, block: str) -> None:
-    """Put a block where its first line says: as a whole file, at its end, or among its hosts."""
+    """Put a block where its first line says: as a whole file, at its end, or next to a key."""
     name, _, place = block.splitlines()[0].removeprefix("# ").partition(", ")
     file = folder / name
     if place == "continued":
         block = file.read_text() + block
     elif place == 'below "hosts:"':
         block = file.read_text().replace("  hosts:\n", f"  hosts:\n{block}")
+    elif place == 'above "tasks:"':
+        block = file.read_text().replace("\ntasks:\n", f"\n{block}tasks:\n")
     file.write_text(block)
+
+
+def finished_playbook() -> dict:
+    blocks = pages.blocks("docs/start/tutorial.md", "yaml")
+    return yaml.safe_load("".join(text for text in blocks if text.startswith("# site.yml")))
 
 
 def assert_all_is_well(folder: Path) -> None:

@@ -1,4 +1,1 @@
-timezone: Europe/Berlin
-screen_on: "09:30"
-screen_off: "18:30"
-rotate: 0
+rotation: 0 # degrees clockwise

@@ -1,1 +1,1 @@
-rotate: 90 # mounted upright
+rotation: 90 # mounted upright

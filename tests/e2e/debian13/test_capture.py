@@ -3,7 +3,6 @@
 import asyncio
 import json
 import re
-import shutil
 from contextlib import contextmanager
 
 import pytest
@@ -17,7 +16,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.targets.ssh.target import SshTarget
 from tests.support.command import preflight
 from tests.support.debian13 import SCREEN_SIZE, Debian13, write_inventory
-from tests.support.example import ROOT
+from tests.support.desktop_guide import FILES, NIGHT_ACTION, NIGHT_SCRIPT
 
 pytestmark = pytest.mark.xdist_group("debian13-capture")
 
@@ -93,7 +92,7 @@ def frozen(machine, program):
 
 def switch_screen(machine, state):
     """Run the timer's script with hours that never end or never begin, as its unit does."""
-    script = (ROOT / "docs/example/actions/museum/night/screen-hours.sh").read_text("utf-8")
+    script = FILES[NIGHT_SCRIPT]
     script = re.sub(r"\{\{ screen_on.*", "0000" if state == "on" else "2400", script)
     (machine.root / "srv/screen-hours").write_text(re.sub(r"\{\{ screen_off.*", "0000", script))
     return machine.try_run("env -i DISPLAY=:0 sh /srv/screen-hours", "visitor")
@@ -241,15 +240,14 @@ def test_the_timer_switches_the_screen(machine):
 
 def test_the_timer_is_installed_without_a_session(tmp_path):
     """The lab has no service manager, so the tasks that need one are left out."""
-    night = ROOT / "docs/example/actions/museum/night"
-    tasks = yaml.safe_load((night / "action.yml").read_text("utf-8"))["tasks"]
+    tasks = yaml.safe_load(FILES[NIGHT_ACTION])["tasks"]
     playbook = {
         "become": True,
         "vars": {"screen_on": "09:30", "screen_off": "18:30"},
         "tasks": [task for task in tasks if not task.keys() & {"service", "timezone", "uses"}],
     }
     (tmp_path / "play.yml").write_text(json.dumps(playbook))
-    shutil.copy(night / "screen-hours.sh", tmp_path)
+    (tmp_path / "screen-hours.sh").write_text(FILES[NIGHT_SCRIPT])
     with Debian13(tmp_path) as machine:
         write_inventory(tmp_path, lab=machine)
         outcome = preflight(tmp_path, "apply", "play.yml")

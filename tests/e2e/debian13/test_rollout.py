@@ -1,4 +1,4 @@
-"""A kiosk on a desktop shows the README's page, and its health checks stop a blank one."""
+"""A kiosk on a desktop shows the tutorial's page, and its health checks stop a blank one."""
 
 import pytest
 import yaml
@@ -7,7 +7,8 @@ from PIL import Image
 from preflight.modules.capture.measures import blank_colour
 from tests.support.command import RunningCommand
 from tests.support.debian13 import TIMEOUT_S, Debian13, write_inventory
-from tests.support.pages import blocks
+from tests.support.desktop_guide import FILES
+from tests.support.tutorial import finished_playbook
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
@@ -16,11 +17,11 @@ GREEN = (0, 128, 0)
 
 
 def write_playbook(folder, browser):
-    playbook = yaml.safe_load(blocks("README.md", "yaml")[1])
+    playbook = finished_playbook()
     playbook["vars"] = {"greeting": "<style>html {background: green}</style>Welcome"}
     page, kiosk, reload = playbook["tasks"]
-    on_desktop = blocks("docs/reference/linux-actions.md", "yaml")[0].replace("kiosk", "visitor")
-    account, sign_in, show, screen, _updates = yaml.safe_load(on_desktop)["tasks"]
+    on_desktop = FILES["browsers.yml"].replace("kiosk", "visitor")
+    account, _tools, sign_in, show, screen, _updates, _reboot = yaml.safe_load(on_desktop)["tasks"]
     show["with"] |= kiosk["with"] | {"browser": browser, "package": browser}
     playbook["tasks"] = [account, page, sign_in, show, screen, reload]
     (folder / "kiosk.yml").write_text(yaml.safe_dump(playbook))

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from tests.support.command import environment
+from tests.support.desktop_guide import snippet
 from tests.support.kiosk import ENTER, Kiosk, needs_namespaces
 from tests.support.pages import blocks
 from tests.support.preloaded import PreloadedProcess
@@ -13,7 +14,8 @@ from tests.support.waiting import TIMEOUT_S
 
 pytestmark = needs_namespaces
 
-SYSCTL, LOCALE, MOUNT, UPDATER = blocks("docs/guides/linux-settings.md", "yaml")
+SYSCTL, LOCALE, MOUNT = blocks("docs/guides/linux-settings.md", "yaml")
+UPDATER = snippet("No Software Updater")
 JOIN = """
 import ctypes, os
 for kind in ("net", "mnt"):

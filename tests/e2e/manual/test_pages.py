@@ -141,7 +141,7 @@ tasks: [{tags: films, sync: {src: films, dest: /tmp/films}}]
 }
 """The project of the guides: the museum's names, on this machine.
 
-vm/test_museum.py runs its real playbooks.
+debian13/test_museum.py runs its real playbooks.
 """
 ADD_FILM = "mkdir -p films /srv/films && echo film >films/day.mp4"
 MOTD = dict(files("docs/plugins/write-a-plugin.md"))["preflight-plugin-motd"]

@@ -15,6 +15,7 @@ import yaml
 
 from preflight.modules.capture.images import decode_image
 from tests.support.command import RunningCommand
+from tests.support.desktop_guide import snippet
 from tests.support.pages import blocks
 from tests.support.processes import kill_and_wait
 from tests.support.site import Site, sh
@@ -107,10 +108,8 @@ def shows_the_broken_page(env, *, has_text):
 
 def manuals_checks():
     """Return the recipe's checks, without their pauses, for a browser that has no launcher."""
-    (recipe,) = (
-        text for text in blocks("docs/guides/health.md", "yaml") if "linux-browser" in text
-    )
-    (request,) = (text for text in blocks("docs/guides/health.md", "yaml") if "curl" in text)
+    (recipe,) = (text for text in blocks("docs/guides/health.md", "yaml") if "linux-kiosk" in text)
+    request = snippet("cmd: curl")
     assert "{{" not in request + recipe  # a halt can hold a variable
     texts = request.replace("https://example.org/", "{{ page }}"), recipe
     checks = [check | {"retries": 0} for text in texts for check in yaml.safe_load(text)["health"]]

@@ -1,9 +1,10 @@
-"""The exhibit of ``docs/example`` that has its own app, from the first deploy to going back."""
+"""The app of docs/guides/desktop.md, from the first deploy to going back."""
 
 import yaml
 from PIL import Image
 
 from tests.support.command import RunningCommand
+from tests.support.desktop_guide import move_to_desktops
 from tests.support.example import copy_example
 from tests.support.git_server import git
 from tests.support.labs import require_lab
@@ -55,6 +56,7 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
     with VirtualMachine(require_lab("vm-desktop"), tmp_path) as machine:
         machine.set_clock('TZ="Europe/Berlin" tomorrow 12:00')
         copy_example(museum, {"minerals": connection(machine)})
+        move_to_desktops(museum)
         # A second name for the machine, which a rollout must not reach.
         project = yaml.safe_load((museum / "preflight.yml").read_text())
         second = {"name": "second", "groups": ["exhibits"], **connection(machine)}
@@ -62,7 +64,7 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
         (museum / "preflight.yml").write_text(yaml.safe_dump(project))
         # Under emulation, the desktop needs minutes to start, and drawing is expensive.
         edit("exhibits.yml", "{condition: always}", f"{{condition: always, timeout: {TIMEOUT_S}}}")
-        edit("exhibits.yml", "stays up,", "stays up, retries: 1,")
+        edit("exhibits.yml", "stays up, retries: 6,", "stays up, retries: 1,")
         edit("exhibits.yml", "moves,", f"moves, when: look is defined, timeout: {TIMEOUT_S}s,")
         edit("builds/crystal/settings.conf", "0.04", "2")
         edit("builds/crystal/start.sh", "-lw 6", "-lw 6 &")  # a stub that exits

@@ -1,11 +1,11 @@
 """linux-kiosk on a booted Debian 13: from the bare machine, and from a desktop and back."""
 
 import re
-import shutil
 
 import pytest
 
 from tests.support import readme
+from tests.support.desktop_guide import write_night
 from tests.support.kiosk_vm import KioskMachine
 from tests.support.pages import ROOT
 from tests.support.vm import DESKTOP_VM, VmProject
@@ -115,7 +115,7 @@ def test_session_for_an_app_and_the_ways_in(tmp_path, machine):
     machine.wait_for(f"{as_kiosk} pactl get-default-sink | grep alsa_output")
     machine.run(f"head -c 99999 /dev/zero | {as_kiosk} pacat")
 
-    shutil.copytree(ROOT / "docs/example/actions", tmp_path / "actions")
+    write_night(tmp_path)
     hours = {"timezone": "Etc/UTC", "screen_on": "09:30", "screen_off": "18:30"}
     project.write({"uses": "museum/night", "with": hours})
     project.run("apply", "--skip-tags", "packages")

@@ -1,4 +1,4 @@
-"""A day in the life of the film player of ``docs/example``, judged by what its monitor shows."""
+"""A day of the film player of docs/guides/desktop.md, judged by what its monitor shows."""
 
 import time
 
@@ -6,6 +6,7 @@ import pytest
 from PIL import Image
 
 from tests.support.command import RunningCommand
+from tests.support.desktop_guide import move_to_desktops
 from tests.support.example import copy_example
 from tests.support.git_server import git
 from tests.support.labs import require_lab
@@ -86,12 +87,13 @@ def test_player_survives_new_films_a_bad_change_and_the_night(tmp_path, hour):
         machine.set_clock(f'TZ="Europe/Berlin" tomorrow {hour}:00')
         machine.write("/etc/mpv/mpv.conf", MPV_SETTINGS)
         copy_example(museum, {"cinema": connection(machine)})
+        move_to_desktops(museum)
         edit("players.yml", "{condition: always}", f"{{condition: always, timeout: {TIMEOUT_S}}}")
         edit("players.yml", "retries: 6", "retries: 9")  # the desktop needs minutes to start
         (museum / "films/first.mp4").unlink()
         write_film(museum / "films/spring.gif", GREEN)
         git(museum, "init", "-q")
-        git(museum, "add", "actions")
+        git(museum, "add", "players.yml")
         git(museum, "commit", "-qm", "Open the museum")
 
         # The first apply restarts the machine. The second one changes nothing.
@@ -111,7 +113,7 @@ def test_player_survives_new_films_a_bad_change_and_the_night(tmp_path, hour):
         wait_for_film(machine, tmp_path / "new-film.png", BLUE)
 
         # Every task succeeds, and the player runs, but its picture stands still.
-        edit("actions/museum/player/player.sh", "--fullscreen", "--fullscreen --pause")
+        edit("players.yml", "--fullscreen", "--fullscreen --pause")
         git(museum, "commit", "-qam", "Break the player")
         verdict = roll_out(code=1).partition("health: UNHEALTHY\n")[2].partition("\n")[0]
         assert "The film moves: " in verdict

@@ -15,7 +15,7 @@ def test_a_failed_capture_is_unknown_and_failed_commands_are_unhealthy(server, t
     page = (
         (ROOT / "docs/guides/health.md").read_text().replace("https://example.org/", "{{ page }}")
     )
-    *_, browser, _, request = map(yaml.safe_load, re.findall(r"```yaml\n(.*?)```", page, re.DOTALL))
+    *_, browser, request = map(yaml.safe_load, re.findall(r"```yaml\n(.*?)```", page, re.DOTALL))
     checks = [
         check | {"retries": 0, "ignore_errors": True}
         for check in request["health"] + browser["health"]

@@ -1,4 +1,4 @@
-"""The museum in ``docs/example``. ``tests/e2e/vm/test_desktop.py`` runs its player."""
+"""The museum in ``docs/example``, also on desktops. Each lab's ``test_museum.py`` runs it."""
 
 import ipaddress
 import re
@@ -10,6 +10,7 @@ import pytest
 import yaml
 
 from tests.support.command import preflight
+from tests.support.desktop_guide import FILES, NIGHT_SCRIPT, move_to_desktops
 from tests.support.example import ROOT, SECRETS, copy_example
 from tests.support.stub_programs import write_program
 
@@ -28,12 +29,39 @@ def test_copy_is_valid_without_warnings(tmp_path):
     assert "ok; targets 7" in outcome.out
 
 
-def test_clone_without_films_cannot_empty_a_player(tmp_path):
+def test_playbooks_for_desktops_are_valid_without_warnings(tmp_path):
+    copy_example(tmp_path)
+    move_to_desktops(tmp_path)
+    playbooks = ["browsers.yml", "players.yml", "exhibits.yml"]
+    outcome = preflight(tmp_path, "validate", "--strict", *playbooks)
+    assert (outcome.code, outcome.err) == (0, "")
+
+
+def test_help_prints_the_whole_files_for_desktops(tmp_path):
+    page = preflight(tmp_path, "help", "desktop").out
+    assert [name for name, text in FILES.items() if text not in page] == []
+
+
+def test_an_appended_task_is_no_health_check():
+    texts = [*(file.read_text("utf-8") for file in EXAMPLE.glob("*.yml")), *FILES.values()]
+    playbooks = [text for text in texts if "\ntasks:\n" in text]
+    assert playbooks
+    for text in playbooks:
+        assert yaml.safe_load(f"{text}  - name: New\n")["tasks"][-1] == {"name": "New"}, text
+
+
+@pytest.mark.parametrize("group", ["browsers", "players", "exhibits", "windows"])
+def test_checks_of_a_screen_read_no_variable_that_a_halt_could_hold(group):
+    playbook = yaml.safe_load((EXAMPLE / f"{group}.yml").read_text("utf-8"))
+    assert "{{" not in str(playbook["health"])
+
+
+def test_clone_without_films_cannot_empty_a_desktops_player(tmp_path):
     copy_example(tmp_path, hosts={"cinema": {"transport": "local"}})
     (tmp_path / "films/first.mp4").unlink()
     (tmp_path / "player").mkdir()
     (tmp_path / "player/day.mp4").touch()
-    tasks = yaml.safe_load((EXAMPLE / "players.yml").read_text("utf-8"))["tasks"]
+    tasks = yaml.safe_load(FILES["players.yml"])["tasks"]
     (films,) = (task for task in tasks if task["name"] == "Films")
     films["sync"]["dest"] = str(tmp_path / "player")
     (tmp_path / "films.yml").write_text(yaml.safe_dump({"tasks": [films]}))
@@ -63,7 +91,7 @@ def test_addresses_are_reserved_for_documentation():
     ],
 )
 def test_screen_follows_its_hours(tmp_path, on, off, lit, dark):
-    template = (EXAMPLE / "actions/museum/night/screen-hours.sh").read_text("utf-8")
+    template = FILES[NIGHT_SCRIPT]
     script = re.sub(
         r"\{\{ screen_(\w+).*", lambda match: {"on": on, "off": off}[match[1]], template
     ).replace("/run/", f"{tmp_path}/")
@@ -79,7 +107,7 @@ def test_screen_follows_its_hours(tmp_path, on, off, lit, dark):
 
 @pytest.mark.skipif(sys.platform != "linux", reason="the script is for Linux")
 def test_a_woken_screen_goes_dark_again(tmp_path):
-    template = (EXAMPLE / "actions/museum/night/screen-hours.sh").read_text("utf-8")
+    template = FILES[NIGHT_SCRIPT]
     script = re.sub(r"\{\{ screen_on.*", "2400", template)  # it never opens
     script = re.sub(r"\{\{ screen_off.*", "0000", script).replace("/run/", "./")
     write_program(tmp_path / "screen-hours", script)

@@ -11,6 +11,7 @@ import yaml
 from preflight_tui.command.parser import parse
 from tests.support.command import preflight
 from tests.support.pages import PAGES, ROOT, blocks, commands
+from tests.support.tutorial import finished_playbook
 
 DOCS = ROOT / "docs"
 GUIDES = [page for page in PAGES if page.startswith("docs/guides/")]
@@ -55,9 +56,8 @@ def test_version_is_the_top_heading_of_the_changelog(tmp_path):
     assert preflight(tmp_path, "--version").out == f"{versions[0]}\n"
 
 
-def test_readme_shows_the_kiosk_of_the_tutorial():
-    """``tests/e2e/debian13/test_tutorial.py`` runs that one."""
-    tutorial = "docs/start/tutorial.md"
-    parts = [text for text in blocks(tutorial, "yaml") if text.startswith("# site.yml")]
-    _hosts, playbook = blocks("README.md", "yaml")
-    assert yaml.safe_load(playbook) == yaml.safe_load("".join(parts))
+def test_readme_has_the_checks_and_waves_of_the_tutorial_and_ends_with_its_one_task():
+    playbook = yaml.safe_load(blocks("README.md", "yaml")[1])
+    key, tasks = playbook.popitem()
+    assert (key, [task["uses"] for task in tasks]) == ("tasks", ["preflight/linux-kiosk"])
+    assert playbook | {"tasks": []} == finished_playbook() | {"tasks": []}
