@@ -12,7 +12,7 @@ packages=(
   mpv apache2-bin media-types pipewire-pulse pipewire-alsa wl-clipboard tzdata
 )
 # These wait in a repository, /srv/apt, so that a test sees whether a recipe installs what it needs.
-offered=(kanshi wayvnc pulseaudio-utils cups cups-client libnss3-tools nodejs python3)
+offered=(kanshi wayvnc pulseaudio-utils cups cups-client libnss3-tools nodejs python3 x11-apps)
 lab=${PREFLIGHT_LABS:-$HOME/.cache/preflight-labs}/debian13
 root=$lab/root
 
