@@ -63,6 +63,8 @@ BEST_SECTIONS = {
     "reboot": "Built-in modules › reboot",
     "sudo": "Playbooks › Root rights with sudo: become",
     "unless": "Built-in modules › shell",
+    "a different page on each screen": "A different page on each screen",
+    "remove kiosk mode": "A kiosk for the public › Get the machine back",
     "permission denied": "Troubleshooting › Permission denied",
     "rotate screen portrait": "A kiosk for the public › Rotate the screen to portrait",
     "variable": "Templates and variables › Variables",

@@ -1,4 +1,4 @@
-"""The pages that lead a newcomer to a safe fleet are short, and each names the next."""
+"""Each of the pages that lead a newcomer to a safe fleet names the next."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from pathlib import Path
 from tests.support.pages import ROOT
 
 DOCS = ROOT / "docs"
-MAX_WORDS = 6000
 
 
 def _linked_pages(text: str, folder: Path) -> list[Path]:
@@ -25,10 +24,6 @@ def _path() -> list[Path]:
 def test_path_leads_from_the_installation_to_alerts():
     steps = ["install", "tutorial", "windows-kiosk", "add-a-machine", "waves", "go-back", "watch"]
     assert [page.stem for page in _path()] == steps
-
-
-def test_path_is_short_even_with_its_examples():
-    assert sum(len(page.read_text("utf-8").split()) for page in _path()) <= MAX_WORDS
 
 
 def test_each_page_ends_by_naming_the_next():

@@ -24,7 +24,7 @@ inputs:
     type: string
     default: ""
     choices: ["", x11, gnome, plasma, labwc, sway, cage]
-    description: "Linux only: as for linux-browser"
+    description: "Linux only: the desktop that starts the app (x11, gnome, plasma, labwc, sway or cage); defaults to the one detected"
 
 tasks:
   - name: Check the inputs

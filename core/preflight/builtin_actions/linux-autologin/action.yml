@@ -2,7 +2,7 @@ name: preflight/linux-autologin
 description: Signs an account in automatically when Linux starts.
 
 inputs:
-  username: {type: string, required: true, description: the account}
+  username: {type: string, required: true, description: the account to sign in}
   session: {type: string, default: "", description: "the desktop session, for LightDM and SDDM; defaults to the last one used"}
 
 tasks:

@@ -2,8 +2,8 @@ name: preflight/linux-browser
 description: Shows a web page in full screen as soon as an account is signed in (autostart).
 
 inputs:
-  url: {type: string, required: true, description: the page}
-  username: {type: string, default: "", description: "the account; defaults to all accounts"}
+  url: {type: string, required: true, description: the address of the page to show}
+  username: {type: string, default: "", description: "the account that shows the page; defaults to all accounts"}
   browser: {type: string, default: chromium, description: "the browser executable; Firefox also works"}
   package: {type: string, default: chromium, description: "the package to install; leave empty to install nothing"}
   private: {type: bool, default: false, description: "use private mode, which keeps no history or cookies"}
@@ -16,7 +16,7 @@ inputs:
     type: string
     default: ""
     choices: ["", x11, gnome, plasma, labwc, sway, cage]
-    description: x11, gnome, plasma, labwc, sway or cage; defaults to the one detected
+    description: the desktop to set up (x11, gnome, plasma, labwc, sway or cage); defaults to the one detected
 
 tasks:
   - name: Check the inputs

@@ -12,7 +12,7 @@ inputs:
     type: string
     default: ""
     choices: ["", x11, gnome, plasma, labwc, sway, cage]
-    description: x11, gnome, plasma, labwc, sway or cage; defaults to the one detected
+    description: the desktop to set up (x11, gnome, plasma, labwc, sway or cage); defaults to the one detected
 
 tasks:
   - name: Desktop

@@ -12,7 +12,7 @@ inputs:
     default: 5
     choices: *hours
     description: "the hour at which the machine restarts, if an update requires it"
-  reboot: {type: bool, default: true, description: allow the restart}
+  reboot: {type: bool, default: true, description: restart the machine if an update requires it}
 
 tasks:
   - name: Install unattended-upgrades

@@ -2,12 +2,12 @@ name: preflight/linux-desktop
 description: Finds the desktop and prepares it for linux-app, linux-browser and linux-screen, which use this action.
 
 inputs:
-  username: {type: string, default: "", description: "the account; defaults to the one that signs in automatically"}
+  username: {type: string, default: "", description: "the account whose desktop is detected; defaults to the one that signs in automatically"}
   desktop:
     type: string
     default: ""
     choices: ["", x11, gnome, plasma, labwc, sway, cage]
-    description: x11, gnome, plasma, labwc, sway or cage; defaults to the one detected
+    description: the desktop to set up (x11, gnome, plasma, labwc, sway or cage); defaults to the one detected
   screen: {type: bool, default: false, description: the screen must stay on}
   rotate:
     type: int

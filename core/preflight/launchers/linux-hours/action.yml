@@ -3,7 +3,7 @@ description: Keeps the screen dark and silent at night for linux-kiosk, which us
 
 inputs:
   screen_hours: {default: [], description: the periods in which picture and sound are on}
-  state: {type: string, default: present, choices: [present, absent], description: present or absent}
+  state: {type: string, default: present, choices: [present, absent], description: "present, or absent to remove the hours"}
 
 # linux-kiosk has checked the hours, and restarts its session after a change here.
 tasks:
