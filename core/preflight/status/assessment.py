@@ -1,9 +1,20 @@
-"""Compare the evidence about each target with the playbooks as they are today, offline.
+"""Work out what an apply would change on each target, without contacting it.
 
-A run records what it found for each task, together with the task's *basis*: digests of its
-definition, source files, variables and the target's address (``history/evidence.py``). Here, each
-task of each playbook that is meant for the target (``playbooks.py``) gets one of three verdicts:
-up to date, pending, or uncertain for some :class:`Cause`.
+Say that Monday's check found a config file correct. ``status`` may repeat that on Tuesday only if
+nobody has edited the task, and no other task has written to the file since. This file decides that.
+
+It reads the target's *ledger*, which sums up the recorded runs (``history/evidence.py``):
+
+- *Evidence* is what a run found for one task.
+- Its *basis* is what the task was made of then: digests of its definition, source files and
+  variables, and of the target's address.
+- An *attempt* is a playbook's latest run on the target, whether or not it reached any task.
+- A *write* is the latest change to one thing on the target, such as a path.
+- Each has a ``step``, a counter that tells which came later.
+
+Each task of the target's playbooks (``playbooks.py``) gets a verdict: up to date, *pending* (an
+apply would change it), or uncertain for some :class:`Cause`. Begin reading at ``_Assessor._judge``,
+which takes these steps:
 
 1. Compute the basis again, and look for evidence with the same one. If there is none, the task is
    uncertain, and :func:`_why_no_evidence` says what has changed.
@@ -68,7 +79,9 @@ from preflight.templating.template import render
 
 _RANKS = {cause: rank for rank, cause in enumerate(Cause)}
 _SHORT_HASH = 7
+# These still matter when the target has a newer commit than this checkout.
 _TRUE_OF_ANY_COMMIT = (Cause.INVALID, Cause.NO_LOGIN, Cause.RESTART)
+# These only say that this checkout has not run today's task. A colleague may have.
 _NOT_RUN_FROM_HERE = (Cause.EDITED, Cause.SOURCES, Cause.VARIABLES, Cause.UNCHECKED)
 _REFUSALS: dict[str, str] = {
     Reason.NOT_RESUMABLE: "could not be retried: use apply",
@@ -132,7 +145,10 @@ async def assess(
 def _after_colleagues_apply(
     assessment: Assessment, change: LastChange, checkout: Callable[[], Checkout]
 ) -> Assessment:
-    """Blame no edit if the target has got this checkout's commit from another one."""
+    """Say "applied elsewhere" in place of "edited" if a colleague has applied this very commit.
+
+    After a pull, the tasks differ from our own evidence, although the target already has them.
+    """
     kept = [
         each
         for each in assessment.uncertainties
@@ -170,7 +186,7 @@ class _Verdict(NamedTuple):
     uncertainty: Uncertainty | None = None
     later_writes: Sequence[Write] = ()  # which may have changed the result that it registered
     is_routine: bool = False
-    ignored: Uncertainty | None = None
+    ignored: Uncertainty | None = None  # a failure that the playbook tolerates
 
     def uncertain(self, cause: Cause, run: Evidence | Attempt) -> _Verdict:
         return self._replace(uncertainty=_because(cause, run))
@@ -215,7 +231,11 @@ def _a_later_apply_died(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
 
 
 def _it_used_other_results(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict | None:
-    """A check would not give it the result of a change, or the result from another run."""
+    """The task read a registered result that a check today might not give it.
+
+    That is so if the registering task has run again since, or if it made a change: next time it
+    will report "unchanged", and this task may then do something else.
+    """
     for source in (verdict.evidence for verdict in task.results_read if not verdict.is_routine):
         if source is None:
             continue
@@ -243,6 +263,7 @@ def _it_was_overwritten(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
         return None
     bases, inputs = task.playbook.bases, task.inputs
     watched = () if inputs.spec.read_only else bases.watched(inputs)
+    # What the task relies on, with the value that it sets there, or None if it sets none.
     values = bases.claims(inputs, entry.basis) | dict.fromkeys(watched)
     for marks in bases.copied_files(inputs):
         values |= dict.fromkeys(sorted(marks.intersection(task.ledger.writes)))
@@ -279,7 +300,7 @@ _EXPIRY_RULES: Sequence[Callable[[_Task, _Verdict, Evidence], _Verdict | None]] 
 )
 
 
-def _after_expiry(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict:
+def _apply_expiry_rules(task: _Task, found: _Verdict, entry: Evidence) -> _Verdict:
     verdicts = (rule(task, found, entry) for rule in _EXPIRY_RULES)
     return next(filter(None, verdicts), found)
 
@@ -290,6 +311,7 @@ def _is_routine(task: _Task) -> bool:
     causes = spec.on_change or spec.reads
     if any(task.earlier[key].is_routine for key in causes if key in task.earlier):
         return True
+    # A "when" that may read a result can keep a command from running, as "unless" does.
     is_guarded = spec.reads and any(each.when is not None for each in (spec, *spec.actions))
     return not (spec.on_change or spec.read_only or is_guarded) and always_changes(task.inputs)
 
@@ -306,7 +328,7 @@ def _follows_ignored_failure(task: _Task) -> bool:
     )
 
 
-def _without_expected(task: _Task, found: _Verdict) -> _Verdict:
+def _excuse_expected(task: _Task, found: _Verdict) -> _Verdict:
     """Drop what the playbook expects: an ignored failure, and the next run of a routine task."""
     found, entry = found._replace(is_routine=_is_routine(task)), found.evidence
     settled = found._replace(is_pending=False, uncertainty=None)
@@ -338,7 +360,9 @@ def _why_no_evidence(task: _Task, *, key_has_evidence: bool) -> Uncertainty:
 def _writes_since_reading(task: _Task, entry: Evidence | None) -> list[Write]:
     """Return the writes since a task read the target.
 
-    A user's command may have read anything. That of a built-in action is a guard, like ``unless``.
+    If we know what the task reads, only writes to that count. Otherwise all writes count for a
+    user's command, which may have read anything. None count for a built-in action's command,
+    which only decides whether the action's other steps run.
     """
     if entry is None or entry.is_disabled or entry.step > task.last_write_step:
         return []
@@ -348,7 +372,7 @@ def _writes_since_reading(task: _Task, entry: Evidence | None) -> list[Write]:
     return [writes[key] for key in keys if key in writes and writes[key].step > entry.step]
 
 
-def _as_handler(spec: TaskSpec, found: _Verdict, *, is_due: bool) -> _Verdict:
+def _handler_verdict(spec: TaskSpec, found: _Verdict, *, is_due: bool) -> _Verdict:
     """A task with ``on_change`` needs no evidence: it is pending exactly if it is due."""
     entry = found.evidence
     if not is_due or (entry is not None and entry.is_disabled and not spec.reads):
@@ -373,7 +397,7 @@ def _because(cause: Cause, run: Evidence | Attempt) -> Uncertainty:
     return Uncertainty(cause, at=run.at, run_id=run.run_id)
 
 
-def _as_recorded(entry: Evidence) -> _Verdict:
+def _recorded_verdict(entry: Evidence) -> _Verdict:
     verdict = _Verdict(entry.step, entry, is_pending=entry.differs)
     if entry.incomplete is None:
         return verdict
@@ -435,6 +459,7 @@ class _Assessor:
         self.add(Uncertainty(Cause.INVALID, playbook, detail=str(problem)))
 
     async def add_playbook(self, playbook: LoadedPlaybook) -> None:
+        """Judge the tasks in order, since a verdict can depend on those before it."""
         plan, attempt = playbook.plans[self._target], self._ledger.attempts.get(playbook.name)
         scopes, state = masked_scopes(plan), self._state(playbook)
         owed, due_items = owed_tasks(state, playbook.handlers), owed_items(state, playbook.handlers)
@@ -456,6 +481,7 @@ class _Assessor:
         entries = [each.evidence for each in verdicts.values() if each.evidence is not None]
         oldest = min(entries, key=lambda entry: entry.step, default=None)
         self._playbooks[playbook.name] = oldest.at if oldest else ""
+        # The rest concerns the playbook as a whole: how its latest run went, and its health checks.
         if attempt is not None and attempt.status == "not_started":
             is_older = oldest is not None and oldest.step < attempt.step
             self._was_left_out |= is_older
@@ -482,18 +508,20 @@ class _Assessor:
             return PlaybookState(version=VERSION, target=self._target)
 
     async def _judge(self, task: _Task, plan: TargetPlan, *, is_owed: bool) -> _Verdict:
-        spec, verdict = task.inputs.spec, _without_expected(task, await self._look_up(task, plan))
+        spec = task.inputs.spec
+        recorded = await self._look_up(task, plan)
+        verdict = _excuse_expected(task, recorded)
         if spec.on_change:
             triggers = [task.earlier[key] for key in spec.on_change if key in task.earlier]
             is_due = is_owed or any(trigger.is_pending for trigger in triggers)
             if is_due:
                 without_secrets = Scopes(Scope(vars=plan.vars, target=plan.host.names()))
                 is_due = may_run(spec, plan, without_secrets)
-            verdict = _as_handler(spec, verdict, is_due=is_due)
+            verdict = _handler_verdict(spec, verdict, is_due=is_due)
         elif is_owed:
             verdict = verdict._replace(is_pending=True)
         elif verdict.evidence and not verdict.is_pending and verdict.uncertainty is None:
-            verdict = _after_expiry(task, verdict, verdict.evidence)
+            verdict = _apply_expiry_rules(task, verdict, verdict.evidence)
         if spec.register and spec.read_only:
             return verdict._replace(later_writes=_writes_since_reading(task, verdict.evidence))
         return verdict
@@ -507,7 +535,7 @@ class _Assessor:
             today = await playbook.bases.to_compare(inputs, plan.host, basis)
             today = with_plugin(today, playbook.plugin_digests.get(inputs.spec.module, ""))
             if today == basis:
-                return _as_recorded(entry)
+                return _recorded_verdict(entry)
             if task.attempt is not None:  # or else only other playbooks have run this task
                 outdated = outdated or _because(_what_changed(basis, today), entry)
         identity = definition, playbook.locations[key]
@@ -534,6 +562,7 @@ class _Assessor:
         return uncertainty
 
     def _report(self, task: _Task, verdict: _Verdict, scopes: Scopes) -> None:
+        """Add a task to the ignored, pending and uncertain ones. It can be among several."""
         is_settled = not verdict.is_pending and verdict.uncertainty is None
         if is_settled and verdict.ignored is None:
             return

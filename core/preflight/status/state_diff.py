@@ -1,4 +1,20 @@
-"""Read the state of targets, and compare it with a playbook."""
+"""Compare a playbook with what was last applied to each target, for ``preflight state diff``.
+
+An apply leaves a *state* file on the controller, with each task's result and digests of its params.
+Computing the digests from today's playbook shows what was edited since. Each task gets a verdict:
+
+- ``new``: the state does not have it.
+- ``changed``: its module or params differ, or its *basis* does. The basis has digests of the
+  task's definition, its variables and the target's address, so it shows edits outside the params.
+- ``unfinished``: it did not succeed, or it is *owed*. A task is owed if it is half applied, or if
+  it is a *handler* (it has ``on_change``) that is still due.
+- ``same``: none of these.
+- ``removed``: only the state has it.
+
+A task that the next apply would skip is not listed. Nothing here looks at the target, so ``same``
+does not mean that the machine is correct. ``assessment.py`` answers the wider question of
+``status``, for which checks count too.
+"""
 
 from __future__ import annotations
 
@@ -78,6 +94,7 @@ async def diff_states(
     prepared.vault.mask_with(secrets.add)
     comparisons: dict[str, list[TaskComparison]] = {}
     for plan in prepared.plans:
+        # First gather what this playbook's own applies have stored.
         target = plan.host.name
         stored: dict[str, TaskState] = {}
         skipped: dict[str, TaskState] = {}
@@ -94,6 +111,8 @@ async def diff_states(
         removed = [{key: before for key, before in stored.items() if key not in keys}]
         imports = other_playbooks.imported_states(target)
         removed += [removed_from_import(other, tasks, definitions) for other in imports]
+
+        # Another playbook may import the same task under another key. Its applies count too.
         for other in other_playbooks.states(target, only_unfinished=False):
             owed = owed_tasks(other.state, other.handlers)
             their_items = owed_items(other.state, other.handlers)
@@ -103,31 +122,39 @@ async def diff_states(
                     due.add(ours)
                 _keep_latest(stored, ours, other.state.tasks.get(theirs))
                 _keep_latest(skipped, ours, other.state.skipped.get(theirs))
+
+        # Then compare each task that the next apply may run.
         scopes = _scopes(prepared, plan, dict(facts.get(target, {})))
         rows = comparisons[target] = []
         for task in plan.tasks:
+            is_idle_handler = task.on_change and task.key not in due and not due_items[task.key]
+            if is_idle_handler or not may_run(task, plan, scopes):
+                continue
+            module = module_inputs(task.module, prepared.discovery, playbook.plugins)
+            inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
+            if due_indexes(inputs, digests, due_items[task.key]):
+                due.add(task.key)
+            if task.on_change and task.key not in due:
+                continue  # the items that were due are no longer in its loop
+
+            # A condition that reads a result cannot be decided here. If the last apply skipped
+            # the task, trust that, or else the task would be listed as new for ever.
             before = stored.get(task.key)
-            is_wanted = not task.on_change or task.key in due or due_items[task.key]
-            if is_wanted and may_run(task, plan, scopes):
-                module = module_inputs(task.module, prepared.discovery, playbook.plugins)
-                inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
-                if due_indexes(inputs, digests, due_items[task.key]):
-                    due.add(task.key)
-                if task.on_change and task.key not in due:
+            skip = None if task.key in due else skipped.get(task.key)
+            if skip and (before is None or skip.at >= before.at):
+                basis = await bases.of(inputs, plan.host, _templates_of(inputs, skip.basis))
+                if _stays_skipped(inputs, scopes, skip.basis, basis):
                     continue
-                skip = None if task.key in due else skipped.get(task.key)
-                if skip and (before is None or skip.at >= before.at):
-                    basis = await bases.of(inputs, plan.host, _templates_of(inputs, skip.basis))
-                    if _stays_skipped(inputs, scopes, skip.basis, basis):
-                        continue
-                row = await _compare(inputs, before, digests, secrets.mask)
-                if row.verdict == "same" and before is not None and before.basis is not None:
-                    basis = await bases.of(inputs, plan.host, _templates_of(inputs, before.basis))
-                    if parts := _changed_parts(inputs, before.basis, basis):
-                        row = row._replace(verdict="changed", params=parts)
-                is_edited_failure = row.verdict == "changed" and before and before.partial
-                is_owed = task.key in due and not is_edited_failure
-                rows.append(row._replace(verdict="unfinished") if is_owed else row)
+
+            row = await _compare_params(inputs, before, digests, secrets.mask)
+            if row.verdict == "same" and before is not None and before.basis is not None:
+                basis = await bases.of(inputs, plan.host, _templates_of(inputs, before.basis))
+                if parts := _changes_outside_params(inputs, before.basis, basis):
+                    row = row._replace(verdict="changed", params=parts)
+            # If a failed task has been edited since, the edit says more than "unfinished".
+            is_edited_failure = row.verdict == "changed" and before and before.partial
+            is_owed = task.key in due and not is_edited_failure
+            rows.append(row._replace(verdict="unfinished") if is_owed else row)
         rows += [
             TaskComparison("removed", key, before.name, before.module, (), before)
             for key, before in sorted(each_once(removed), key=lambda entry: entry[0])
@@ -150,6 +177,7 @@ def _stays_skipped(
     inputs: TaskInputs, scopes: Scopes, stored: Basis | None, current: Basis
 ) -> bool:
     """Return whether nothing but another task's result could make a skipped task run."""
+    # Source files are left out of the comparison, because no condition depends on them.
     if stored is None or replace(stored, sources=current.sources, files=current.files) != current:
         return False
     task, items = inputs.spec, inputs.items
@@ -182,7 +210,8 @@ def _scopes(prepared: Prepared, plan: TargetPlan, facts: dict[str, object]) -> S
 def owed_tasks(state: PlaybookState, handlers: Handlers) -> set[str]:
     """Return the keys of the handlers that are due, and of the tasks that are half applied.
 
-    If a task did not fail last time, the half-made paths that it remembers were not its paths then.
+    ``partial`` alone does not make a task owed. A task that has succeeded can still remember
+    half-made paths from an earlier failure, when its params named other paths.
     """
     whole = (trigger for trigger in state.pending_triggers() if not trigger.due_items)
     due = (key for trigger in whole for key in handlers.find(trigger, state))
@@ -214,7 +243,7 @@ def may_run(task: TaskSpec, plan: TargetPlan, scopes: Scopes) -> bool:
         return True
 
 
-async def _compare(
+async def _compare_params(
     inputs: TaskInputs, before: TaskState | None, digests: Digests, mask: Callable[[str], str]
 ) -> TaskComparison:
     task = inputs.spec
@@ -223,7 +252,7 @@ async def _compare(
         current = digests.of(inputs.items.first_args()) | await content_digests(inputs, digests)
         changed = _changed_params(before.given, current) if before else []
     except PreflightError:
-        name, changed = task.name, []
+        name, changed = task.name, []  # it may need a result that only a run has
     verdict: Verdict
     if before is None:
         verdict = "new"
@@ -234,7 +263,7 @@ async def _compare(
     return TaskComparison(verdict, task.key, mask(name), task.module, changed, before)
 
 
-def _changed_parts(inputs: TaskInputs, stored: Basis, current: Basis) -> list[str]:
+def _changes_outside_params(inputs: TaskInputs, stored: Basis, current: Basis) -> list[str]:
     """Name the changes that the rendered params do not show."""
     differs = {"(task)": stored.task != current.task, "(address)": stored.login != current.login}
     if stored.variables != current.variables and not differs["(task)"]:

@@ -1,9 +1,21 @@
 """Warn where a role's template takes a text such as ``no`` for true.
 
-Such a word can reach a test through other variables, loops and macros. So the template is rendered
-offline, with words that note when their truth is tested. A test may be intended, as in
-``{% if x %}Compression {{ x }}{% endif %}``. It is a mistake if the word then acts like ``yes``.
-The role's own ``defaults`` and ``vars`` have Ansible's types, so a text there is meant as one.
+To Ansible, ``muted: no`` is a boolean. In our YAML it is a text, and any text but the empty one is
+true. So a role's ``{% if muted %}`` silently takes the wrong branch. Here, a *word* is such a text:
+``no``, ``off`` or ``false``.
+
+Searching the template would not do, since a word can reach a test through other variables, loops
+and macros. So :func:`_taken_for_true` renders it, without contacting a target:
+
+1. Replace each word with a string that records when its truth is tested, and render.
+2. For each tested variable, render with the word, with ``"yes"`` and with ``False``. Warn if the
+   word acts like ``"yes"`` and unlike ``False``. That spares an intended test such as
+   ``{% if x %}Compression {{ x }}{% endif %}``, where the word gives a line of its own.
+3. If the template needs something that only a run knows, such as a fact, rendering may not reach
+   every test. Then cut out each test, and try it alone.
+
+Words in the role's own ``defaults`` and ``vars`` are left alone. Those files are read with
+Ansible's types, so a text there is meant as one.
 """
 
 from __future__ import annotations
@@ -23,7 +35,9 @@ from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _WORDS = ("no", "off", "false")
+# An "if" or "elif" tag, and the text up to the next tag.
 _BRANCH = re.compile(r"(?s)(\{%\W*(?:el)?if\b.*?%\})\s*(.*?)(?=\{%)")
+# A whole "for" loop, or a {{ }} that chooses with "if" or "ternary".
 _LOOP_OR_CHOICE = re.compile(r"(?s)\{%\W*for\b.*?endfor.*?%\}|\{\{[^}]*\b(?:if|ternary)\b.*?\}\}")
 _Swap = Callable[[str, str], object]  # from a variable's name and word to its replacement
 
@@ -36,7 +50,7 @@ def false_words(plans: Sequence[TargetPlan], files: TemplateFiles) -> Iterator[N
             if not (files.get(task.key) and task.action and task.action.in_roles):
                 continue
             values = [plan.vars, task.for_each, *(each.inputs.given for each in task.actions)]
-            if task.key in plan.skipped_by_tag or not any(map(_is_word, texts_in(values))):
+            if task.key in plan.skipped_by_tag or not any(map(_is_false_word, texts_in(values))):
                 continue
             # To stay quick in a fleet, one target stands for all with its groups and switches.
             switches = {name: value for name, value in plan.vars.items() if _has_switch(value)}
@@ -44,33 +58,36 @@ def false_words(plans: Sequence[TargetPlan], files: TemplateFiles) -> Iterator[N
                 continue
             seen.add(kind)
             for file in files[task.key]:
-                for name, word in _misread(file.text, task, plan):
+                for name, word in _taken_for_true(file.text, task, plan):
                     text = f"{name} is the text {word!r}, which {file.path.name} takes for true"
                     fix = "write false without quotes, or add '| bool' to the template's test"
                     yield task.warning(Warn.VALUE_IS_TEXT.saying(f"{text}: {fix}"))
 
 
-def _is_word(text: str) -> bool:
+def _is_false_word(text: str) -> bool:
     return text.lower() in _WORDS
 
 
 def _has_switch(value: object) -> bool:
-    return isinstance(value, bool) or any(map(_is_word, texts_in(value)))
+    """Return whether a value is a boolean or holds a word, and so may choose a branch."""
+    return isinstance(value, bool) or any(map(_is_false_word, texts_in(value)))
 
 
-def _misread(
+def _taken_for_true(
     text: str, task: TaskSpec, plan: TargetPlan, *, is_part: bool = False
 ) -> Iterator[tuple[str, str]]:
     """Yield the name and word of each variable that ``text`` takes for true."""
     tested: dict[str, str] = {}
 
-    def noting(name: str, word: str) -> str:
+    def recording_word(name: str, word: str) -> str:
         class Word(str):
             def __bool__(self) -> bool:
                 tested[name] = word
                 return True
 
-            def __add__(self, other: str) -> str:  # a variable's value gets its final newlines
+            # The renderer appends a value's final newlines, usually none. That would give a
+            # plain str, which records nothing.
+            def __add__(self, other: str) -> str:
                 return word + other if other else self
 
         return Word(word)
@@ -79,20 +96,24 @@ def _misread(
         outputs = _render(text, task, plan, lambda each, word: value if each == name else word)
         return Counter(line for output in outputs for line in str(output.value).splitlines())
 
-    outputs = list(_render(text, task, plan, noting))
+    outputs = list(_render(text, task, plan, recording_word))
     for name, word in tested.items():
         actual, if_yes, if_false = (lines_with(name, value) for value in (word, "yes", False))
-        if actual == if_yes != if_false or (actual & if_yes) - if_false:
+        is_same_as_yes = actual == if_yes and actual != if_false
+        # If the word is also printed somewhere, the outputs differ, but single lines still tell.
+        lines_due_to_truth = (actual & if_yes) - if_false
+        if is_same_as_yes or lines_due_to_truth:
             yield name, word
     if not is_part and not all(output.is_known for output in outputs):
-        for part in _parts(text):
-            yield from _misread(part, task, plan, is_part=True)
+        for part in _single_tests(text):
+            yield from _taken_for_true(part, task, plan, is_part=True)
 
 
-def _parts(text: str) -> Iterator[str]:
+def _single_tests(text: str) -> Iterator[str]:
     """Yield each test as a template of its own, since an unknown fact may hide it in the whole."""
     text = re.sub(r"(?s)\{#.*?#\}", "", text)
     for tag, first_text in _BRANCH.findall(text):
+        # "taken" makes the branch show in the output even if it begins with another tag.
         yield f"{tag.replace('elif', 'if', 1)}taken {first_text}{{% endif %}}"
     yield from _LOOP_OR_CHOICE.findall(text)
 
@@ -105,7 +126,7 @@ def _render(text: str, task: TaskSpec, plan: TargetPlan, swap: _Swap) -> Iterato
             return {key: swapped(f"{name}.{key}", each) for key, each in entries.items()}
         if items := as_list(value):
             return [swapped(f"{name}[{index}]", each) for index, each in enumerate(items)]
-        return swap(name, value) if isinstance(value, str) and _is_word(value) else value
+        return swap(name, value) if isinstance(value, str) and _is_false_word(value) else value
 
     def swapped_scope(scope: Scope) -> Scope:
         own = {name: swapped(name, scope.vars[name]) for name in plan.vars if name in scope.vars}
