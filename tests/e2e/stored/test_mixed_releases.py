@@ -279,7 +279,7 @@ def test_finder_files_release_no_held_change(computer, player, tmp_path, version
     assert "rollout_stopped" in outcome.out + outcome.err
     assert not (player / "b").exists(), outcome
     laptop.write("page/page", "good")
-    assert preflight(laptop.folder, "apply", "site.yml", "-t", "b").code == 0
+    assert preflight(laptop.folder, "apply", "site.yml").code == 0
     assert read_tree(player / "b") == {"page": b"good"}
 
 
@@ -356,7 +356,7 @@ def test_change_with_a_config_file_is_held(computer, player, version):
     assert not (player / "b").exists(), outcome
     if version == TODAY:
         laptop.write("ca.pem", "good")
-        laptop.run("apply", "site.yml", "-t", "b")
+        laptop.run("apply", "site.yml")  # with -t b, even a held change would be applied
         assert (player / "b").read_text() == "good"
 
 
