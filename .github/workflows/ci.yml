@@ -18,13 +18,21 @@ jobs:
     timeout-minutes: 150
     container:
       image: python:3.11-bookworm
-      options: --privileged --init # the tests create namespaces
+      # The tests create namespaces, and Chromium needs more shared memory than Docker's 64 MB.
+      options: --privileged --init --shm-size 2g
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # some tests run earlier releases
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
+      # The runner's account owns the clone. This is not --global, because tests change HOME.
+      - run: git config --system --add safe.directory '*'
+      # Debian 12 has Node 18, and a plugin that is an ES module needs 20.10.
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - name: Offer Node to the tests that use the default PATH
+        run: install "$(command -v node)" /usr/bin/node
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -40,17 +48,27 @@ jobs:
     env:
       UV_PYTHON: "3.13" # earlier versions lack os.waitid on macOS
     steps:
-      - uses: actions/checkout@v4
-      - uses: astral-sh/setup-uv@v6
+      - uses: actions/checkout@v7
+      - uses: astral-sh/setup-uv@v10.0.1 # it has no tag for a major version
       - run: uv run preflight demo
       - run: uv run pytest tests/unit/preflight/project tests/unit/preflight/templating tests/unit/preflight/parsing tests/unit/preflight/plan tests/unit/preflight_sdk
 
   windows:
-    runs-on: windows-latest
-    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        # The first is Windows Server. The second is Windows 11, as on a kiosk.
+        runner: [windows-latest, windows-11-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 150
+    env:
+      UV_PYTHON: cpython-3.13-windows-x86_64-none # some dependencies have no wheels for ARM
+    defaults:
+      run:
+        shell: pwsh
     steps:
-      - uses: actions/checkout@v4
-      - uses: astral-sh/setup-uv@v6
+      - uses: actions/checkout@v7
+      - uses: astral-sh/setup-uv@v10.0.1 # it has no tag for a major version
       - run: uv run preflight demo
       - run: uv run pytest tests/unit/preflight/templating tests/unit/preflight/plan
       - name: Diagnose the local machine
@@ -66,7 +84,7 @@ jobs:
         run: Get-Content -Path windows-logs/*/report.txt | ForEach-Object { "    $_" } >> $env:GITHUB_STEP_SUMMARY
       - name: Keep the logs
         if: ${{ always() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
-          name: windows-logs
+          name: logs-${{ matrix.runner }}
           path: windows-logs

@@ -182,8 +182,10 @@ def test_empty_inventory_does_not_select_localhost(tmp_path: Path) -> None:
 def test_misnamed_config_file_is_reported(tmp_path: Path, name: str) -> None:
     (tmp_path / "playbooks").mkdir()
     (tmp_path / name).touch()
-    with pytest.raises(ConfigError, match=f"{name}: this file name is not recognized: rename it"):
-        find_project(tmp_path / "playbooks")
+    if not (tmp_path / "preflight.yml").exists():  # a Mac's disk takes Preflight.yml for that name
+        message = f"{name}: this file name is not recognized: rename it"
+        with pytest.raises(ConfigError, match=message):
+            find_project(tmp_path / "playbooks")
     (tmp_path / "preflight.yml").touch()
     assert find_project(tmp_path / "playbooks").folder == tmp_path
 
