@@ -1,4 +1,7 @@
-"""Run the Linux recipes of the guide "Network, sound and display", as they are printed."""
+"""Run the recipes for the network, and for a desktop's sound and resolution, as they are printed.
+
+Those for linux-kiosk are in ``debian13/test_machine_recipes.py``.
+"""
 
 import json
 
@@ -16,6 +19,7 @@ from tests.support.vm import DESKTOP_VM, VmProject, connection
 pytestmark = DESKTOP_VM
 
 GUIDE = "docs/guides/network-sound-display.md"
+DESKTOP_GUIDE = "docs/guides/desktop.md"
 ROUTER, LEASED, RIGHT, WRONG = "10.0.2.2", "10.0.2.15", "10.0.2.51", "10.9.9.9"
 PASSWORD = r" rosebud\n; #$x"
 ACCESS_POINT = f"""
@@ -49,9 +53,9 @@ def configure(project, **settings):
     path.write_text(json.dumps(json.loads(path.read_text()) | settings))
 
 
-def recipe(name, **inputs):
+def recipe(name, page=GUIDE, **inputs):
     """Return the tasks of the block whose first task has this name, with other inputs for it."""
-    (text,) = (text for text in blocks(GUIDE, "yaml") if text.startswith(f"- name: {name}\n"))
+    (text,) = (text for text in blocks(page, "yaml") if text.startswith(f"- name: {name}\n"))
     tasks = yaml.safe_load(text.replace("192.0.2.1", ROUTER))
     if inputs:
         tasks[0]["with"] |= inputs
@@ -208,7 +212,7 @@ def test_a_taken_address_and_a_wrong_tunnel_are_not_kept(machine, project):
     use_network_manager(machine)
     tunnel = {"gate": "127.0.0.1", "tunnel_port": 2201, "tunnel_key": "secret:tunnel-key"}
     configure(project, vars=tunnel)
-    project.write(*recipe("Tunnel key"))
+    project.write(*recipe("Tunnel tools"))
     project.run("apply")
     files = "cksum /etc/tunnel.key /etc/systemd/system/tunnel.service"
     before = machine.run(files)
@@ -261,7 +265,7 @@ def test_wifi_hides_its_password_and_returns_from_a_wrong_one(machine, project):
 def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tmp_path):
     (restrictions,) = blocks(GUIDE, "text")
     machine.run(f"useradd tunnel; echo '{restrictions}' >>/etc/ssh/sshd_config")
-    project.converge({"user": {"name": "kiosk"}}, recipe("Sign in")[0])
+    project.converge({"user": {"name": "kiosk"}}, recipe("Sign in", DESKTOP_GUIDE)[0])
     machine.run("systemctl restart ssh lightdm")
     as_kiosk = "setpriv --reuid kiosk --reset-env env XDG_RUNTIME_DIR=/run/user/$(id -u kiosk)"
     pactl = f"{as_kiosk} pactl"
@@ -278,8 +282,13 @@ def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tm
         "tunnel_port": 2201,
     }
     configure(project, vars=variables)
-    names = ("Time servers", "Sign in", "Tunnel key", "Resolution")
-    tasks = [task for name in names for task in recipe(name)]
+    tasks = [
+        *recipe("Time service"),
+        *recipe("Sign in", DESKTOP_GUIDE),
+        *recipe("Sound tools"),
+        *recipe("Tunnel tools"),
+        *recipe("Resolution", DESKTOP_GUIDE),
+    ]
     tasks[-1]["reboot"]["timeout"] = TIMEOUT_S
     project.write(*tasks)
     project.run("check")
