@@ -15,20 +15,6 @@ from tests.support.readme import run
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
 
 NO_UPDATES = "--skip-tags updates"  # their timers need the real systemd
-# The lab's repository lacks x11-apps, so it gets a package of that name with this computer's ico.
-OFFER_ICO = """
-install -D /tmp/ico /tmp/package/usr/bin/ico
-printf '%s\\n' 'Package: x11-apps' 'Version: 1' 'Architecture: all' 'Maintainer: lab' \\
-  'Description: ico' | install -D -m 644 /dev/stdin /tmp/package/DEBIAN/control
-cd /srv/apt
-dpkg-deb --build /tmp/package ico.deb
-cat /tmp/package/DEBIAN/control - >>Packages <<END
-Filename: ./ico.deb
-Size: $(stat -c %s ico.deb)
-SHA256: $(sha256sum ico.deb | cut -c -64)
-END
-apt-get update
-"""
 
 
 @pytest.fixture
@@ -86,10 +72,7 @@ def test_player_is_set_up_at_night_and_outlasts_an_empty_folder(tmp_path, machin
     assert machine.run("ls /var/lib/preflight-kiosk/media") == "first.mp4"
 
 
-@pytest.mark.skipif(not shutil.which("ico"), reason="x11-apps is not installed")
 def test_exhibit_fills_the_screen(tmp_path, machine):
-    shutil.copy(shutil.which("ico"), machine.root / "tmp/ico")
-    machine.run(OFFER_ICO)
     write_museum(tmp_path, machine.host("minerals"), is_open=True)
     (tmp_path / "builds/crystal/settings.conf").write_text("frame_seconds=0.5\n")  # saves CPU time
     picture = set_up(tmp_path, "exhibits.yml", "minerals")
