@@ -41,7 +41,8 @@ class Visitor:
         inputs = {"url": "http://localhost/", "keyboard": self.has_keyboard, **inputs}
         self._project.write({"uses": "preflight/linux-kiosk", "with": inputs})
         self._project.run("apply")
-        self.machine.run("preflight-app health browser")
+        # Under emulation, a first start can outlast the two minutes for which one check waits.
+        self.machine.wait_for("preflight-app health browser")
 
         def is_painted():  # until then, Chromium discards input
             _, commonest = max(self.machine.picture().getcolors(1 << 24))
