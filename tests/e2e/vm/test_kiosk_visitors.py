@@ -188,7 +188,9 @@ def test_next_visitor_finds_nothing_of_the_last(visitor, machine):
     visitor.taps("field")
     visitor.hears("click")
     machine.press("down", "down", "tab")  # this would take a suggestion
-    machine.press("ctrl-v", "z")
+    machine.press("ctrl-v")
+    assert visitor.hears("typed") == ""  # the clipboard holds an empty text, not the copied "q"
+    machine.press("z")
     assert visitor.hears("typed") == "z"
     visitor.types_q("field")
 
