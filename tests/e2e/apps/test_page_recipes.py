@@ -1,4 +1,4 @@
-"""The recipes of the guide "Keep a page on the screen", with real Chromium."""
+"""The browser's recipes on a desktop. ``debian13/test_browser_recipes.py`` has the kiosk's."""
 
 import json
 import ssl
@@ -22,9 +22,12 @@ $new -subj /CN=cms.test -keyout site.key -out site.pem -CA ca.pem -CAkey ca.key 
   -addext subjectAltName=DNS:cms.test -addext basicConstraints=CA:FALSE"""
 
 
-def follow_recipe(kiosk, word, url, **variables):
-    (text,) = (text for text in blocks("docs/guides/browser-kiosk.md", "yaml") if word in text)
-    playbook = {"vars": variables} | yaml.safe_load(text.replace("https://example.org", url))
+def recipe(guide, word, url):
+    (text,) = (text for text in blocks(f"docs/guides/{guide}.md", "yaml") if word in text)
+    return yaml.safe_load(text.replace("https://example.org", url))
+
+
+def follow_recipe(kiosk, playbook):
     write_program(kiosk.folder / "srv/chromium", BROWSER)
     inputs = {"username": "kiosk", "package": "", "browser": "/srv/chromium"}
     playbook["tasks"][-1]["with"] |= inputs
@@ -40,16 +43,19 @@ def test_company_ca_camera_and_4k_screen(kiosk, tmp_path):
     site.tls.load_cert_chain(tmp_path / "site.pem", tmp_path / "site.key")
     with site:
         url, authority = f"https://cms.test:{site.port}", (tmp_path / "ca.pem").read_text()
-        follow_recipe(kiosk, "company_ca", url, company_ca=authority)
+        words = ("company_ca", "VideoCapture", "scale-factor")
+        tasks = [recipe("browser-recipes", word, url)["tasks"][0] for word in words]
+        tasks[-1]["uses"] = "preflight/linux-browser"
+        follow_recipe(kiosk, {"vars": {"company_ca": authority}, "tasks": tasks})
         assert site.evaluate("devicePixelRatio") == 2
         assert site.evaluate("(await navigator.mediaDevices.getUserMedia({video: true})).active")
-        (kiosk.etc / "chromium/policies/managed/site.json").unlink()
+        (kiosk.etc / "chromium/policies/managed/site-ca.json").unlink()
         kiosk.control("restart", "browser")
         kiosk.wait_for_report("failed")
 
 
 def test_emergency_notice_and_back(kiosk, site):
-    follow_recipe(kiosk, "notice", site.url)
+    follow_recipe(kiosk, recipe("desktop", "notice", site.url))
     site.wait_for_page()
     health = [{"shell": {"cmd": "preflight-app", "args": ["health", "browser"]}}]
     health.append({"screen": {"min_content": "5%"}})

@@ -177,7 +177,7 @@ def test_alert_restarts_firefox(tmp_path):
         write_playbook(tmp_path, browser(f"{site.url}/", browser="firefox"), health=health)
         inventory = {"groups": {"browsers": {}}}
         inventory["hosts"] = [machine.host("lab") | {"groups": ["browsers"]}]
-        project = yaml.safe_load(blocks(GUIDE, "yaml")[1]) | {"inventory": inventory}
+        project = yaml.safe_load(blocks(GUIDE, "yaml")[-1]) | {"inventory": inventory}
         (tmp_path / "preflight.yml").write_text(json.dumps(project))
         (tmp_path / "restart-browser.py").write_text(blocks(GUIDE, "python")[0])
         run(tmp_path, "health", "kiosk.yml")
@@ -193,7 +193,8 @@ def test_alert_restarts_firefox(tmp_path):
 
 def test_two_pages_on_two_monitors(tmp_path):
     width, height = SCREEN_SIZE
-    recipe = blocks(GUIDE, "yaml")[2].replace("1920", str(width))
+    (recipe,) = (text for text in blocks("docs/guides/desktop.md", "yaml") if "rc.xml" in text)
+    recipe = recipe.replace("1920", str(width))
     recipe = recipe.replace("HDMI-A-1", "HEADLESS-2").replace("HDMI-A-2", "HEADLESS-1")
     for side, colour in (("left", "red"), ("right", "blue")):
         page = f"data:text/html,<body bgcolor={colour}>".replace(" ", "%20")
