@@ -55,7 +55,7 @@ def test_company_ca_camera_and_4k_screen(kiosk, tmp_path):
 
 
 def test_emergency_notice_and_back(kiosk, site):
-    follow_recipe(kiosk, recipe("desktop", "notice", site.url))
+    follow_recipe(kiosk, recipe("desktop", "notice.html", site.url))
     site.wait_for_page()
     health = [{"shell": {"cmd": "preflight-app", "args": ["health", "browser"]}}]
     health.append({"screen": {"min_content": "5%"}})
