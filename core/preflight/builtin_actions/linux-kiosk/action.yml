@@ -63,7 +63,6 @@ tasks:
       env:
         ACCOUNT: "{{ username }}"
         HAS_PAGE: "{{ url ~ site_folder != '' }}"
-        FORGETS: "{{ forget_visitors }}"
         APP: &app "{{ 'player' if media_folder else 'kiosk-site' if site_folder else '' }}"
       args:
         - -c
@@ -108,7 +107,6 @@ tasks:
 
           extras='fonts-liberation fonts-noto-core fonts-wqy-microhei'
           if command -v pulseaudio >/dev/null; then echo pulseaudio; else extras="$extras pipewire-alsa"; fi
-          [ "$FORGETS" = false ] || extras="$extras wl-clipboard"
           if [ "$APP" = player ] && grep -qsxE '0x(8086|1002)' /sys/class/drm/renderD*/device/vendor; then
             extras="$extras va-driver-all" # for the GPUs of Intel and AMD
           fi
