@@ -161,7 +161,7 @@ def test_emergency_notice_overrides_hours_and_folder_until_taken_back(tmp_path, 
     machine.run("preflight-app start browser")
 
     run(tmp_path, take_back)
-    assert share_of(machine, BLUE) > 0.4
+    wait_until(lambda: share_of(machine, BLUE) > 0.4, poll_s=1)
     assert machine.run(describe_copy) == copy
     fall_asleep()
 

@@ -76,8 +76,8 @@ def add_film(folder, machine, name, colour):
     shutil.copy(machine.root / "tmp/film.mp4", folder / "films" / name)
 
 
-def colour_on(machine):
-    pixel = machine.run("grim -g '20,20 1x1' -t ppm - | tail -c 3 | od -An -tu1", "kiosk")
+def colour_on(machine, place="20,20"):
+    pixel = machine.run(f"grim -g '{place} 1x1' -t ppm - | tail -c 3 | od -An -tu1", "kiosk")
     return "#" + "".join("f" if int(part) > 127 else "0" for part in pixel.split())
 
 
@@ -302,3 +302,26 @@ def test_extras_only_warn_without_a_network(tmp_path, machine, has_pulseaudio):
     run(tmp_path, "preflight apply --reviewed review.json")
     apply(tmp_path, flags="--waves 1,rest", health=[{"shell": {"script": "pgrep -x labwc"}}])
     assert machine.run("pgrep -x labwc") == session
+
+
+# Halts mpv just after it has asked for the full screen, until labwc has stopped waiting for it.
+LATE_PLAYER = f"""
+cd {COPIES}/media
+WAYLAND_DEBUG=1 /etc/preflight/kiosk/player.sh 2>&1 | {{
+  grep -q set_fullscreen && pkill -STOP mpv && sleep 1 && pkill -CONT mpv
+  cat >/dev/null
+}}
+"""
+
+
+@pytest.mark.parametrize(("rotate", "size"), [(0, (160, 90)), (90, (90, 160))])
+def test_player_that_answers_labwc_late_fills_the_screen(tmp_path, machine, rotate, size):
+    (tmp_path / "films").mkdir()
+    Image.new("RGB", size, "blue").save(tmp_path / "films/a.png")
+    apply(tmp_path, media_folder="films", rotate=rotate)
+    machine.run("preflight-app stop player")
+    for _ in range(6):  # the halt hits the moment about every second time
+        wait_for_colour(machine, "#000")
+        machine.start(LATE_PLAYER, "kiosk")
+        wait_until(lambda: colour_on(machine, "600,600") == "#00f", poll_s=0.5)
+        machine.run("pkill -KILL mpv")

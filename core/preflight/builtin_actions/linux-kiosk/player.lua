@@ -1,8 +1,12 @@
--- Written by preflight/linux-kiosk. Runs inside mpv: it logs the files that are skipped, and shows
--- the launcher that the others play.
+-- Written by preflight/linux-kiosk. Runs inside mpv: it keeps the window large, logs the files that
+-- are skipped, and shows the launcher that the others play.
 --
 -- While they do, it creates a file every second. The app's probe deletes that file, and so fails if
 -- it has not come back. If mpv hangs, so does our request for a property.
+
+local utils = require("mp.utils")
+
+local DARKENED = os.getenv("XDG_RUNTIME_DIR") .. "/preflight-darkened" -- hours.sh writes it
 
 local path, position
 local moved_at = -math.huge
@@ -23,6 +27,18 @@ local function is_playing()
   local frame_s = 1 / (track and track["demux-fps"] or 1)
   return mp.get_time() - moved_at <= frame_s
 end
+
+-- If a busy mpv answers labwc late, its window keeps its first size in full screen. Asking again
+-- cures that. We compare areas, because mpv does not know that a display is rotated.
+local function keep_size()
+  if utils.file_info(DARKENED) then return end -- it cannot work before the morning
+  local function area(of) return mp.get_property_number(of .. "-width", 0) * mp.get_property_number(of .. "-height", 0) end
+  if mp.get_property_bool("fullscreen") and area("osd") > 0 and area("osd") < area("display") / 2 then
+    mp.set_property_bool("fullscreen", false)
+    mp.add_timeout(1, function() mp.set_property_bool("fullscreen", true) end)
+  end
+end
+mp.add_periodic_timer(2, keep_size)
 
 -- mpv waits for a hook, whereas an event may arrive when it has gone on to the next file.
 mp.add_hook("on_load", 50, function()

@@ -23,6 +23,7 @@ options=(
   --gpu-sw=yes # without a GPU, the output wlshm of mpv 0.40 can crash when its window opens
   # One window stays open, with nothing in it but the picture.
   --fullscreen --force-window=yes --background=color --osc=no --osd-level=0 --cursor-autohide=always
+  --autofit-larger=50%x50% # so that player.lua can tell a window that has kept its first size
   --input-default-bindings=no --input-vo-keyboard=no --input-cursor=no --input-terminal=no --window-dragging=no
 )
 exec mpv "${options[@]}" "$@" -- "${files[@]}"
