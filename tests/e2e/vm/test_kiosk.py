@@ -8,6 +8,7 @@ from tests.support import readme
 from tests.support.desktop_guide import write_night
 from tests.support.kiosk_vm import KioskMachine
 from tests.support.pages import ROOT
+from tests.support.qemu import TIMEOUT_S
 from tests.support.vm import DESKTOP_VM, VmProject
 from tests.support.waiting import wait_until
 
@@ -28,7 +29,10 @@ def wait_for_colour(machine, colour):
     wait_until(lambda: machine.picture().getpixel((1000, 750)) == colour, timeout_s=900, poll_s=1)
 
 
-def test_readme_makes_a_bare_machine_a_kiosk_that_comes_back(tmp_path):
+def test_readme_makes_a_bare_machine_a_kiosk_that_comes_back(tmp_path, monkeypatch):
+    # A round of "watch" prints nothing until it ends, which takes minutes under emulation.
+    monkeypatch.setattr("tests.support.pty_command.TIMEOUT_S", TIMEOUT_S)
+
     def assert_page_is_back():
         wait_for_colour(machine, (255, 255, 255))
         readme.run(tmp_path, "preflight health site.yml")
