@@ -14,6 +14,7 @@ from preflight.watch.refresh.messages import Done, Order, Orders
 from preflight.watch.refresh.visits import Visits
 from tests.e2e.debian13.test_kiosk import apply, machine
 from tests.support.debian13 import TIMEOUT_S
+from tests.support.pages import blocks
 from tests.support.readme import run
 from tests.support.waiting import wait_until
 
@@ -67,6 +68,8 @@ def test_morning_restores_only_what_the_night_switched_off(tmp_path, machine):
     machine.run(NIGHT)
     wait_until(lambda: volume(machine, "tv") == volume(machine, "speaker") == "0.40 [MUTED]")
     machine.run(f"{IS_DARK}; pw-cli destroy tv", "kiosk")
+    (ask_monitors,) = blocks("docs/guides/opening-hours.md", "sh")
+    assert "HEADLESS-1 off" in run(tmp_path, ask_monitors.replace("lobby", "first"))
 
     machine.run(DAY)
     wait_until(lambda: volume(machine, "speaker") == "0.40")

@@ -34,6 +34,7 @@ EXCLUDED = {
     r"preflight(-tui)? attach": "needs a run in progress",
     r"preflight doctor .* --modules": "creates accounts and services; see ssh/test_doctor.py",
     r"(uv lock --script|pip) .*": "needs a package registry",
+    r"esbuild .*|chmod .*-browser_policy": "needs npm packages; see plugins/test_node_recipe.py",
     r"preflight stage .* --python .*": "needs a Windows Python; see test_windows_stick.py",
     r"preflight exec -t lobby -- uname -s": "see debian13/test_tutorial.py",
     r"git (lfs |add \.(gitattributes|lfsconfig)|.*/mnt/nas/).*": "see modules/test_git_lfs.py",
@@ -42,6 +43,7 @@ EXCLUDED = {
     ),
     r"preflight (\w+ exhibits.yml.*|\w+ -t minerals .*)": "see vm/test_app.py",
     r"preflight fetch -t all 'C:.*": "needs a Windows PC; see fetch/test_fetch.py",
+    r"preflight exec .* wlopm": "see debian13/test_kiosk_hours.py",
     r"preflight exec .* journalctl .*": "needs systemd",
     r"PYTHONPATH=.* uv run .*": "needs a package registry; see plugins/test_testing_recipe.py",
     r"uv run pytest": "runs these tests",
@@ -54,6 +56,7 @@ EXCLUDED = {
 
 KIOSK_PAGES = {
     "README.md": "see debian13/test_readme.py",
+    "docs/guides/public-kiosk.md": "see debian13/test_kiosk.py",
     "docs/start/tutorial.md": "see debian13/test_tutorial.py",
     "docs/start/windows-kiosk.md": "see windows/test_kiosk.py",
 }
@@ -151,6 +154,7 @@ SETUP = {
         ssh-keygen -q -N "" -f ~/tunnel && preflight secret identity generate --out key.txt &&
         echo rosebud | preflight secret encrypt wifi --from-stdin --identity key.txt
     """,
+    "docs/guides/page-for-each-screen.md": "mkdir /tmp/signage",
     "docs/guides/update-films.md": ADD_FILM,
     "docs/guides/video-player.md": ADD_FILM,
     "docs/guides/watch.md": """
