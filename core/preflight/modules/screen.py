@@ -47,7 +47,8 @@ The task does not notice:
 
 - wrong or outdated text, or a small dialog over the exhibit;
 - a frozen page, unless you set `motion`;
-- a panel that is switched off or unplugged, because the picture comes from the computer;
+- a panel that is switched off, because the picture comes from the computer. The same goes for an
+  unplugged video cable, except on `linux-kiosk`;
 - one blank monitor beside another that shows something;
 - a desktop wallpaper, or an error page with a large picture, unless you set `like`.
 
