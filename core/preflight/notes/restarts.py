@@ -1,8 +1,8 @@
 """Keep track of due restarts in a target's note, so that any controller can make up for them.
 
-Say that Anna's apply writes a config file, and loses the connection before it restarts the player.
-Her state file knows that the restart is due, but Ben's does not. His apply finds the config file
-correct, and would restart nothing. So the due restart is also kept on the target.
+Say that your apply writes a config file, and loses the connection before it restarts the player.
+Your state file knows that the restart is due, but a colleague's does not. Their apply finds the
+file correct, and would restart nothing. So the due restart is also kept on the target.
 
 A *handler* is a task with ``on_change``, and its *causes* are the tasks that it lists there.
 ``keeper.py`` calls these pure functions at three points of a run:
@@ -10,8 +10,8 @@ A *handler* is a task with ``on_change``, and its *causes* are the tasks that it
 1. Before a task changes anything, :func:`with_change` notes its handlers as due. Afterwards would
    be too late, since the run may die during the change.
 2. At a handler, :func:`causes_of` says whether another controller has left it due.
-3. After the last task, :func:`settled` removes what is no longer due. If Ben's run made Anna's
-   restart, it notes that as *done*, so that her next run does not repeat it.
+3. After the last task, :func:`settled` removes what is no longer due. If their run made your
+   restart, it notes that as *done*, so that your next run does not repeat it.
 
 ``found`` is the note before this run's first change, and ``note`` is the note as it is now.
 """
