@@ -14,11 +14,16 @@ Point = tuple[int, int]
 
 
 class KioskMachine(VirtualMachine):
-    """Debian 13 without a desktop. ``disk`` is "bare" or "installed"."""
+    """Debian 13 without a desktop. ``disk`` is "bare" or "installed".
 
-    def __init__(self, disk: str, folder: Path) -> None:
+    With ``slow_clock``, a busy guest's clock counts instructions, and so falls behind the real one.
+    Time limits in the guest, such as that for Chromium's start, then hold on a slow host too.
+    """
+
+    def __init__(self, disk: str, folder: Path, *, slow_clock: bool = False) -> None:
         folder.mkdir(parents=True, exist_ok=True)
         super().__init__(require_lab("kiosk") / disk, folder, resume=False)
+        self._slow_clock = slow_clock
         self.boot_options = ""
         """What a technician adds to the kernel's command line, from the next boot."""
         self.devices: list[str] = []
@@ -59,6 +64,8 @@ class KioskMachine(VirtualMachine):
         command[command.index("-m") + 1] = "3072"
         command[command.index("-accel") + 1] = "tcg,tb-size=2047"  # room for all of Chromium
         command[command.index("-append") + 1] += f" {self.boot_options}"
+        if self._slow_clock:
+            command += ["-icount", "shift=2"]  # 4 ns for each instruction
         screen = "VGA,xres={},yres={}".format(*SCREEN_SIZE)
         for device in self.devices:
             command += ["-device", device]

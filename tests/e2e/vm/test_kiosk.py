@@ -37,7 +37,7 @@ def test_readme_makes_a_bare_machine_a_kiosk_that_comes_back(tmp_path, monkeypat
         wait_for_colour(machine, (255, 255, 255))
         readme.run(tmp_path, "preflight health site.yml")
 
-    with KioskMachine("bare", tmp_path / "vm") as machine:
+    with KioskMachine("bare", tmp_path / "vm", slow_clock=True) as machine:
         machine.run("test -e /usr/lib/polkit-1/polkitd && ! command -v labwc")
         readme.write_project(tmp_path, [machine])
         assert "desktop_will_close" not in readme.run(tmp_path, "preflight check site.yml")

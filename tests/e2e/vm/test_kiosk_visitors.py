@@ -101,7 +101,7 @@ class Visitor:
 
 @pytest.fixture(scope="module")
 def machine(tmp_path_factory):
-    with KioskMachine("installed", tmp_path_factory.mktemp("visitors")) as machine:
+    with KioskMachine("installed", tmp_path_factory.mktemp("visitors"), slow_clock=True) as machine:
         machine.write("/srv/museum.py", Path(visitor_site.__file__).read_text())
         machine.run("systemd-run python3 /srv/museum.py")
         machine.plug_in_touch_screen()
