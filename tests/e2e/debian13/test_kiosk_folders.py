@@ -314,8 +314,12 @@ WAYLAND_DEBUG=1 /etc/preflight/kiosk/player.sh 2>&1 | {{
 """
 
 
-@pytest.mark.parametrize(("rotate", "size"), [(0, (160, 90)), (90, (90, 160))])
-def test_player_that_answers_labwc_late_fills_the_screen(tmp_path, machine, rotate, size):
+@pytest.mark.parametrize(
+    ("rotate", "size", "corner"),
+    [(0, (1120, 630), "1270,710"), (90, (90, 160), "710,1270")],
+    ids=["nearly as large as the screen", "small and rotated"],
+)
+def test_player_that_answers_labwc_late_fills_the_screen(tmp_path, machine, rotate, size, corner):
     (tmp_path / "films").mkdir()
     Image.new("RGB", size, "blue").save(tmp_path / "films/a.png")
     apply(tmp_path, media_folder="films", rotate=rotate)
@@ -323,5 +327,14 @@ def test_player_that_answers_labwc_late_fills_the_screen(tmp_path, machine, rota
     for _ in range(6):  # the halt hits the moment about every second time
         wait_for_colour(machine, "#000")
         machine.start(LATE_PLAYER, "kiosk")
-        wait_until(lambda: colour_on(machine, "600,600") == "#00f", poll_s=0.5)
+        wait_until(lambda: colour_on(machine, corner) == "#00f", poll_s=0.5)
         machine.run("pkill -KILL mpv")
+
+
+def test_player_that_starts_in_the_dark_fills_the_screen_in_the_morning(tmp_path, machine):
+    add_picture(tmp_path, "a.png", "#00f")
+    apply(tmp_path, media_folder="films")
+    machine.run("wlopm --off '*'", "kiosk")
+    machine.run("preflight-app restart player && preflight-app health player")
+    machine.run("wlopm --on '*'", "kiosk")
+    wait_until(lambda: colour_on(machine) == colour_on(machine, "1270,710") == "#00f", poll_s=0.5)

@@ -4,10 +4,6 @@
 -- While they do, it creates a file every second. The app's probe deletes that file, and so fails if
 -- it has not come back. If mpv hangs, so does our request for a property.
 
-local utils = require("mp.utils")
-
-local DARKENED = os.getenv("XDG_RUNTIME_DIR") .. "/preflight-darkened" -- hours.sh writes it
-
 local path, position
 local moved_at = -math.huge
 local logged = {}
@@ -31,7 +27,6 @@ end
 -- If a busy mpv answers labwc late, its window keeps its first size in full screen. Asking again
 -- cures that. We compare areas, because mpv does not know that a display is rotated.
 local function keep_size()
-  if utils.file_info(DARKENED) then return end -- it cannot work before the morning
   local function area(of) return mp.get_property_number(of .. "-width", 0) * mp.get_property_number(of .. "-height", 0) end
   if mp.get_property_bool("fullscreen") and area("osd") > 0 and area("osd") < area("display") / 2 then
     mp.set_property_bool("fullscreen", false)

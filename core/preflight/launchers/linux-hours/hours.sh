@@ -22,7 +22,7 @@ REMOVE_S=60
 
 folder=/etc/preflight/kiosk
 timetable=$folder/timetable # lines such as "Tue 09:30 18:00"
-darkened=$XDG_RUNTIME_DIR/preflight-darkened # capture.sh and player.lua read it too
+darkened=$XDG_RUNTIME_DIR/preflight-darkened # capture.sh reads it too
 woken=$XDG_RUNTIME_DIR/preflight-woken       # has the uptime at which a wake ends
 muted_in_home=.local/state/preflight/muted-sinks
 muted=$HOME/$muted_in_home
