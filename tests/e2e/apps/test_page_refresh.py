@@ -72,6 +72,9 @@ def test_idle_return_of_a_refreshed_screen_passes_the_cache(kiosk, site):
 
 def test_refresh_hides_no_hang_and_clears_no_crash(kiosk, site):
     kiosk.show(site.url, refresh_seconds=5)
+    # As during a garbage collection, the eighth look finds the process asleep.
+    nap = 'echo >>"$HOME/looks"; [ "$(wc -l <"$HOME/looks")" != 8 ] || return'
+    kiosk.edit("page-keeper/host.sh", r"busy_renderers\(\) {", rf"\g<0> {nap}")
     site.run_in_page("for (;;);")
     kiosk.wait_for_status("unhealthy", 1, "browser")
     site.loads.clear()

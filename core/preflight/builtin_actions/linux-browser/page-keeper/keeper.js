@@ -185,6 +185,12 @@ async function findHungProcess(memory) {
   return pids.find((pid) => memory.busy.filter((busy) => busy.includes(pid)).length >= BUSY_LOOKS);
 }
 
+// Whether a silent page's process sleeps now, and has done so more often than a hanging one may.
+function isAsleep({ busy }) {
+  const idleLooks = busy.filter((pids) => pids.length === 0).length;
+  return idleLooks > HANG_LOOKS - BUSY_LOOKS && busy.at(-1).length === 0;
+}
+
 // Whether the tab's last load was of its start page, or of the address to which that redirects. We
 // know of no load if it began before this worker had started.
 function isAtStartPage(tab, answer) {
@@ -557,7 +563,7 @@ async function refreshIfDue() {
   const own = await findOwnTab();
   const page = await inspect(own);
   // A crash or a hang must be counted, so leave it to the next looks.
-  const mayHang = page.state === "silent" && memoryOf(own.id).busy.at(-1)?.length !== 0;
+  const mayHang = page.state === "silent" && !isAsleep(memoryOf(own.id));
   if ((own.active && (page.state === "crashed" || mayHang)) || !isUntouched()) return;
   await takeTurn(turn);
   await setRevalidation(true);
