@@ -12,7 +12,6 @@ from typing import TextIO
 from preflight.events import Diagnostic, Event, PluginWarning, RunFinished, RunStarted, TaskOutput
 from preflight_tui.command.shared.formats.activity import QUEUED, Activity, Work
 from preflight_tui.command.shared.formats.task_names import TaskNames
-from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.command.shared.report.text import problem_lines, report_lines, warning_lines
 from preflight_tui.command.shared.terminal.live_lines import LiveLines, after_prompt, terminal_size
@@ -23,6 +22,7 @@ from preflight_tui.views.results.warnings import RunWarning, Warnings
 from preflight_tui.views.text.cells import aligned, cell_width, fit_width, padded
 from preflight_tui.views.text.clock import format_stopwatch, parse_timestamp
 from preflight_tui.views.text.command_line import Invocation
+from preflight_tui.views.text.layout import INDENT, Layout
 from preflight_tui.views.text.parts import Parts, text_of
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.text.wording import pluralize

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from preflight.events import RunFinished
-from preflight_tui.command.shared.report.change_text import ChangeText
-from preflight_tui.command.shared.report.layout import INDENT, Layout
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
+from preflight_tui.views.changes.change_text import ChangeText
 from preflight_tui.views.results.outcomes import FAILED, UNHEALTHY, UP_TO_DATE
 from preflight_tui.views.results.problems import NOTICES, Cause, Kind, Problem
 from preflight_tui.views.results.warnings import RunWarning, folded
 from preflight_tui.views.rollout.halts import OPEN_HALT_HEADING
 from preflight_tui.views.text.clock import format_duration
 from preflight_tui.views.text.command_line import Invocation, typed
+from preflight_tui.views.text.layout import INDENT, Layout
 from preflight_tui.views.text.parts import Parts, text_of
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines, plain_output
 from preflight_tui.views.text.wording import pluralize

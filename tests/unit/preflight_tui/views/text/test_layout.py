@@ -1,6 +1,6 @@
 """A cut adds up the notes of earlier cuts."""
 
-from preflight_tui.command.shared.report.layout import Layout, more_lines
+from preflight_tui.views.text.layout import Layout, more_lines
 from preflight_tui.views.text.parts import text_of
 
 

@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from preflight.events import Change
 from preflight.text import format_bytes
-from preflight_tui.command.shared.report.layout import INDENT, Layout, more_lines
 from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
 from preflight_tui.views.changes.outlook import (
@@ -26,6 +25,7 @@ from preflight_tui.views.changes.variant_text import (
     sample_note,
 )
 from preflight_tui.views.changes.variants import Comparer
+from preflight_tui.views.text.layout import INDENT, Layout, more_lines
 from preflight_tui.views.text.parts import Parts, text_of
 from preflight_tui.views.text.sanitize import one_line, plain, plain_lines
 from preflight_tui.views.text.wording import pluralize
