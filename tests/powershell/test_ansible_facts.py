@@ -2,6 +2,8 @@
 
 import socket
 
+import pytest
+
 from preflight.run.target.ansible_facts import collect_ansible_facts, windows
 from preflight.templating.ansible_names import FACTS
 from tests.support.powershell_rules import problems
@@ -10,6 +12,7 @@ from tests.support.windows.targets import shares_powershell
 pytestmark = shares_powershell("powershell-modules")
 
 
+@pytest.mark.tier("full")
 async def test_facts_of_windows(shared_target, machine):
     assert problems(windows.script(FACTS)) == []
     facts = await collect_ansible_facts(shared_target, FACTS)

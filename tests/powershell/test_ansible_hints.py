@@ -49,6 +49,7 @@ def files(machine):
     return {path.relative_to(machine.drive).as_posix(): path.read_text() for path in found}
 
 
+@pytest.mark.tier("full")
 async def test_examples_validate(tmp_path):
     site = Site(tmp_path)
     host = {"name": "pc", "address": "127.0.0.1", "transport": "winrm", "username": "a"}
@@ -60,6 +61,7 @@ async def test_examples_validate(tmp_path):
     site.run("validate", "site.yml")
 
 
+@pytest.mark.tier("full")
 async def test_copy_reads_the_controller_and_robocopy_the_target(bench, machine, tmp_path):
     site = Site(tmp_path)
     site.write("player.ini", "ini")
@@ -192,6 +194,7 @@ async def test_wait_for_is_met_once_the_port_opens(bench):
         await bench.apply(module, **params, timeout="50s")
 
 
+@pytest.mark.tier("full")
 async def test_powershell_runs_the_command(bench, machine):
     machine.install("Clear-DnsClientCache", "echo cleared")
     await follow(bench, "win_powershell")

@@ -70,6 +70,7 @@ def launcher(app, status):
         yield
 
 
+@pytest.mark.tier("full")
 def test_explains_what_it_refuses(pwsh, tmp_path):
     build = write_tree(tmp_path / "build", {"Show 1/game.exe": b""})
     settings = json.dumps({"folder": str(build), "command": "game"}).encode()
@@ -88,6 +89,7 @@ def test_explains_what_it_refuses(pwsh, tmp_path):
         assert message in pwsh(f"app {args}", code=1)
 
 
+@pytest.mark.tier("full")
 def test_apps_with_builds_of_their_own_are_no_twins(pwsh, tmp_path):
     for name, file in (("old", "settings.json"), ("new", "next/settings.json")):
         folder = write_tree(tmp_path / "builds" / name, {"start.cmd": b"game"})
@@ -98,6 +100,7 @@ def test_apps_with_builds_of_their_own_are_no_twins(pwsh, tmp_path):
     assert "new starts when" in pwsh("app start new")
 
 
+@pytest.mark.tier("full")
 def test_the_commands_behind_the_console_menu(tmp_path):
     shutil.copy(ACTION / "preflight-app.ps1", tmp_path)
     add_app(tmp_path / "off", "stopped")
@@ -115,6 +118,7 @@ def test_the_commands_behind_the_console_menu(tmp_path):
     assert "off is stopped" in outcome.out
 
 
+@pytest.mark.tier("full")
 def test_status_lists_every_app(pwsh, tmp_path):
     assert pwsh("app status; app status --json") == "this machine has no apps\n[]\n"
     now = int(time.monotonic())
@@ -147,6 +151,7 @@ def test_status_lists_every_app(pwsh, tmp_path):
     assert json.loads(as_json)[2] == stopped | {"crashes": 0, "forgiven_crashes": 0} | empty
 
 
+@pytest.mark.tier("full")
 def test_swap_restarts_every_app_that_runs_from_the_folder(pwsh, tmp_path):
     inside = {
         add_app(tmp_path / "show", folder="C:/Apps/my show/"),
@@ -165,6 +170,7 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(pwsh, tmp_path):
     assert (tmp_path / "folder/stopped").exists()
 
 
+@pytest.mark.tier("full")
 def test_launcher_that_cannot_start_says_why(pwsh, tmp_path):
     app = add_app(tmp_path / "show", account="kiosk")
     script = tmp_path / "preflight-app.ps1"
@@ -233,6 +239,7 @@ def test_status_of_a_launcher_of_release_0_8_is_read(pwsh, tmp_path):
     assert (row["crashes"], row["forgiven_crashes"]) == (1, 1)
 
 
+@pytest.mark.tier("full")
 def test_health_judges_the_machine_as_it_is_now(pwsh, tmp_path):
     now = int(time.monotonic())
     up = {"format": 2, "token": "old", "phase": "running", "started": now - 100}
@@ -263,6 +270,7 @@ def test_health_judges_the_machine_as_it_is_now(pwsh, tmp_path):
     assert after.startswith("show has been running")
 
 
+@pytest.mark.tier("full")
 def test_hold_outlasts_a_slow_close_and_reports_a_kill(pwsh, tmp_path):
     app = add_app(tmp_path / "show", stop_timeout=5)
     write_tree(app, {"next/settings.json": b'{"stop_timeout": 600}'})
@@ -303,6 +311,7 @@ def test_deploy_warns_of_scripts_that_hide_crashes(pwsh, tmp_path):
     assert "'probe: 2720'" in lines[-1]
 
 
+@pytest.mark.tier("full")
 def test_firewall_loses_only_its_prompts_and_their_blocks_of_the_app(pwsh, tmp_path):
     kept = {
         r"TCP Query User{1}C:\apps\show\show.exe": "Allow",
@@ -318,6 +327,7 @@ def test_firewall_loses_only_its_prompts_and_their_blocks_of_the_app(pwsh, tmp_p
     assert json.loads(pwsh(FIREWALL)) == [True, False, ["False"] * 3, kept]
 
 
+@pytest.mark.tier("full")
 def test_new_app_reports_a_copy_that_was_started_by_hand(pwsh, tmp_path):
     shutil.copy(ACTIONS / "windows-app/other-copies.ps1", tmp_path)
     add_app(tmp_path / "Preflight Apps/old")

@@ -112,6 +112,8 @@ def random_playbook(rng, root, *, windows, players):
     return tasks
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "posix-0", "posix-1")
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.parametrize("system", ["posix", "ssh", "windows"])
 async def test_batching_changes_no_result(
@@ -191,6 +193,7 @@ async def test_each_change_is_one_call_and_all_checks_are_one(shared_target, mac
     assert ([task.status for task in finished], second.calls) == (["ok"] * 4, ["batch"])
 
 
+@pytest.mark.tier("full")
 async def test_next_check_travels_with_a_change(shared_target, machine, tmp_path):
     """Each task undoes the one before it, so a check that ran early would find nothing to do."""
     show, script = {"path": r"C:\Show"}, {"script": r"New-Item -Type Directory C:/Show"}

@@ -12,6 +12,7 @@ pytestmark = shares_powershell("powershell-modules")
 TASK = {"dest": "C:/Show", "app": "show"}
 
 
+@pytest.mark.tier("full")
 async def test_build_is_exact_and_nothing_else_is_changed_or_lost(bench, machine, tmp_path):
     calls = tmp_path / "calls"
     calls.touch()

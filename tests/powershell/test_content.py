@@ -18,6 +18,7 @@ __all__ = ["web"]
 pytestmark = shares_powershell("powershell-modules")
 
 
+@pytest.mark.tier("full")
 async def test_download_resumes_and_repairs_drift(bench, machine, web):
     args = {"dest": r"C:\Films [1]\it's $x", "checksum": CHECKSUM, "headers": {"Accept": "a/b"}}
     file = machine.path(args["dest"])
@@ -31,6 +32,7 @@ async def test_download_resumes_and_repairs_drift(bench, machine, web):
     assert file.read_bytes() == FILM
 
 
+@pytest.mark.tier("full", "a.zip")
 @pytest.mark.parametrize("name", ["a.zip", "a.tar.gz"])
 async def test_archive_repairs_drift(bench, machine, name):
     write_archive(machine.drive / name, {"bin\\größe [1]": b"one"})
@@ -63,6 +65,7 @@ async def test_symlink_repairs_drift_and_keeps_its_destination(bench, machine):
     assert (machine.path(file).read_text(), os.listdir(machine.path(path).parent)) == ("data", [])
 
 
+@pytest.mark.tier("full", "False")
 @pytest.mark.parametrize("is_admin", [True, False])
 async def test_authorized_key_chooses_and_protects_the_file(bench, machine, is_admin):
     machine["users"] = {"kiosk": {"member": ["S-1-5-32-544"] * is_admin}}
@@ -98,6 +101,7 @@ async def test_authorized_key_chooses_and_protects_the_file(bench, machine, is_a
             await bench.check("authorized_key", **args, exclusive=True)
 
 
+@pytest.mark.tier("full")
 async def test_validate_and_create_only(bench, machine):
     args = {"dest": r"C:\App\it's $x", "validate": ["grep", "-q", "good", "%s"]}
     await bench.converge("file", **args, content="good")
@@ -118,6 +122,7 @@ async def test_file_copies_from_the_target(bench, machine):
         assert [file.read_bytes() for file in (machine.drive / "App").iterdir()] == [content]
 
 
+@pytest.mark.tier("full")
 async def test_download_agrees_with_curl(bench, machine):
     def locate(name):
         return rf"C:\Films\{name}", machine.path(rf"C:\Films\{name}")
@@ -154,6 +159,7 @@ async def test_file_removes_an_abandoned_transfer(bench, machine):
     assert os.listdir(machine.drive / "App") == ["film"]
 
 
+@pytest.mark.tier("full")
 async def test_sync_closes_the_app_between_the_upload_and_the_renames(bench, machine, tmp_path):
     (tmp_path / "build").mkdir()
     (tmp_path / "build/show").write_text("new")
@@ -166,6 +172,7 @@ async def test_sync_closes_the_app_between_the_upload_and_the_renames(bench, mac
     assert calls == ["program show old", "hold show oldnew", "renew show new"]
 
 
+@pytest.mark.tier("full")
 async def test_sync_has_nothing_to_close_without_a_launcher(bench, machine, tmp_path):
     (tmp_path / "build").mkdir()
     for content, warnings in (("1", 0), ("22", 1)):

@@ -94,6 +94,7 @@ async def test_account_without_a_profile_has_nothing_to_remove(bench, path):
     assert await run_for_kiosk(bench, path) is False
 
 
+@pytest.mark.tier("full", "timezone.ps1-Set-TimeZone")
 @pytest.mark.parametrize(
     ("file", "cmdlet"), [("name.ps1", "Rename-Computer"), ("timezone.ps1", "Set-TimeZone")]
 )
@@ -118,12 +119,14 @@ async def test_debloat_switches_off_both_calls_of_the_game_bar(bench, machine):
     assert registry[capture] == {"AppCaptureEnabled": ["DWord", 0]}
 
 
+@pytest.mark.tier("full")
 async def test_debloat_writes_telemetry_under_its_policy_key(bench, machine):
     await apply_action(bench, "debloat")
     policy = r"HKEY_LOCAL_MACHINE\SOFTWARE\Policies\Microsoft\Windows\DataCollection"
     assert machine["registry"][policy] == {"AllowTelemetry": ["DWord", 0]}
 
 
+@pytest.mark.tier("full")
 async def test_power_action_lets_a_woken_machine_stay_awake(bench, machine):
     inputs = yaml.safe_load((ACTIONS / "windows-power/action.yml").read_text())["inputs"]
     scope = Scope(vars={name: spec.get("default") for name, spec in inputs.items()})
@@ -156,6 +159,7 @@ async def test_launcher_has_no_window(build, host):
     assert line.endswith(r'-File "C:\Program Files\Preflight Apps\preflight-app.ps1" run show')
 
 
+@pytest.mark.tier("full")
 async def test_switched_off_settings_are_not_written_but_taken_back(bench, machine):
     inputs = yaml.safe_load((ACTIONS / "windows-quiet-mode/action.yml").read_text())["inputs"]
     all_off = {name: False for name, spec in inputs.items() if spec.get("default") is True}
@@ -168,6 +172,7 @@ async def test_switched_off_settings_are_not_written_but_taken_back(bench, machi
     ]
 
 
+@pytest.mark.tier("full", "windows-quiet-mode-DisableAutomaticRestartSignOn")
 @pytest.mark.parametrize(
     ("action", "value"),
     [
@@ -200,6 +205,7 @@ def plan_values(machine, setting):
     return values["ACSettingIndex"][1], values["DCSettingIndex"][1]
 
 
+@pytest.mark.tier("full")
 async def test_devices_and_the_power_button_change_only_when_asked(bench, machine):
     settings = ("48e6b7a6", "12bbebe6", "7648efa3")
     await apply_action(bench, "windows-power")
@@ -226,6 +232,7 @@ async def test_wifi_setting_is_found(bench, tmp_path):
     assert await bench.target.call(script("wifi", body), {}) == {"output": "present"}
 
 
+@pytest.mark.tier("full")
 async def test_windows_keys_are_blocked_and_freed(bench, machine):
     await apply_action(bench, "windows-input")
     (blocked,) = await apply_action(bench, "windows-input", disable_windows_key=True)
@@ -236,6 +243,7 @@ async def test_windows_keys_are_blocked_and_freed(bench, machine):
     assert (freed.path, freed.after) == (blocked.path, None)
 
 
+@pytest.mark.tier("full")
 async def test_system_sounds_are_silenced_and_restored(bench, machine):
     event = r"HKEY_CURRENT_USER\AppEvents\Schemes\Apps\.Default\DeviceConnect\.Current"
     windows = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows\CurrentVersion"
@@ -255,6 +263,7 @@ def script_task(path, **env):
     return {"script": text, "check_script": text, "args": ["change"], "env": env}
 
 
+@pytest.mark.tier("full")
 async def test_startup_repair_is_skipped_and_restored(bench, machine):
     machine["boot_options"] = usual = {"recoveryenabled": "Yes"}
     skipping = {"recoveryenabled": "No", "bootstatuspolicy": "IgnoreAllFailures"}
@@ -272,6 +281,7 @@ async def test_one_step_at_most_switches_startup_repair(disable, skips):
     assert [render(step, scope)["env"]["SKIP_REPAIR"] for step in chosen] == skips
 
 
+@pytest.mark.tier("full")
 async def test_refused_boot_option_fails(bench, machine):
     machine["faults"] = {"denied": ["bootstatuspolicy"]}
     task = script_task("windows-machine/startup-repair.ps1", SKIP_REPAIR="yes")
@@ -279,6 +289,7 @@ async def test_refused_boot_option_fails(bench, machine):
         await bench.apply("powershell", **task)
 
 
+@pytest.mark.tier("full")
 async def test_adapters_stay_awake_and_keep_wake_on_lan(bench, machine):
     saving = ("LAN [1]|*EEE", "USB|*SelectiveSuspend")
     others = {"LAN [1]|*WakeOnMagicPacket": "1", "LAN [1]|AdvancedEEE": "1"}

@@ -115,6 +115,7 @@ async def test_program_sees_stored_variables_unless_its_task_sets_them(bench, ma
     assert bench.output == [("out", "stored own")]
 
 
+@pytest.mark.tier("full")
 async def test_login_gains_the_stored_variables_that_it_lacks(tmp_path, monkeypatch):
     monkeypatch.setenv("Path", "venv;OLD;last;")
     monkeypatch.setenv("MODE", "own")

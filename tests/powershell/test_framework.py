@@ -120,6 +120,11 @@ def test_newer_member_is_found(analysed, script, problem):
     assert analysed[script]["problems"] == [f"line 1: {problem}"]
 
 
+@pytest.mark.tier(
+    "full",
+    "public static int F() { return Environment.ProcessId; }-CS0117",
+    "public static void F() { int unused; }-CS0168",
+)
 @pytest.mark.parametrize(("members", "code"), CSHARP_FAULTS.items())
 def test_newer_csharp_is_found(analysed, tmp_path, members, code):
     (source,) = analysed[add_type(members)]["csharp"]

@@ -4,9 +4,11 @@ import os
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.support.windows.targets import shares_powershell
 
-pytestmark = shares_powershell("powershell-modules")
+pytestmark = [pytest.mark.tier("full"), *shares_powershell("powershell-modules")]
 
 SYNC = str(Path(__file__).parents[2] / "core/preflight/builtin_actions/git-sync/sync.ps1")
 DEFAULTS = {

@@ -158,6 +158,7 @@ async def test_product_unknown_to_msiexec_is_not_reported_as_removed(bench, mach
         await bench.apply("package", packages=[{"product_id": GUID, "ensure": "absent"}])
 
 
+@pytest.mark.tier("full")
 async def test_batch_installer_receives_its_args(bench, machine):
     machine.install("setup.cmd", 'echo "args: $*" >&2; exit 9')
     package = {"product_id": GUID, "source": "bin/setup.cmd", "args": ["/S", "X=1"]}
@@ -193,6 +194,7 @@ def keep_product(bench, machine, *exit_codes, guid=GUID):
     bench.target.program = lambda _request: ExecResult(exit_code=next(codes, 0))
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("source", ["setup.exe", r"C:\setup.exe"])
 async def test_update_follows_the_installers_file(bench, machine, tmp_path, source):
     file = machine.path(source) if ":" in source else tmp_path / source

@@ -30,6 +30,7 @@ STORE = r"C:\Users\operator\AppData\Local\preflight\chunks"
 EXAMPLES = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "6"))
 
 
+@pytest.mark.tier("full")
 @example(scenario=SEEDED)
 @example(scenario=CUT_COPY)
 @given(scenario=scenarios)
@@ -40,6 +41,7 @@ async def test_result_is_always_exact(bench, machine, scenario):
     await check_scenario(bench, scenario, machine.path(r"C:\Show"), r"C:\Show")
 
 
+@pytest.mark.tier("full")
 @given(scenario=small_files(posix_names=False))
 @settings(max_examples=4, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 async def test_small_files_are_always_exact(bench, machine, scenario):
@@ -64,6 +66,7 @@ async def test_ranges_are_joined_also_beyond_4_gb(bench, machine, payload, pack)
         await WindowsPatcher(bench.ctx).patch(str(staging), "", [Step("c", 0, far, str(old), far)])
 
 
+@pytest.mark.tier("full")
 async def test_stored_lists_are_private_and_bounded(bench, machine, monkeypatch):
     monkeypatch.setattr(patcher, "STORE_BYTES", 3_100_000)
     target, store = WindowsPatcher(bench.ctx), machine.path(STORE)
@@ -82,6 +85,7 @@ async def test_stored_lists_are_private_and_bounded(bench, machine, monkeypatch)
     }
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("obstacle", ["lock", "no store"])
 async def test_update_succeeds_without_old_files_or_store(bench, machine, tmp_path, obstacle):
     (old, new), dest = two_releases(), machine.path(r"C:\Show")

@@ -8,6 +8,7 @@ from tests.support.windows.targets import shares_powershell
 pytestmark = shares_powershell("powershell-modules")
 
 
+@pytest.mark.tier("full")
 async def test_script_file_takes_named_arguments(bench, tmp_path):
     text = 'param([string]$Name, [switch]$Loud, [switch]$Off)\n"ä $Name $Loud $Off"'
     (tmp_path / "a.ps1").write_text(text, encoding="utf-8-sig")
@@ -15,6 +16,7 @@ async def test_script_file_takes_named_arguments(bench, tmp_path):
     assert bench.output == [("out", "ä a b True False")]
 
 
+@pytest.mark.tier("full")
 async def test_continues_after_a_non_terminating_error(bench):
     text = "[Console]::Error.WriteLine('bad'); [int]'x'\n\"$env:A $PWD\""
     await bench.apply("powershell", script=text, env={"A": "é"}, working_dir="/")
@@ -23,6 +25,8 @@ async def test_continues_after_a_non_terminating_error(bench):
     assert "in line 1 (Cannot convert" in bench.output[-1][1]
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "'gr\\xfc\\xdfe'\\nexit 4-4-gr\\xfc\\xdfe")
 @pytest.mark.parametrize(
     ("text", "code", "output"),
     [
@@ -37,6 +41,11 @@ async def test_failing_script_fails_the_task(bench, text, code, output):
     assert output in str(bench.output)
 
 
+@pytest.mark.tier(
+    "full",
+    "$false-False-check_script finds nothing to do",
+    "@{ needs_change = $true; message = 'old' }-True-old",
+)
 @pytest.mark.parametrize(
     ("value", "needs_change", "message"),
     [
@@ -51,11 +60,13 @@ async def test_last_output_of_check_script_is_its_result(bench, value, needs_cha
     assert bench.output == [("out", "note")]
 
 
+@pytest.mark.tier("full")
 async def test_any_error_fails_check_script(bench):
     with pytest.raises(ModuleError, match="check_script"):
         await bench.check("powershell", script="a", check_script="[int]'x'\n$true")
 
 
+@pytest.mark.tier("full")
 async def test_stop_on_error_ends_the_script_at_a_failed_cmdlet(bench):
     text = "using namespace System.IO\nparam($Other, $Name)\n$Name\nGet-Item /no/such\n'after'"
     with pytest.raises(ModuleError, match="code 1"):
@@ -63,6 +74,7 @@ async def test_stop_on_error_ends_the_script_at_a_failed_cmdlet(bench):
     assert [line for stream, line in bench.output if stream == "out"] == ["a b"]
 
 
+@pytest.mark.tier("full")
 async def test_handled_errors_and_plain_stderr_cause_no_warning(bench):
     text = "Get-Item /no/such -EA SilentlyContinue; [Console]::Error.WriteLine('remote: 5%')"
     await bench.apply("powershell", script=text)
@@ -72,6 +84,7 @@ async def test_handled_errors_and_plain_stderr_cause_no_warning(bench):
 SIGNATURE = "\r\n# SIG # Begin signature block\r\n# MIIF\r\n# SIG # End signature block\r\n"
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("text", "params"),
     [
@@ -85,17 +98,20 @@ async def test_signed_script_and_named_blocks_run_unchanged(bench, text, params)
     assert bench.output == [("out", "ran")]
 
 
+@pytest.mark.tier("full")
 async def test_script_that_cannot_start_fails(bench):
     with pytest.raises(ModuleError, match="code 1"):
         await bench.apply("powershell", script="param([Parameter(Mandatory)]$A) 'ran'")
 
 
+@pytest.mark.tier("full")
 async def test_reason_is_the_message_of_the_last_classic_error_record(bench):
     text = "$global:ErrorView = 'NormalView'; Get-Item /first; Get-Item /second -EA Stop"
     with pytest.raises(ModuleError, match=r"^Get-Item : Cannot find path '/second'[^+]*exist. \("):
         await bench.apply("powershell", script=text)
 
 
+@pytest.mark.tier("full", "args", "check", "syntax", "throw")
 @pytest.mark.parametrize(
     ("params", "error"),
     [

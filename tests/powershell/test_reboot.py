@@ -17,6 +17,7 @@ MICROSOFT = r"HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft"
 REBOOT_REQUIRED = rf"{MICROSOFT}\Windows\CurrentVersion\WindowsUpdate\Auto Update\RebootRequired"
 
 
+@pytest.mark.tier("full", boot={"kills_agent": True})
 @pytest.mark.parametrize(
     "boot", [{}, {"kills_agent": True}, {"scheduled": True}, {"exit_code": 1115}]
 )
@@ -54,6 +55,7 @@ async def test_waits_for_the_logon_screen_despite_a_stale_key(bench, machine):
     assert (await rebooting).message.startswith("rebooted in")
 
 
+@pytest.mark.tier("full")
 async def test_powershell_may_take_a_minute_to_start_after_the_boot(bench, machine):
     machine["boot"] = {"kills_agent": True}
     machine.install_powershell(

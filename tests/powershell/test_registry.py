@@ -146,6 +146,7 @@ async def test_rejects_invalid_params(bench, args, message):
 PER_USER = {"path": r"HKCU:\App", "user": "kiosk", "values": {"A": 1}}
 
 
+@pytest.mark.tier("full")
 async def test_account_that_never_signed_in_gets_a_profile(bench, machine):
     default = {"App": {"A": ["DWord", 0], "B": ["DWord", 0]}}
     machine.add_default_profile(default)
@@ -157,6 +158,7 @@ async def test_account_that_never_signed_in_gets_a_profile(bench, machine):
     assert machine["mounts"] == {}
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("verb", ["load", "unload"])
 async def test_hive_failure_is_reported_and_the_next_run_recovers(bench, machine, verb):
     machine.add_default_profile()
@@ -168,6 +170,7 @@ async def test_hive_failure_is_reported_and_the_next_run_recovers(bench, machine
     assert machine["mounts"] == {}
 
 
+@pytest.mark.tier("full")
 async def test_account_named_like_the_computer(bench, machine):
     rename = script(
         "rename",

@@ -31,6 +31,7 @@ async def test_removes_matching_apps_in_the_requested_scope(bench, machine):
     assert machine["apps"] == kept
 
 
+@pytest.mark.tier("full")
 async def test_retries_as_system(bench, machine):
     machine["apps"] = {"A.B_1": {"name": "A.B"}, "A.C_1": {"name": "A.C", "needs_system": True}}
     await bench.converge("remove_appx_packages", packages=["A.?"])

@@ -20,6 +20,7 @@ DAILY = {
 }
 
 
+@pytest.mark.tier("full")
 async def test_creates_changes_and_removes_a_task(bench, machine):
     await bench.converge("scheduled_task", **DAILY)
     (xml,) = machine["tasks"].values()
@@ -98,6 +99,8 @@ DRIFTS = {
 }
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "needs_idle", "other_actions", "time_limit")
 @pytest.mark.parametrize("field", DRIFTS)
 async def test_corrects_settings_that_affect_execution(bench, machine, field):
     machine["tasks"] = {r"\|Show": EXISTING.replace(*DRIFTS[field])}
@@ -119,6 +122,7 @@ async def test_does_not_discard_a_stored_password(bench, machine):
         await bench.check("scheduled_task", **PLAYER, arguments="-x")
 
 
+@pytest.mark.tier("full")
 async def test_run_as_keeps_a_stored_password_or_warns(bench, machine):
     warnings = []
     bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
@@ -173,6 +177,7 @@ async def test_only_a_background_job_keeps_its_s4u_logon(bench, machine, trigger
     assert logon in machine["tasks"][r"\|Show"]
 
 
+@pytest.mark.tier("full")
 async def test_stops_and_restarts_the_program_with_its_children(bench, machine):
     machine["scheduler"] = {"detach": True}
     children = machine.path("C:/children")

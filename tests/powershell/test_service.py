@@ -34,6 +34,7 @@ PLAYER_KEY = r"HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Services\Player"
 RUNNING = {"status": "Running", "startup": "Manual"}
 
 
+@pytest.mark.tier("full")
 async def test_creates_changes_and_removes_a_service(bench, machine):
     machine["services"] = {"Other": RUNNING}
     args = {"name": "Player", "execute": r"C:\My App\a.exe", "state": "running"}

@@ -13,22 +13,27 @@ def team(bench, machine, monkeypatch):
     return shared_staging.Team(bench, monkeypatch, machine.path(r"C:\Show"), r"C:\Show")
 
 
+@pytest.mark.tier("full")
 async def test_cancelled_upload_stays(team):
     await shared_staging.check_cancelled_upload_stays(team)
 
 
+@pytest.mark.tier("full")
 async def test_overtaken_upload_is_not_sent_again(team):
     await shared_staging.check_overtaken_upload_is_not_sent_again(team)
 
 
+@pytest.mark.tier("full")
 async def test_upload_goes_on_after_the_same_change(team):
     await shared_staging.check_upload_goes_on_after_the_same_change(team)
 
 
+@pytest.mark.tier("full")
 async def test_overtaken_upload_undoes_nothing(team):
     await shared_staging.check_overtaken_upload_undoes_nothing(team)
 
 
+@pytest.mark.tier("full")
 async def test_abandoned_upload_goes(team):
     await shared_staging.check_abandoned_upload_goes(team)
 

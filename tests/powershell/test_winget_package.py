@@ -165,6 +165,7 @@ def install_for_system(machine, **state):
     install_winget(machine, {}, **{"unregistered": True, **paths, **state})
 
 
+@pytest.mark.tier("full")
 async def test_account_without_a_source_installs_as_system(bench, machine):
     message = "Redémarrez votre PC pour terminer l'installation."
     install_for_system(machine, message=message)

@@ -9,6 +9,7 @@ from tests.support.windows.targets import open_target, shares_powershell
 pytestmark = shares_powershell("powershell-modules")
 
 
+@pytest.mark.tier("full")
 async def test_warns_on_connecting(machine):
     machine.write("C:/Windows/System32/uwfmgr.exe")
     machine["write_filter"] = {"enabled": True, "protected": True}

@@ -1,62 +1,70 @@
-"""A pytest plugin that selects tests by the tiers in ``tests/tiers.toml``.
+"""A pytest plugin that selects tests by their ``tier`` markers. CONTRIBUTING.md has examples.
 
-Each test also gets its tier as a marker, so ``--tier ci -m ci`` leaves out the quick ones.
+The most specific tier wins: that of the variant, the function, the file, then the folder.
+Each test also gets a marker named after its tier, so ``--tier ci -m ci`` leaves out the quick ones.
 """
 
 from __future__ import annotations
 
 import os
-import tomllib
-from pathlib import Path, PurePosixPath
+import re
+from pathlib import Path
 
 import pytest
 
 TIERS = ("quick", "ci", "full")  # each includes those before it
-LIST = "tests/tiers.toml"
-_UNLISTED = "ci"
+_FOLDERS = {"tests/unit/": "quick", "tests/e2e/debian13/": "full"}
+_ELSEWHERE = "ci"
+_MARKER_IN_SOURCE = re.compile(r"""mark\.tier\(\s*["'](\w+)""")
 
 
-class Tiers:
-    """The list of tiers. The most specific entry wins: variant, function, file, folder."""
+def _tier_of_folder(file: str) -> str:
+    return next((tier for folder, tier in _FOLDERS.items() if file.startswith(folder)), _ELSEWHERE)
 
-    def __init__(self, root: Path) -> None:
-        try:
-            self.entries = tomllib.loads((root / LIST).read_text("utf-8"))
-        except tomllib.TOMLDecodeError as exc:
-            raise pytest.UsageError(f"{LIST}: {exc}") from None
-        for path, entry in self.entries.items():
-            if not entry.keys() <= {"tier", *TIERS} or entry.get("tier", _UNLISTED) not in TIERS:
-                raise pytest.UsageError(f"{LIST}: {path}: the tiers are {', '.join(TIERS)}")
 
-    def names_in(self, path: str) -> list[str]:
-        """Return the tests that the entry of a file names."""
-        return [name for tier in TIERS for name in self.entries[path].get(tier, ())]
+def _named_variants(marker: pytest.Mark) -> list[str | dict]:
+    """Return the variants that a marker is limited to, each as an ID or as values of parameters."""
+    return [*marker.args[1:], *([dict(marker.kwargs)] if marker.kwargs else [])]
 
-    def of_file(self, file: str) -> str:
-        """Return the tier of those tests in a file that the list does not name."""
-        for path in (file, *map(str, PurePosixPath(file).parents)):
-            if tier := self.entries.get(path, {}).get("tier"):
-                return tier
-        return _UNLISTED
 
-    def of_test(self, file: str, name: str) -> str:
-        entry = self.entries.get(file, {})
-        for listed in (name, name.partition("[")[0]):
-            for tier in TIERS:
-                if listed in entry.get(tier, ()):
-                    return tier
-        return self.of_file(file)
+def _is_variant(item: pytest.Item, variant: str | dict) -> bool:
+    call = getattr(item, "callspec", None)
+    if call is None:
+        return False
+    if isinstance(variant, dict):
+        return variant.items() <= call.params.items()
+    return variant == call.id
 
-    def in_file(self, file: str) -> set[str]:
-        """Return the tiers that the tests of a file may have."""
-        return {self.of_file(file), *self.entries.get(file, {}).keys() & TIERS}
+
+def _tier_of(item: pytest.Item) -> str:
+    markers = list(item.iter_markers("tier"))  # the function's come before the file's
+    has_unknown_tier = any(not marker.args or marker.args[0] not in TIERS for marker in markers)
+    if has_unknown_tier or any(marker.name in TIERS for marker in item.iter_markers()):
+        pytest.fail(
+            f'{item.nodeid}: write pytest.mark.tier("NAME"), with one of {", ".join(TIERS)}',
+            pytrace=False,
+        )
+    for marker in markers:
+        if any(_is_variant(item, variant) for variant in _named_variants(marker)):
+            return marker.args[0]
+    general = (marker.args[0] for marker in markers if not _named_variants(marker))
+    return next(general, _tier_of_folder(item.nodeid))
+
+
+def _require_named_variants(items: list[pytest.Item]) -> None:
+    """Fail if a marker names a variant that is not among the items of its function."""
+    for marker in items[0].iter_markers("tier"):
+        for variant in _named_variants(marker):
+            if not any(_is_variant(item, variant) for item in items):
+                function = items[0].nodeid.partition("[")[0]
+                message = f"{function} has no variant {variant!r}: correct its tier marker"
+                pytest.fail(message, pytrace=False)
 
 
 class _Selection:
     def __init__(self, root: Path, highest: str, whole_files: set[Path]) -> None:
         self._root = root
         self._whole_files = whole_files
-        self._tiers = Tiers(root)
         self._wanted = TIERS[: TIERS.index(highest) + 1]
 
     def pytest_report_header(self) -> str:
@@ -67,15 +75,26 @@ class _Selection:
         if not collection_path.match("test_*.py") or collection_path in self._whole_files:
             return None
         file = collection_path.relative_to(self._root).as_posix()
-        return self._tiers.in_file(file).isdisjoint(self._wanted) or None
+        marked = _MARKER_IN_SOURCE.findall(collection_path.read_text("utf-8"))
+        return {_tier_of_folder(file), *marked}.isdisjoint(self._wanted) or None
 
-    @pytest.hookimpl(tryfirst=True)  # before -m reads the markers
+    @pytest.hookimpl(wrapper=True)
+    def pytest_pycollect_makeitem(self, collector: pytest.Collector):
+        """Mark the variants of one function, before the command line has left any out."""
+        items = yield
+        if items and isinstance(items, list):
+            for item in items:
+                item.add_marker(_tier_of(item))
+            # Only on request, since the variants depend on the platform and PREFLIGHT_TEST_INPUTS.
+            if collector.config.getoption("strict_tiers"):
+                _require_named_variants(items)
+        return items
+
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]):
         wanted, others = [], []
         for item in items:
-            tier = self._tiers.of_test(item.nodeid.partition("::")[0], item.name)
-            item.add_marker(tier)
-            is_wanted = tier in self._wanted or item.path in self._whole_files
+            in_tier = any(marker.name in self._wanted for marker in item.iter_markers())
+            is_wanted = in_tier or item.path in self._whole_files
             (wanted if is_wanted else others).append(item)
         config.hook.pytest_deselected(items=others)
         items[:] = wanted
@@ -89,11 +108,15 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--run-slow", action="store_const", dest="tier", const="full", help="same as --tier full"
     )
+    parser.addoption(
+        "--strict-tiers", action="store_true", help="fail if a tier marker names a missing variant"
+    )
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "tier(name, *ids, **params): when a test or a variant runs")
     for tier in TIERS:
-        config.addinivalue_line("markers", f"{tier}: set by {LIST}")
+        config.addinivalue_line("markers", f"{tier}: for -m only; follows from the tier marker")
     highest = config.getoption("tier")
     named = {config.invocation_params.dir / arg.partition("::")[0] for arg in config.args}
     whole_files = set() if highest else {Path(os.path.abspath(path)) for path in named}

@@ -50,6 +50,7 @@ def fingerprint(server, folder: Path) -> str:
     return subprocess.check_output(["ssh-keygen", "-lf", folder / "host.pub"], text=True).split()[1]
 
 
+@pytest.mark.tier("full")
 async def test_a_machine_is_verified_tested_and_added(servers, known_hosts, tmp_path):
     server = servers.get()
     async with submitted(server, username=server.me, private_key=str(server.key_file)) as ui:
@@ -72,6 +73,7 @@ async def test_a_machine_is_verified_tested_and_added(servers, known_hosts, tmp_
     )
 
 
+@pytest.mark.tier("full")
 async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts):
     async with submitted(servers.get()) as ui:
         await ui.sees("New host key")
@@ -83,6 +85,7 @@ async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts)
     assert Path("preflight.yml").read_text() == CONFIG
 
 
+@pytest.mark.tier("full")
 async def test_a_changed_key_is_not_offered_for_trust(servers, known_hosts, tmp_path):
     server = servers.get()
     other = new_key(tmp_path / "other").export_public_key().decode()
@@ -113,6 +116,7 @@ async def test_a_password_is_never_stored_as_plain_text(
     assert not [path for path in files if PASSWORD.encode() in path.read_bytes()]
 
 
+@pytest.mark.tier("full")
 async def test_a_name_that_is_also_a_group_is_pointed_out(servers, known_hosts):
     async with submitted(servers.get(), username="nobody-here", groups="lobby") as ui:
         await ui.sees("New host key")
@@ -125,6 +129,7 @@ async def test_the_form_explains_what_is_wrong(servers, known_hosts):
         await ui.sees("Add machine", "already has a host named here")
 
 
+@pytest.mark.tier("full")
 async def test_a_refresh_shows_a_stored_key_even_if_the_login_fails(servers, known_hosts, tmp_path):
     server = servers.get()
     host = f"{{name: lobby, address: 127.0.0.1, port: {server.port}, username: nobody-here}}"
@@ -138,6 +143,7 @@ async def test_a_refresh_shows_a_stored_key_even_if_the_login_fails(servers, kno
     assert known_hosts.exists()
 
 
+@pytest.mark.tier("full")
 async def test_a_wrong_password_gets_advice_on_passwords(servers, known_hosts):
     async with submitted(servers.isolated(), username="asks", password="wrong") as ui:
         await ui.sees("New host key")
@@ -146,6 +152,7 @@ async def test_a_wrong_password_gets_advice_on_passwords(servers, known_hosts):
         assert "authorized_keys" not in ui.text
 
 
+@pytest.mark.tier("full")
 async def test_a_missing_password_leads_back_to_the_form(servers, known_hosts):
     async with submitted(servers.isolated(), username="asks") as ui:
         await ui.sees("New host key")

@@ -31,6 +31,9 @@ async def test_default_answer_cancels_nothing(console: Opener) -> None:
         assert not isinstance(ui.app.screen, ChoiceDialog)
 
 
+@pytest.mark.tier("full", path="web-002")
+@pytest.mark.tier("full", keys=["c", "C"])
+@pytest.mark.tier("full", keys=["C", "C"])
 @pytest.mark.parametrize(
     ("keys", "path"),
     [
@@ -64,6 +67,7 @@ async def test_cancel_on_a_finished_cell_offers_the_running_task(console: Opener
         await ui.sees("Cancel 05 sync content on web-002?")
 
 
+@pytest.mark.tier("full")
 async def test_dialog_closes_when_the_run_ends(console: Opener) -> None:
     for key in ("c", "C", "q"):
         scene = SCENES["running"]()
@@ -171,6 +175,7 @@ async def test_kill_key_works_only_in_the_progress_dialog(console: Opener) -> No
         assert ui.feed.cancels == [("", True)]
 
 
+@pytest.mark.tier("full")
 async def test_ctrl_c_asks_then_cancels_then_kills_then_leaves(console: Opener) -> None:
     async with console(scene_lines("running")) as ui:
         await ui.press("ctrl+c")
@@ -254,6 +259,7 @@ async def test_task_being_cancelled_offers_the_progress_dialog(console: Opener) 
         assert ui.feed.cancels == []
 
 
+@pytest.mark.tier("full")
 async def test_no_key_crashes_before_the_first_event(console: Opener) -> None:
     async with console([]) as ui:
         for key in TABLE:
@@ -369,6 +375,7 @@ async def test_painting_a_partly_mounted_dialog_does_not_crash(console: Opener) 
         assert ui.app.is_running
 
 
+@pytest.mark.tier("full")
 async def test_run_can_be_cancelled_from_the_progress_dialog(
     console: Opener,
 ) -> None:
@@ -423,6 +430,7 @@ async def test_dialog_omits_the_stop_notice_when_nothing_runs(console: Opener) -
         assert "stopped at once" not in ui.text
 
 
+@pytest.mark.tier("full", "keep")
 @pytest.mark.parametrize("name", ["keep", "show"])
 async def test_any_target_name_can_be_cancelled_and_retried(console: Opener, name: str) -> None:
     scene = Scene()

@@ -38,6 +38,7 @@ async def test_copied_is_said_only_if_a_program_took_the_text(console, tmp_path,
         await ui.sees("Sent 1 line to the terminal, which may ignore it")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
 def test_tmux_gets_the_text(tmp_path):
     with tmux(tmp_path) as terminal:

@@ -121,6 +121,7 @@ async def test_arrival_wakes_on_new_lines_and_at_the_end() -> None:
     assert bridge.ended
 
 
+@pytest.mark.tier("full")
 @given(st.lists(st.integers(min_value=0, max_value=400), max_size=8))
 def test_a_record_cut_at_any_byte_opens(cuts: list[int]) -> None:
     whole = b"\n".join(scene_lines("lost")) + b"\n"

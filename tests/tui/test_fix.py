@@ -69,6 +69,7 @@ async def succeeds(ui):
     )
 
 
+@pytest.mark.tier("full")
 async def test_a_failed_task_is_edited_until_it_is_right_and_the_run_goes_on(editor):
     broken, misspelt = (
         PLAYBOOK.replace("    shell:\n", "   shell:\n"),
@@ -99,6 +100,7 @@ async def test_a_failed_task_is_edited_until_it_is_right_and_the_run_goes_on(edi
     assert Path("first.txt").read_text() == "once\n"
 
 
+@pytest.mark.tier("full")
 async def test_a_retry_of_a_reviewed_run_reviews_what_is_left(editor):
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         await start(ui, "apply", "--review")
@@ -115,6 +117,7 @@ async def test_a_retry_of_a_reviewed_run_reviews_what_is_left(editor):
     assert Path("handler.txt").read_text() == "restarted\n"
 
 
+@pytest.mark.tier("full", "False", "True")
 @pytest.mark.parametrize("is_reviewed", [False, True])
 async def test_an_edit_of_a_finished_task_runs_it_again_on_the_unfinished_machines(
     editor, is_reviewed
@@ -144,6 +147,7 @@ tasks:
     assert (Path("alpha.txt").read_text(), Path("beta.txt").read_text()) == ("right", "wrong")
 
 
+@pytest.mark.tier("full")
 async def test_a_refused_retry_leaves_the_machine_failed_and_leads_to_the_whole_playbook(editor):
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         await start(ui, "apply")
@@ -159,6 +163,7 @@ async def test_a_refused_retry_leaves_the_machine_failed_and_leads_to_the_whole_
     assert Path("first.txt").read_text() == "once\nagain\n"
 
 
+@pytest.mark.tier("full")
 async def test_a_halted_rollout_goes_on_by_the_same_apply(editor):
     hosts = "[{name: alpha, transport: local}, {name: beta, transport: local}]"
     Path("preflight.yml").write_text(f"inventory: {{hosts: {hosts}}}")

@@ -11,6 +11,7 @@ from tests.tui.harness import open_app
 HELD = "held: Player, which halted at a"
 
 
+@pytest.mark.tier("full", "False", "True")
 @pytest.mark.parametrize("has_record", [False, True])
 async def test_home_applies_with_the_halted_rollouts_flags(tmp_path, monkeypatch, has_record):
     site = halted_site(tmp_path / "site", has_record=has_record)
@@ -35,6 +36,7 @@ def record_of(command, tmp_path, monkeypatch):
     return run.folder, run.record.read_bytes().splitlines()
 
 
+@pytest.mark.tier("full")
 async def test_a_refused_apply_goes_on_by_a_rollout_not_a_retry(console, tmp_path, monkeypatch):
     folder, lines = record_of("apply", tmp_path, monkeypatch)
     async with console(lines, live=False) as ui:
@@ -47,6 +49,7 @@ async def test_a_refused_apply_goes_on_by_a_rollout_not_a_retry(console, tmp_pat
         assert ui.app.next_command == ["apply", *FLAGS, "--for-run", str(folder)]
 
 
+@pytest.mark.tier("full")
 async def test_a_review_is_applied_with_the_halted_rollouts_flags(console, tmp_path, monkeypatch):
     folder, lines = record_of("check", tmp_path, monkeypatch)
     async with console(lines, live=False) as ui:

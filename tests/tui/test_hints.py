@@ -29,6 +29,7 @@ def _project(tmp_path, monkeypatch):
     (tmp_path / "preflight.yml").write_text("project: empty")
 
 
+@pytest.mark.tier("full")
 async def test_the_hints_in_the_borders_of_dialogs():
     async with open_app(FixedHome("fleet-3", Options())) as ui:
         for key, hint in [("enter", "esc close"), ("?", "close"), ("n", "esc cancel")]:
@@ -46,6 +47,7 @@ async def test_the_hints_in_the_borders_of_dialogs():
         await ui.until(lambda: isinstance(ui.app.screen, ChoiceDialog))
 
 
+@pytest.mark.tier("full")
 async def test_a_remedy_goes_through_the_menu_and_still_asks():
     async with open_app(FixedHome("fleet-3", Options())) as ui:
         break_down(ui.app.home, ui.app.screen.selected, "dark", "unhealthy")
@@ -107,6 +109,7 @@ def test_any_text_beside_a_hint_stays_text():
         assert [shown.plain[span.start : span.end] for span in shown.spans] == ["go"]
 
 
+@pytest.mark.tier("full")
 async def test_a_row_of_the_help_acts_only_where_its_key_applies():
     async with open_console(scene_lines("running"), size=(170, 70)) as ui:
         await ui.press("?", "a")

@@ -49,6 +49,7 @@ def listener(tmp_path, monkeypatch):
         yield server
 
 
+@pytest.mark.tier("full")
 async def test_nothing_is_contacted_or_started_until_asked(listener):
     add_screenshot(Path.cwd(), "here")
     add_screenshot(Path.cwd(), "far")
@@ -74,6 +75,7 @@ async def test_nothing_is_contacted_or_started_until_asked(listener):
         await ui.sees("✓ ready", "protocol   2", "cancel", "seconds")
 
 
+@pytest.mark.tier("quick")
 async def test_runs_are_filtered_by_machine():
     async with home(FixedHome("museum", Options())) as ui:
         await ui.press("4", "slash", *"shop-02", "enter")
@@ -82,6 +84,7 @@ async def test_runs_are_filtered_by_machine():
         await ui.sees("Runs (3)")
 
 
+@pytest.mark.tier("full")
 async def test_refresh_can_be_stopped_and_shows_reachability(listener):
     async with home() as ui, default_timeout():
         await ui.until(lambda: any(status.assessment for status in ui.app.home.overview.targets))
@@ -104,6 +107,7 @@ async def test_refresh_can_be_stopped_and_shows_reachability(listener):
         assert "\x1b" not in ui.text
 
 
+@pytest.mark.tier("full")
 async def test_an_open_home_screen_follows_the_watcher(tmp_path):
     Path("site.yml").write_text("{targets: [here], tasks: [{name: one, directory: {path: films}}]}")
     async with home() as ui:
@@ -114,6 +118,7 @@ async def test_an_open_home_screen_follows_the_watcher(tmp_path):
         await ui.sees("1 up to date")
 
 
+@pytest.mark.tier("full")
 async def test_a_machine_is_loading_after_a_run_until_its_new_state_is_known(tmp_path):
     Path("site.yml").write_text("{targets: [here], tasks: [{name: one, directory: {path: films}}]}")
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
@@ -130,6 +135,7 @@ async def test_a_machine_is_loading_after_a_run_until_its_new_state_is_known(tmp
         await ui.until(lambda: not ui.app.home.updating)
 
 
+@pytest.mark.tier("full")
 async def test_broken_files_open_at_their_line_and_reload(monkeypatch):
     saved = {"preflight.yml": Path("preflight.yml").read_text(), "site.yml": PLAYBOOK}
     opened = []
@@ -167,6 +173,7 @@ async def test_escape_at_a_secret_prompt_starts_no_run():
     assert not Path(".preflight/runs").exists()
 
 
+@pytest.mark.tier("quick")
 async def test_escape_stops_an_apply_that_has_started_but_is_not_displayed_yet():
     Path("site.yml").write_text("tasks: [{shell: {cmd: sleep, args: ['100']}}]")
     app = ConsoleApp(on_open=lambda _: app.call_next(app.action_step_back))
@@ -176,6 +183,7 @@ async def test_escape_stops_an_apply_that_has_started_but_is_not_displayed_yet()
         assert app.store.grid.finished.exit_code == 130
 
 
+@pytest.mark.tier("full")
 async def test_apply_names_an_error_of_other_machines_and_still_runs():
     Path("preflight.yml").write_text(
         "inventory: {hosts: [{name: a, transport: local, vars: {page: x}}, "
@@ -188,6 +196,7 @@ async def test_apply_names_an_error_of_other_machines_and_still_runs():
         await ui.sees("FINISHED", "1 changed")
 
 
+@pytest.mark.tier("full")
 async def test_apply_needs_a_confirmation_and_never_widens_the_choice():
     app, started = FixedHome("museum", Options()), []
     app.start_run = started.append
@@ -221,6 +230,7 @@ def test_the_filter_chooses_targets(query, names):
     assert app.home.chosen_names() == names
 
 
+@pytest.mark.tier("full")
 async def test_help_palette_and_a_tiny_terminal():
     async with home(FixedHome("museum", Options())) as ui:
         await ui.press("question_mark")
@@ -244,6 +254,7 @@ def test_every_global_key_has_an_action():
         assert f"action_{name}" in namespaces[namespace]
 
 
+@pytest.mark.tier("quick")
 def test_a_rebound_run_key_does_not_conflict_with_a_home_key(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     Path("preflight-tui").mkdir()
@@ -260,6 +271,7 @@ def test_playbooks_are_found_by_content(tmp_path):
     assert find_playbooks(tmp_path) == [tmp_path / "site.yml", tmp_path / "halls/a.yaml"]
 
 
+@pytest.mark.tier("full")
 async def test_a_playbook_with_targets_runs_only_on_those():
     Path("site.yml").write_text(f"targets: hall\n{PLAYBOOK}")
     app, started = ConsoleApp(), []
@@ -274,6 +286,7 @@ async def test_a_playbook_with_targets_runs_only_on_those():
     assert started == [["apply", "site.yml", "-t", "here"]]
 
 
+@pytest.mark.tier("full")
 async def test_a_playbook_lists_its_own_tasks_and_their_steps_on_request():
     Path("actions/greet").mkdir(parents=True)
     Path("actions/greet/action.yml").write_text(

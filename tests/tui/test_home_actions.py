@@ -52,6 +52,7 @@ def museum():
     return app
 
 
+@pytest.mark.tier("full")
 async def test_keys_act_on_the_row_or_else_on_the_marks(museum):
     async with open_app(museum) as ui:
         await ui.press("down", "c")
@@ -72,12 +73,15 @@ async def test_keys_act_on_the_row_or_else_on_the_marks(museum):
     ]
 
 
+@pytest.mark.tier("full")
 async def test_a_script_can_run_as_root(museum):
     async with open_app(museum) as ui:
         await ui.press("down", "!", "w", "enter", "R")
     assert museum.started == [["exec", "--become", "-t", "lobby-02", "--", "w"]]
 
 
+@pytest.mark.tier("full", own="")
+@pytest.mark.tier("full", flags=["--waves=rest", "--soak=0"])
 @pytest.mark.parametrize(
     ("own", "flags"),
     [
@@ -99,6 +103,7 @@ async def test_an_apply_can_switch_its_waves_before_it_is_confirmed(own, flags):
     assert started == [["apply", "site.yml", "-t", "alpha,beta", *flags]]
 
 
+@pytest.mark.tier("full")
 async def test_health_checks_follow_a_repair_and_change_nothing():
     check = "health: [{name: Player, shell: {script: test -e player}}]"
     Path("site.yml").write_text(Path("site.yml").read_text() + check)
@@ -114,6 +119,8 @@ async def test_health_checks_follow_a_repair_and_change_nothing():
     assert not Path("alpha.txt").exists()
 
 
+@pytest.mark.tier("full", keys=["A"])
+@pytest.mark.tier("full", keys=["!", "w", "enter"])
 @pytest.mark.parametrize("keys", [["A"], ["!", "w", "enter"]])
 async def test_a_host_that_is_added_during_the_confirmation_is_not_acted_on(keys):
     async with open_app(ConsoleApp()) as ui:
@@ -126,6 +133,7 @@ async def test_a_host_that_is_added_during_the_confirmation_is_not_acted_on(keys
     assert not Path("new.txt").exists()
 
 
+@pytest.mark.tier("full")
 async def test_the_confirmation_names_the_marked_targets_that_are_left_out():
     Path("site.yml").write_text(f"targets: beta\n{PLAYBOOK % '/nowhere'}")
     async with open_app(ConsoleApp()) as ui:
@@ -133,6 +141,7 @@ async def test_the_confirmation_names_the_marked_targets_that_are_left_out():
         await ui.sees("site.yml on beta", "The playbook is not for alpha.")
 
 
+@pytest.mark.tier("full")
 async def test_the_mark_of_a_removed_host_neither_blocks_a_row_nor_selects_all():
     async with open_app(ConsoleApp()) as ui:
         await ui.press("space")
@@ -148,6 +157,7 @@ async def test_the_mark_of_a_removed_host_neither_blocks_a_row_nor_selects_all()
         await ui.sees("1 marked")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("keys", [["A", "enter"], ["!", "w", "enter"]])
 async def test_a_confirmation_names_hidden_marks_and_other_runs(museum, keys):
     museum.home.choices.marked = {"lobby-01", "signage-04"}
@@ -165,6 +175,7 @@ async def test_a_waiting_rollout_is_announced_and_opened_first(museum):
         assert museum.options.run_id == "91bd"
 
 
+@pytest.mark.tier("full")
 async def test_pasted_text_is_never_cut_to_its_first_line(museum):
     async with open_app(museum) as ui:
         await ui.press("/")
@@ -177,6 +188,7 @@ async def test_pasted_text_is_never_cut_to_its_first_line(museum):
     assert museum.started == [["exec", "-t", "lobby-01", "--", "uptime"]]
 
 
+@pytest.mark.tier("full")
 async def test_targets_and_tags_are_picked_from_lists_by_keys_or_mouse(museum):
     async with open_app(museum) as ui:
         await ui.press("2", "t")
@@ -192,6 +204,7 @@ async def test_targets_and_tags_are_picked_from_lists_by_keys_or_mouse(museum):
     assert museum.started == [["check", "site.yml", *flags]]
 
 
+@pytest.mark.tier("full")
 async def test_a_row_offers_only_its_playbooks_and_runs_doctor_and_scripts():
     Path("other.yml").write_text(f"targets: beta\n{PLAYBOOK % '/nowhere'}")
     async with open_app(ConsoleApp()) as ui:
@@ -204,6 +217,7 @@ async def test_a_row_offers_only_its_playbooks_and_runs_doctor_and_scripts():
         assert len(ui.app.store.grid.rows) == 1
 
 
+@pytest.mark.tier("full")
 async def test_a_row_fetches_files():
     Path("app.log").write_text("crashed")
     async with open_app(ConsoleApp()) as ui:
@@ -215,6 +229,7 @@ async def test_a_row_fetches_files():
     assert not Path("fetched/beta").exists()
 
 
+@pytest.mark.tier("full")
 async def test_the_preview_shows_the_diff_the_runs_and_the_screenshot():
     subprocess.run([*PYTHON, "--no-ui", "check", "site.yml"], check=True, capture_output=True)
     add_screenshot(Path.cwd(), "alpha")
@@ -246,6 +261,7 @@ def test_at_80_columns_names_are_whole_and_empty_columns_vanish(museum, length):
         assert configuration_of(status).word in row
 
 
+@pytest.mark.tier("full")
 async def test_the_palette_finds_things_by_name(museum):
     async def jump(text):
         await ui.press("colon", *text)
@@ -267,6 +283,7 @@ async def test_the_palette_finds_things_by_name(museum):
         assert museum.screen.selected == "gallery-05"
 
 
+@pytest.mark.tier("full")
 async def test_the_palette_finds_plugins():
     Path("plugins").mkdir()
     for name in ("beamer", "lights"):

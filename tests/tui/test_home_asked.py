@@ -77,6 +77,7 @@ def git(*args):
     subprocess.run(["git", *identity, *args], check=True, capture_output=True)
 
 
+@pytest.mark.tier("full", "variable")
 @pytest.mark.parametrize(
     "change",
     [
@@ -121,6 +122,7 @@ async def test_checks_that_cannot_be_loaded_count_as_edited():
     assert (await refresh(), checked()) == ("edited", [])
 
 
+@pytest.mark.tier("full")
 async def test_a_new_playbook_waits_while_the_other_goes_on():
     await refresh(asked=["alpha"])
     edit("new.yml", "", FILES["site.yml"].replace("echo {{ target.name }}", "echo new"))
@@ -158,6 +160,7 @@ async def test_only_the_machine_that_a_rollout_is_changing_is_left_out():
         await apply
 
 
+@pytest.mark.tier("full")
 async def test_home_leaves_closed_machines_alone_and_says_that_edited_checks_wait():
     edit("preflight.yml", "inventory:", CLOSED)
     async with open_app(ConsoleApp(), (120, 35)) as ui:
@@ -177,6 +180,7 @@ async def test_home_leaves_closed_machines_alone_and_says_that_edited_checks_wai
         assert checked() == ["alpha", "beta"]
 
 
+@pytest.mark.tier("full")
 async def test_the_wall_follows_the_same_rule_and_h_leaves_it():
     edit("preflight.yml", "inventory:", CLOSED)
     await run("facts")

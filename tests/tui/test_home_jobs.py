@@ -35,6 +35,7 @@ def is_following():
         return True  # look again
 
 
+@pytest.mark.tier("full")
 async def test_a_log_is_followed_and_searched_until_it_is_closed():
     async with open_app(ConsoleApp()) as ui:
         await ui.press("enter", "l")
@@ -58,6 +59,7 @@ async def test_a_log_is_followed_and_searched_until_it_is_closed():
     assert not Path("fetched").exists()
 
 
+@pytest.mark.tier("full")
 async def test_an_app_stops_on_the_marked_targets_and_the_details_remember_it(monkeypatch):
     fleet.install(folder := Path("demo").absolute())
     monkeypatch.chdir(folder)
@@ -83,6 +85,7 @@ async def test_an_app_stops_on_the_marked_targets_and_the_details_remember_it(mo
         await ui.sees("exec   failed  restart player")
 
 
+@pytest.mark.tier("full")
 async def test_the_prompt_for_variables_lists_them_without_secrets(monkeypatch):
     monkeypatch.setenv("DOOR", "hunter2")
     hosts = "{name: alpha, transport: local, vars: {hall: east}}, {name: beta, transport: local}"
@@ -114,6 +117,7 @@ async def test_earlier_commands_come_back_unless_they_have_a_secret(tmp_path):
         assert "defined in" not in ui.text
 
 
+@pytest.mark.tier("full")
 async def test_a_target_without_any_approval_is_not_called_up_to_date():
     rollout = "rollout: {waves: [1, rest], soak: 0}"
     hosts = "{name: alpha, transport: local}, {name: beta, transport: local, vars: {text: other}}"
@@ -137,6 +141,7 @@ async def test_a_target_without_any_approval_is_not_called_up_to_date():
         await ui.sees("1 to apply", "1 up to date")
 
 
+@pytest.mark.tier("full")
 async def test_a_running_command_is_named_in_its_row():
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         try:
@@ -149,6 +154,7 @@ async def test_a_running_command_is_named_in_its_row():
         await ui.until(lambda: "1 running" not in ui.text)
 
 
+@pytest.mark.tier("full")
 async def test_an_app_that_was_stopped_elsewhere_is_found_by_refresh_apps_and_wall(monkeypatch):
     fleet.install(folder := Path("demo").absolute())
     monkeypatch.chdir(folder)
@@ -167,6 +173,7 @@ async def test_an_app_that_was_stopped_elsewhere_is_found_by_refresh_apps_and_wa
                 await ui.press("q")
 
 
+@pytest.mark.tier("full")
 async def test_a_target_is_fixed_and_retried_while_another_still_runs():
     hosts = ", ".join(f"{{name: {name}, transport: local}}" for name in ("slow", "pc1", "pc2"))
     Path("preflight.yml").write_text(f"inventory: {{hosts: [{hosts}]}}")
@@ -208,6 +215,7 @@ async def test_a_log_is_shown_without_the_secrets_of_the_project(viewer, tmp_pat
         await ui.sees("login ****** accepted")
 
 
+@pytest.mark.tier("full")
 async def test_a_pasted_script_runs_whole_after_its_confirmation():
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         await ui.press("!", *"x=")
@@ -218,6 +226,7 @@ async def test_a_pasted_script_runs_whole_after_its_confirmation():
     assert Path("out").read_text() == "7\n" * 19
 
 
+@pytest.mark.tier("full")
 async def test_an_apply_warns_that_it_drops_the_variables_of_the_last_one():
     task = "file: {dest: a, content: 'v{{ vars.version }}'}"
     Path("site.yml").write_text(f"vars: {{version: '1.4'}}\ntasks: [{task}]")
@@ -235,6 +244,7 @@ async def test_an_apply_warns_that_it_drops_the_variables_of_the_last_one():
         assert "Last applied with" not in ui.text
 
 
+@pytest.mark.tier("full")
 async def test_the_palette_has_the_jobs_of_the_menu():
     async with open_app(ConsoleApp()) as ui:
         await ui.press("colon", *"read a")
@@ -243,6 +253,7 @@ async def test_the_palette_has_the_jobs_of_the_menu():
         await ui.sees("log on alpha")
 
 
+@pytest.mark.tier("full")
 async def test_a_path_is_asked_for_before_any_connection():
     Path("a.log").write_text("ERROR one\ninfo two\nWARN three\n")
     async with open_app(ConsoleApp()) as ui:
@@ -255,6 +266,7 @@ async def test_a_path_is_asked_for_before_any_connection():
         await ui.sees("ERROR one", "WARN three", "2 of 3 lines")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("place", [(), ("m",), ("enter",)], ids=["list", "menu", "details"])
 async def test_a_job_has_one_key_in_each_place(place, monkeypatch):
     edited = []
@@ -269,6 +281,7 @@ async def test_a_job_has_one_key_in_each_place(place, monkeypatch):
         await ui.until(lambda: edited == ["preflight.yml"])
 
 
+@pytest.mark.tier("full")
 async def test_a_review_whose_check_failed_does_not_say_that_nothing_would_change():
     Path("site.yml").write_text("tasks: [{shell: {script: exit 3}, read_only: true}]")
     async with open_app(ConsoleApp()) as ui:

@@ -51,6 +51,7 @@ def an_hour_later(live):
     live.tick()
 
 
+@pytest.mark.tier("full")
 async def test_live_follows_the_chosen_targets_until_stopped_and_leaves_no_run(tmp_path):
     Path("player").touch()
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
@@ -83,6 +84,7 @@ async def test_live_follows_the_chosen_targets_until_stopped_and_leaves_no_run(t
     assert Path("checks").read_text() == "\n" * 3
 
 
+@pytest.mark.tier("full")
 async def test_after_a_sleep_home_says_its_age_and_refreshes_at_once(tmp_path):
     Path("player").touch()
     add_screenshot(tmp_path, "alpha")
@@ -102,6 +104,7 @@ async def test_after_a_sleep_home_says_its_age_and_refreshes_at_once(tmp_path):
         await ui.until(lambda: home.apps["alpha"].asked_at != asked_at)
 
 
+@pytest.mark.tier("full")
 async def test_a_hanging_health_check_holds_back_no_other_machine():
     check = "while [ -e hang-{{ target.name }} ]; do sleep 0.1; done; test -e player"
     playbook = PLAYBOOK.replace("echo >> checks; test -e player", check)
@@ -121,6 +124,7 @@ async def test_a_hanging_health_check_holds_back_no_other_machine():
         assert not ui.app.home.overview.runs
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(os.geteuid() != 0, reason="listing the apps needs root")
 async def test_a_hanging_query_for_apps_holds_back_no_other_machine(tmp_path, monkeypatch):
     launcher = tmp_path / "preflight-app"
@@ -142,6 +146,7 @@ async def test_a_hanging_query_for_apps_holds_back_no_other_machine(tmp_path, mo
         assert hanging not in home.apps
 
 
+@pytest.mark.tier("full")
 async def test_a_check_that_hangs_after_r_does_not_stop_a_live_home():
     check = "[ {{ target.name }} = alpha ] || sleep 300"
     Path("site.yml").write_text(PLAYBOOK.replace("[alpha]", "all").replace("echo >> checks", check))
@@ -154,6 +159,7 @@ async def test_a_check_that_hangs_after_r_does_not_stop_a_live_home():
         await ui.sees("contacting beta")
 
 
+@pytest.mark.tier("full")
 async def test_a_machine_that_comes_back_is_judged_without_a_rest(tmp_path):
     Path("player").touch()
     contacts = LastSeenRecorder(tmp_path)
@@ -167,6 +173,7 @@ async def test_a_machine_that_comes_back_is_judged_without_a_rest(tmp_path):
         await ui.until(lambda: live.tick() or "1 healthy" in ui.text)
 
 
+@pytest.mark.tier("full")
 async def test_a_first_check_that_hangs_is_not_taken_for_an_answer(tmp_path):
     Path("site.yml").write_text(PLAYBOOK.replace("test -e player", "sleep 300"))
     await asyncio.to_thread(preflight, tmp_path, "facts")
@@ -187,6 +194,7 @@ async def test_hanging_commands_leave_threads_for_the_console():
         await asyncio.gather(*(asyncio.to_thread(barrier.wait) for _ in range(40)))
 
 
+@pytest.mark.tier("full")
 def test_a_refresh_ends_when_its_console_is_killed(tmp_path):
     hangs = "health: [{shell: {script: 'echo $$ $PPID > new; mv new pids; exec sleep 300'}}]"
     Path("site.yml").write_text(f"targets: alpha\n{hangs}\ntasks: [{{directory: {{path: films}}}}]")
@@ -199,6 +207,7 @@ def test_a_refresh_ends_when_its_console_is_killed(tmp_path):
         wait_until(lambda: not any(alive(int(pid)) for pid in Path("pids").read_text().split()))
 
 
+@pytest.mark.tier("full")
 async def test_one_process_follows_edits_and_is_replaced_if_it_dies():
     playbook = PLAYBOOK.replace("echo", "echo $PPID")
     Path("site.yml").write_text(playbook)
@@ -217,6 +226,7 @@ async def test_one_process_follows_edits_and_is_replaced_if_it_dies():
         await ui.until(lambda: not alive(int(Path("checks").read_text().split()[-1])))
 
 
+@pytest.mark.tier("full")
 async def test_an_automatic_refresh_never_prompts():
     Path("site.yml").write_text(PLAYBOOK.replace("echo", "echo {{ vars.pin }}"))
     async with open_app(ConsoleApp()) as ui:
@@ -236,6 +246,7 @@ async def test_an_automatic_refresh_never_prompts():
     assert Path("checks").read_text() == "sesame-17\n" * 2
 
 
+@pytest.mark.tier("full")
 async def test_a_crash_shows_with_its_log_even_without_a_health_check(monkeypatch):
     fleet.install(folder := Path("demo").absolute())
     monkeypatch.chdir(folder)
@@ -249,6 +260,7 @@ async def test_a_crash_shows_with_its_log_even_without_a_health_check(monkeypatc
     assert not any(b"png is missing" in path.read_bytes() for path in stored)
 
 
+@pytest.mark.tier("full")
 async def test_a_refresh_gives_way_to_an_apply(tmp_path):
     hangs = "health: [{shell: {script: 'mkdir began || exit 0; sleep 300'}}]"
     Path("site.yml").write_text(f"targets: alpha\n{hangs}\ntasks: [{{directory: {{path: films}}}}]")
@@ -294,6 +306,7 @@ async def test_a_refused_key_is_tried_rarely_and_a_password_never(password, minu
     assert kinds == {"lobby-2": "login", "lobby-3": "health"}
 
 
+@pytest.mark.tier("quick")
 async def test_nothing_is_refreshed_beneath_a_run():
     async with open_app(FixedHome("fleet-24", Options())) as ui:
         ui.app.at_home = False

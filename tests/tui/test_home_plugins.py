@@ -78,6 +78,7 @@ async def test_a_task_is_copied_as_action_info_prints_it(tmp_path):
         assert ui.app.clipboard in preflight(tmp_path, "action", "info", "preflight/autologin").out
 
 
+@pytest.mark.tier("full")
 def test_every_snippet_is_a_valid_task_once_filled_in(tmp_path):
     lines = [line for ref in builtin_actions() for line in snippet(ref, read_action(ref, tmp_path))]
     Path("site.yml").write_text("\n".join(["tasks:", *lines]).replace(': ""', ": x"))
@@ -85,6 +86,7 @@ def test_every_snippet_is_a_valid_task_once_filled_in(tmp_path):
     assert result.code == 0, result.out + result.err
 
 
+@pytest.mark.tier("full")
 async def test_a_fix_is_tried_from_the_finished_run(tmp_path):
     write(tmp_path, probe(), declarations="import missing_library")
     run(tmp_path)
@@ -119,6 +121,7 @@ async def test_long_stderr_hides_neither_cause_nor_capabilities(tmp_path, ending
         await ui.sees(expected)
 
 
+@pytest.mark.tier("full")
 async def test_playbooks_names_a_failed_start_once_it_is_known(tmp_path):
     write(tmp_path, probe(), declarations="import missing_library")
     async with open_app(ConsoleApp(), size=(200, 40)) as ui:

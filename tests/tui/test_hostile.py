@@ -52,6 +52,8 @@ VIEWS: dict[str, tuple[bool, tuple[tuple[str, ...], ...], list[str]]] = {
 }
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "a plugin that failed", "commands", "the header")
 @pytest.mark.parametrize("view_name", VIEWS)
 async def test_untrusted_text_is_sanitized(console: Opener, view_name: str) -> None:
     over, steps, expected = VIEWS[view_name]
@@ -119,6 +121,7 @@ def test_run_list_and_replay_are_sanitized(tmp_path: Path) -> None:
             assert raw not in shown, (command, raw)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.xdist_group("terminal")
 def test_no_hostile_byte_reaches_a_real_terminal(tmp_path: Path) -> None:
     folder = write_record(tmp_path, finished=True)

@@ -29,6 +29,7 @@ def logged(server, pattern):
     return len(re.findall(pattern, (server.folder / "sshd.log").read_text()))
 
 
+@pytest.mark.tier("full")
 async def test_only_the_first_login_fails(server, project):
     remove_keys(project, server)
     async with open_app(ConsoleApp()) as ui:
@@ -45,6 +46,7 @@ async def test_only_the_first_login_fails(server, project):
     assert files_with_password(project) == []
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("has_key", [False, True])
 async def test_an_outdated_password_is_sent_once(server, project, has_key):
     if not has_key:
@@ -56,6 +58,7 @@ async def test_an_outdated_password_is_sent_once(server, project, has_key):
     assert logged(server, "Failed password") == 1
 
 
+@pytest.mark.tier("full")
 async def test_the_shell_sends_an_outdated_password_once(server, project, monkeypatch):
     remove_keys(project, server)
     async with open_app(ConsoleApp()) as ui:
@@ -67,6 +70,7 @@ async def test_the_shell_sends_an_outdated_password_once(server, project, monkey
     assert logged(server, "Failed password") == 1
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")
 def test_the_shell_gets_the_password_that_doctor_asked_for(server, project):
     write_project(project, server, one="asks")

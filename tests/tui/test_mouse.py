@@ -139,6 +139,7 @@ async def rattle(ui, name, keys, chance, send_news):
         assert app.return_code is None
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", HOME)
 async def test_home_survives_the_mouse(name, seed):
@@ -153,6 +154,8 @@ async def test_home_survives_the_mouse(name, seed):
         await rattle(ui, name, keys, chance, change_health)
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "StreamScreen-0")
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", RUN)
 async def test_a_run_survives_the_mouse(name, seed):

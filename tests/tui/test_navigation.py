@@ -31,6 +31,7 @@ def _in_tmp_path(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.tier("full")
 async def test_place_filter_and_marks_survive_in_both_directions():
     failed, green = write_run("failed", "failures"), write_run("green", "green")
     async with open_app(FixedHome("museum", Options())) as ui:
@@ -51,6 +52,7 @@ async def test_place_filter_and_marks_survive_in_both_directions():
     assert ui.app.return_value == 1
 
 
+@pytest.mark.tier("full")
 async def test_escape_retraces_screens_and_runs_and_ends_at_home():
     failed, green = write_run("failed", "failures"), write_run("green", "green")
     async with open_app(FixedHome("museum", Options())) as ui:
@@ -181,6 +183,7 @@ async def test_y_confirms_the_narrowest_answer(console, key, cancelled):
         assert ui.feed.cancels == [(cancelled, False)]
 
 
+@pytest.mark.tier("full")
 async def test_help_begins_with_the_keys_of_the_screen_or_dialog(console):
     async with console(scene_lines("running"), keys=("question_mark",)) as ui:
         lines = ui.app.screen.query_one("#lines").lines
@@ -195,6 +198,7 @@ async def test_help_begins_with_the_keys_of_the_screen_or_dialog(console):
         await ui.sees("run the selected entry")
 
 
+@pytest.mark.tier("full")
 async def test_the_theme_is_saved_and_the_flag_overrides_it(console):
     async with console(scene_lines("green"), keys=("colon", *"theme: preflight-light")) as ui:
         await ui.press("enter")
@@ -203,6 +207,7 @@ async def test_the_theme_is_saved_and_the_flag_overrides_it(console):
     assert ConsoleApp(None, Options(theme="preflight-ansi")).theme == "preflight-ansi"
 
 
+@pytest.mark.tier("full")
 async def test_two_keys_step_through_the_tabs_that_show(console):
     async def visited(ui, keys):
         tabs = []

@@ -108,6 +108,8 @@ async def test_find_counts_the_matches_and_goes_from_one_to_the_next(console: Op
         await ui.until(lambda: output_pane(ui).find is None)
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "further than is shown-False", "one long line-True", "start-True")
 @pytest.mark.parametrize("wrapped", [True, False])
 @pytest.mark.parametrize(
     "needle",
@@ -170,6 +172,7 @@ async def test_search_without_matches_says_so(console: Opener) -> None:
         await ui.sees('"absent" was not found in this run.')
 
 
+@pytest.mark.tier("full")
 async def test_a_filter_shows_only_the_lines_that_match_and_follows_new_ones(
     console: Opener,
 ) -> None:
@@ -344,6 +347,9 @@ async def test_large_copy_goes_to_a_file(
 VIEW_KEYS = [(), ("2",), ("3",), ("4",), ("5",), ("6",), ("d",), ("c",), ("2", "slash")]
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", keys=())
+@pytest.mark.tier("ci", size=(120, 36), keys=("2", "slash"))
 @pytest.mark.parametrize("keys", VIEW_KEYS)
 @pytest.mark.parametrize("size", [(80, 24), (120, 36)])
 async def test_no_control_character_reaches_the_screen(
@@ -366,6 +372,7 @@ async def test_line_filter_removes_control_characters(console: Opener) -> None:
         assert [segment.text for segment in segments] == ["a]0;xb2Jc", "plain"]
 
 
+@pytest.mark.tier("full")
 async def test_console_stays_responsive_with_a_million_lines(console: Opener) -> None:
     scene = Scene()
     scene.start(["web"], [("print", "shell")])

@@ -68,6 +68,7 @@ async def test_idle_console_stops_ticking_and_wakes_on_a_key(
             await ticked.wait()
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", range(3))
 async def test_incremental_paint_equals_a_full_repaint(console: Opener, seed: int) -> None:
     rng = random.Random(seed)

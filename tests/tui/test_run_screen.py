@@ -186,6 +186,7 @@ async def test_changing_target_selects_its_most_relevant_task(console: Opener) -
         assert ui.app.cursor == (2, 6)
 
 
+@pytest.mark.tier("quick")
 async def test_scrolling_up_stops_the_cursor_from_following(console: Opener) -> None:
     scene = SCENES["running"]()
     async with console(scene.lines, keys=("enter", "home")) as ui:
@@ -198,6 +199,7 @@ async def test_scrolling_up_stops_the_cursor_from_following(console: Opener) -> 
         await ui.sees("web-002 · 06 check tls")
 
 
+@pytest.mark.tier("quick")
 async def test_unreachable_target_shows_its_reason_on_every_screen(console: Opener) -> None:
     async with console(scene_lines("failures"), live=False, size=(80, 24)) as ui:
         await ui.sees("! no route to host (2 tries)")
@@ -246,6 +248,8 @@ async def test_a_target_itself_can_be_chosen_left_of_its_first_task(console: Ope
         await ui.sees("signage_sync: plugins do not")
 
 
+@pytest.mark.tier("full", size=(120, 36))
+@pytest.mark.tier("full", size=(59, 24))
 @pytest.mark.parametrize(
     ("size", "shown", "hidden"),
     [
@@ -283,6 +287,7 @@ async def test_focus_returns_after_the_terminal_was_too_small(console: Opener) -
         await ui.sees("▸web-003")
 
 
+@pytest.mark.tier("full")
 async def test_two_hundred_targets_scroll_and_keep_the_cursor_in_sight(console: Opener) -> None:
     async with console(scene_lines("fleet")) as ui:
         await ui.press("end")
@@ -325,6 +330,7 @@ async def test_a_record_cut_off_in_mid_line_opens(console: Opener) -> None:
         assert ui.app.store.unknown == 1
 
 
+@pytest.mark.tier("quick")
 async def test_exited_engine_is_reported(
     console: Opener,
 ) -> None:
@@ -336,6 +342,7 @@ async def test_exited_engine_is_reported(
         assert ui.app.return_value == 70
 
 
+@pytest.mark.tier("quick")
 async def test_linux_console_keeps_letters_and_uses_ascii_symbols(
     console: Opener, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -353,6 +360,7 @@ async def test_linux_console_keeps_letters_and_uses_ascii_symbols(
         assert set(ui.text) - set(string.printable) == set("ßöü")
 
 
+@pytest.mark.tier("full")
 async def test_ascii_mode_paints_only_ascii(console: Opener) -> None:
     async with console(scene_lines("stopping"), options=Options(ascii=True)) as ui:
         await ui.sees("web-002")
@@ -365,6 +373,7 @@ async def test_ascii_mode_paints_only_ascii(console: Opener) -> None:
         assert ui.text.isascii()
 
 
+@pytest.mark.tier("full")
 async def test_targets_sort_by_severity_and_duration(console: Opener) -> None:
     def order(text: str) -> list[str]:
         lines = text.splitlines()[5:11]
@@ -397,6 +406,7 @@ async def test_the_matrix_opens_the_wire_of_its_task(console: Opener) -> None:
         await ui.sees("shown")
 
 
+@pytest.mark.tier("full")
 async def test_subtitle_matches_the_visible_rows_after_a_resize(console: Opener) -> None:
     async with console(scene_lines("fleet"), size=(160, 20), keys=("G",)) as ui:
         matrix = ui.app.screen.query_one(Matrix)
@@ -426,6 +436,7 @@ async def test_long_playbook_name_hides_neither_state_nor_time(
         assert "展示" in first
 
 
+@pytest.mark.tier("full", "fleet")
 @pytest.mark.parametrize("scene", ["failures", "fleet"])
 async def test_cursor_is_visible_on_a_failed_task(console: Opener, scene: str) -> None:
     """Failed cells are always reversed, so the cursor must differ even without colour."""
@@ -446,6 +457,8 @@ async def test_cursor_is_visible_on_a_failed_task(console: Opener, scene: str) -
         assert with_cursor != failed_cell_styles()
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("quick", keys=("3",))
 @pytest.mark.parametrize(("scene", "keys"), [("wire", ()), ("plugins", ("3",)), ("wire", ("5",))])
 async def test_zoomed_pane_fills_the_screen(
     console: Opener, scene: str, keys: tuple[str, ...]
@@ -479,6 +492,7 @@ async def test_an_action_folds_into_one_cell_and_unfolds(console: Opener) -> Non
         await ui.sees("01 02 03 04 05", "▾ Player")
 
 
+@pytest.mark.tier("quick")
 async def test_all_of_an_action_can_be_cancelled(console: Opener) -> None:
     scene = tree("a")
     scene.begin("a", 1)
@@ -506,6 +520,7 @@ async def test_ascii_mode_covers_textuals_own_widgets(console: Opener, letters: 
         assert "??" not in ui.text
 
 
+@pytest.mark.tier("quick")
 async def test_a_builtin_action_is_one_task_with_steps_on_request(console: Opener) -> None:
     scene = tree("a", "b", uses="preflight/linux-app")
     for column, status in enumerate(["ok", "changed", "changed", "skipped", "changed"]):

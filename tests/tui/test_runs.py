@@ -55,6 +55,7 @@ async def test_list_updates_when_another_run_finishes(
         await ui.sees("5 ok    01:05  apply  site.yml")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("keys", [(), ("down", "down")])
 async def test_switching_runs_keeps_a_selected_target(
     console: Opener, tmp_path: Path, keys: tuple[str, ...]
@@ -69,6 +70,7 @@ async def test_switching_runs_keeps_a_selected_target(
         await ui.sees("Problems (4)")
 
 
+@pytest.mark.tier("full")
 async def test_run_actions_are_refused_while_another_run_is_selected(
     console: Opener, tmp_path: Path
 ) -> None:

@@ -69,6 +69,7 @@ async def test_script_can_run_as_root(console: Opener, tmp_path: Path) -> None:
     assert "become:\n    enabled: true" in Path(ui.app.next_command[1]).read_text()
 
 
+@pytest.mark.tier("full")
 async def test_windows_target_runs_the_script_in_powershell(
     console: Opener, tmp_path: Path
 ) -> None:

@@ -18,6 +18,38 @@ pytestmark = [
 ]
 
 
+@pytest.mark.tier(
+    "quick",
+    "capabilities-80x24-light",
+    "home-action-list-wide",
+    "home-apply",
+    "home-broken",
+    "home-fleet-3-80x24",
+    "home-log-small",
+    "home-palette",
+    "home-plugins",
+    "home-target",
+    "home-wall-small",
+    "killed",
+    "output-find",
+    "review-small",
+    "run-filter",
+    "wire-80x24-dark",
+)
+@pytest.mark.tier(
+    "full",
+    "home-add",
+    "home-fleet-200-120x35",
+    "home-fleet-200-80x24",
+    "home-log-medium",
+    "home-log-wide",
+    "home-pick",
+    "home-wall-medium",
+    "home-wall-wide",
+    "output-filter-none",
+    "output-filter",
+    "wire-large",
+)
 @pytest.mark.parametrize("name", sorted(SHOTS))
 def test_screen_matches_snapshot(name: str, snap_compare: Callable[..., bool]) -> None:
     shot = SHOTS[name]

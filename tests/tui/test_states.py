@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from preflight.events import (
     Diagnostic,
     PlannedTask,
@@ -105,6 +107,7 @@ async def test_replay_is_labelled(console: Opener) -> None:
         await ui.sees("REPLAYING")
 
 
+@pytest.mark.tier("full")
 async def test_lost_engine_is_reported_on_every_screen(console: Opener) -> None:
     async with console(scene_lines("running")) as ui:
         ui.feed.end()

@@ -70,6 +70,7 @@ async def test_a_session_asks_once_and_keeps_the_password_in_no_file(servers, pr
     assert files_with_password(project) == []
 
 
+@pytest.mark.tier("full")
 async def test_a_session_asks_for_each_login_until_a_password_is_shared(servers, project):
     server = servers.isolated()
     write_project(project, server, one="asks", two="plain", three="asks")
@@ -87,6 +88,7 @@ async def test_a_session_asks_for_each_login_until_a_password_is_shared(servers,
     assert files_with_password(project) == []
 
 
+@pytest.mark.tier("full")
 async def test_a_health_check_asks_and_stores_in_a_project_without_a_key(servers, project):
     write_project(project, servers.isolated(), one="asks", two="asks", free="free")
     async with open_app(ConsoleApp()) as ui:
@@ -142,6 +144,7 @@ async def test_the_last_toast_names_every_machine_that_has_accepted_the_password
         await ui.sees("password of one, two is stored")
 
 
+@pytest.mark.tier("full")
 async def test_a_review_stays_valid_when_its_check_stores_the_password(servers, project):
     write_project(project, servers.isolated(), one="asks")
     task = {"file": {"dest": str(project.parent / "page"), "content": "x"}}
@@ -157,6 +160,7 @@ async def test_a_review_stays_valid_when_its_check_stores_the_password(servers, 
     assert files_with_password(project) == []
 
 
+@pytest.mark.tier("full")
 async def test_escape_declines_and_a_refresh_never_asks(servers, project):
     write_project(project, servers.isolated(), one="asks")
     async with open_app(ConsoleApp()) as ui:
@@ -169,6 +173,7 @@ async def test_escape_declines_and_a_refresh_never_asks(servers, project):
         assert await exit_code(ui) == 1
 
 
+@pytest.mark.tier("full")
 async def test_the_log_viewer_asks_and_a_later_command_uses_the_answer(servers, project):
     write_project(project, servers.isolated(), one="asks")
     (log := project.parent / "app.log").write_text("for root alone\n")
@@ -214,6 +219,7 @@ async def test_keys_are_no_password_and_a_password_is_no_keys(project):
         assert dialog.query_one(Input).value == "q?q"
 
 
+@pytest.mark.tier("full")
 async def test_a_new_playbook_is_valid_and_overwrites_nothing(project, monkeypatch):
     monkeypatch.setattr("preflight_tui.console.home.session.open_editor", lambda *_: None)
     async with open_app(ConsoleApp()) as ui:
@@ -228,6 +234,7 @@ async def test_a_new_playbook_is_valid_and_overwrites_nothing(project, monkeypat
     assert (project / "no.yml").read_text() == "tasks: []\n"
 
 
+@pytest.mark.tier("full")
 async def test_a_refresh_tries_no_capture_after_sudo_has_refused_its_password(servers, project):
     server = servers.isolated("SetEnv PATH=/etc/bin:/usr/bin:/bin")  # it has its own /etc
     (server.folder / "etc/bin").mkdir()

@@ -138,6 +138,7 @@ async def test_selected_problem_shows_its_full_reason(console: Opener) -> None:
         assert "enter opens" in ui.text.splitlines()[at[0]], "the list has not moved"
 
 
+@pytest.mark.tier("full")
 async def test_problem_without_a_matching_query_filters_by_rows(
     console: Opener,
 ) -> None:

@@ -33,6 +33,7 @@ pytestmark = [
 SIZES = pytest.mark.parametrize("size", [(80, 24), (200, 50)], ids=["small", "large"])
 
 
+@pytest.mark.tier("full", "large", "small")
 @SIZES
 def test_every_screen_of_a_run_is_reached_by_keys_alone(
     tmp_path: Path, size: tuple[int, int]
@@ -69,6 +70,7 @@ def test_every_screen_of_a_run_is_reached_by_keys_alone(
     assert event_types(tmp_path)[-1] == "run_finished"
 
 
+@pytest.mark.tier("full", "large", "small")
 @SIZES
 def test_task_and_target_are_cancelled_by_keys(tmp_path: Path, size: tuple[int, int]) -> None:
     command = project(tmp_path)
@@ -98,6 +100,7 @@ def test_task_and_target_are_cancelled_by_keys(tmp_path: Path, size: tuple[int, 
     assert paths[1] == "beta"
 
 
+@pytest.mark.tier("full")
 def test_ctrl_c_twice_cancels_the_run_and_a_stubborn_plugin_is_killed(tmp_path: Path) -> None:
     command = project(tmp_path, "stubborn")
     with tmux(tmp_path) as terminal:
@@ -113,6 +116,7 @@ def test_ctrl_c_twice_cancels_the_run_and_a_stubborn_plugin_is_killed(tmp_path: 
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full", "large, by ctrl-c", "small, by keys")
 @pytest.mark.parametrize(
     ("size", "keys"),
     [((80, 24), ["C", "C", "K"]), ((200, 50), ["C-c", "C-c", "C-c"])],
@@ -141,6 +145,7 @@ def test_kill_key_cuts_the_grace_period_short(
     assert [request.get("kill", False) for request in requests] == [False, True]
 
 
+@pytest.mark.tier("full", "large", "small")
 @SIZES
 def test_detached_run_continues_and_can_be_reattached(
     tmp_path: Path, size: tuple[int, int]
@@ -174,6 +179,7 @@ def test_detached_run_continues_and_can_be_reattached(
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full", "15", "1", "9")
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM, signal.SIGHUP])
 def test_signalled_console_restores_the_terminal_and_the_run_continues(
     tmp_path: Path, number: signal.Signals
@@ -201,6 +207,7 @@ def test_a_command_that_cannot_start_opens_no_console(tmp_path: Path) -> None:
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full")
 def test_closing_the_terminal_ends_the_console_but_not_the_run(
     tmp_path: Path,
 ) -> None:
@@ -215,6 +222,7 @@ def test_closing_the_terminal_ends_the_console_but_not_the_run(
         assert Path(f"/proc/{engine_pid(tmp_path)}").exists()
 
 
+@pytest.mark.tier("full")
 def test_wire_screen_shows_the_frames_of_a_cancel(tmp_path: Path) -> None:
     with tmux(tmp_path) as terminal:
         terminal.start(project(tmp_path))
@@ -229,6 +237,7 @@ def test_wire_screen_shows_the_frames_of_a_cancel(tmp_path: Path) -> None:
         terminal.sees("exit code 130")
 
 
+@pytest.mark.tier("full")
 def test_a_console_whose_launcher_is_killed_leaves_no_process_behind(tmp_path: Path) -> None:
     command = project(tmp_path)
     with on_pty(command, tmp_path) as terminal:
@@ -239,6 +248,7 @@ def test_a_console_whose_launcher_is_killed_leaves_no_process_behind(tmp_path: P
         assert Path(f"/proc/{engine_pid(tmp_path)}").exists()
 
 
+@pytest.mark.tier("full")
 def test_a_scenario_whose_launcher_is_killed_leaves_no_process_behind(tmp_path: Path) -> None:
     with on_pty([*PYTHON, "demo", "running"], tmp_path) as terminal:
         terminal.sees("sync content")
@@ -255,6 +265,7 @@ def test_lost_terminal_ends_the_console_without_sighup(tmp_path: Path) -> None:
         until(lambda: terminal.process.poll() is not None, lambda: "it is still running")
 
 
+@pytest.mark.tier("full")
 def test_killed_engine_is_reported(tmp_path: Path) -> None:
     command = project(tmp_path)
     with tmux(tmp_path, (80, 24)) as terminal:
@@ -277,6 +288,7 @@ if "preflight_tui.console" in sys.orig_argv:
 """
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("width", [80, 100])
 def test_crash_prints_the_report_path_and_the_attach_command(tmp_path: Path, width: int) -> None:
     (tmp_path / "sitecustomize.py").write_text(BROKEN, encoding="utf-8")
@@ -293,6 +305,7 @@ def test_crash_prints_the_report_path_and_the_attach_command(tmp_path: Path, wid
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full")
 def test_the_demo_has_something_to_show_on_every_screen(tmp_path: Path) -> None:
     for name in ("queue", "yaml"):  # files in the working directory must not shadow modules
         (tmp_path / f"{name}.py").write_text("raise SystemExit(9)\n")
@@ -310,6 +323,7 @@ def test_the_demo_has_something_to_show_on_every_screen(tmp_path: Path) -> None:
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full")
 def test_ctrl_c_before_the_first_paint_asks_to_cancel(tmp_path: Path) -> None:
     command = project(tmp_path)
     with tmux(tmp_path) as terminal:
@@ -326,6 +340,7 @@ def test_ctrl_c_before_the_first_paint_asks_to_cancel(tmp_path: Path) -> None:
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full")
 def test_no_byte_of_hostile_output_reaches_the_terminal_raw(tmp_path: Path) -> None:
     command = [sys.executable, "-m", "preflight_tui.console", "--scene", "hostile"]
     with on_pty(command, tmp_path, (120, 36)) as terminal:
@@ -351,6 +366,7 @@ def test_no_byte_of_hostile_output_reaches_the_terminal_raw(tmp_path: Path) -> N
         assert raw not in data, raw
 
 
+@pytest.mark.tier("full")
 def test_a_terminal_that_stops_reading_delays_neither_cancel_nor_kill(tmp_path: Path) -> None:
     command = project(tmp_path, "stubborn")
     with on_pty(command, tmp_path, (120, 36)) as terminal:
@@ -370,6 +386,7 @@ def test_a_terminal_that_stops_reading_delays_neither_cancel_nor_kill(tmp_path: 
         assert terminal.wait() == 130
 
 
+@pytest.mark.tier("full")
 def test_a_plugin_that_no_task_has_used_is_started_by_a_key(tmp_path: Path) -> None:
     command = project(tmp_path)
     with tmux(tmp_path) as terminal:
@@ -392,6 +409,7 @@ def test_a_plugin_that_no_task_has_used_is_started_by_a_key(tmp_path: Path) -> N
     assert event_types(tmp_path)[-1] == "run_finished"
 
 
+@pytest.mark.tier("full")
 def test_pager_and_editor_do_not_disturb_the_run(tmp_path: Path) -> None:
     editor = tmp_path / "vi"
     editor.write_text("#!/bin/sh\necho editing: $*\nread line\n", encoding="utf-8")
@@ -429,6 +447,7 @@ def test_pager_and_editor_do_not_disturb_the_run(tmp_path: Path) -> None:
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full")
 def test_ctrl_z_suspends_only_the_console(tmp_path: Path) -> None:
     command = project(tmp_path)
     with tmux(tmp_path) as terminal:

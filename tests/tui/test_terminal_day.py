@@ -48,6 +48,8 @@ def start(terminal: Tmux, tmp_path: Path) -> None:
     terminal.start(["env", f"HOME={tmp_path}", f"XDG_STATE_HOME={tmp_path}", *PYTHON])
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "mouse-160x45")
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)], ids=["80x24", "160x45"])
 @pytest.mark.parametrize("device", ["keys", "mouse"])
 def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, size, device):
@@ -102,6 +104,7 @@ def test_add_check_review_apply_cancel_and_return(tmp_path, servers, shared, siz
     assert record(folder)[-1]["status"] == "cancelled"
 
 
+@pytest.mark.tier("full")
 def test_the_shell_gets_the_terminal_and_returns_it(tmp_path, servers):
     write_inventory(tmp_path, servers.get())
     with tmux(tmp_path, (80, 24)) as terminal:

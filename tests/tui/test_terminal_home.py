@@ -25,6 +25,7 @@ END
 """
 
 
+@pytest.mark.tier("full")
 def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
     folder = tmp_path / "museum"
     folder.mkdir()

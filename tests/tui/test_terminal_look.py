@@ -10,6 +10,8 @@ from tests.tui.harness import scene_lines
 from tests.tui.terminal import fixable_project, on_pty
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "preflight-contrast-256", "preflight-dark-truecolor", "preflight-light-256")
 @pytest.mark.parametrize("depth", ["truecolor", "256", "standard"])
 @pytest.mark.parametrize("theme", [DARK.name, LIGHT.name, CONTRAST.name])
 async def test_selection_and_text_differ_from_their_background(console, monkeypatch, theme, depth):
@@ -48,6 +50,7 @@ async def test_the_selection_is_underlined_in_the_terminals_own_colours(console)
             assert row.text.startswith("▸")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("locale", "is_ascii"),
     [

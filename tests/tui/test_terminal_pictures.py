@@ -13,6 +13,8 @@ from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
 from tests.tui.terminal import PYTHON, tmux
 
+pytestmark = pytest.mark.tier("full")
+
 GREEN, ORANGE, PINK = (20, 140, 90), (240, 130, 20), (230, 40, 200)
 TERMINALS = {  # both are wider than xterm's limit of 1,000 pixels
     # The cell's size decides the layout, so this font is the one built into the X server.

@@ -45,6 +45,7 @@ def make_blocking(command: list[str], folder: Path, first: str = "") -> list[str
     return command
 
 
+@pytest.mark.tier("full")
 def test_a_rollout_asks_the_console_that_started_it(tmp_path: Path) -> None:
     command = fixable_project(tmp_path)
     (tmp_path / "fixable.yml").write_text(
@@ -62,6 +63,7 @@ def test_a_rollout_asks_the_console_that_started_it(tmp_path: Path) -> None:
         assert (tmp_path / "beta").exists()
 
 
+@pytest.mark.tier("full")
 def test_fixed_failure_is_retried_from_the_console(tmp_path: Path) -> None:
     command = fixable_project(tmp_path)
     (tmp_path / "beta.fixed").touch()
@@ -87,6 +89,7 @@ def test_fixed_failure_is_retried_from_the_console(tmp_path: Path) -> None:
     assert (first["retry_of"], first["status"]) == ("", "failed")
 
 
+@pytest.mark.tier("full")
 def test_retry_that_cannot_start_reopens_the_run_with_the_reason(tmp_path: Path) -> None:
     command = fixable_project(tmp_path)
     with tmux(tmp_path, (80, 24)) as terminal:
@@ -107,6 +110,7 @@ def test_retry_that_cannot_start_reopens_the_run_with_the_reason(tmp_path: Path)
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full")
 def test_a_past_run_is_retried_and_the_last_run_gives_the_exit_code(tmp_path: Path) -> None:
     command = fixable_project(tmp_path)
     (tmp_path / "alpha.fixed").touch()
@@ -125,6 +129,7 @@ def test_a_past_run_is_retried_and_the_last_run_gives_the_exit_code(tmp_path: Pa
     assert event_types(tmp_path)[-1] == "run_finished"
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("focused", [False, True])
 def test_unfocused_terminal_is_notified_when_the_run_ends(tmp_path: Path, focused: bool) -> None:
     command = make_blocking(fixable_project(tmp_path), tmp_path)
@@ -150,6 +155,7 @@ def test_unfocused_terminal_is_notified_when_the_run_ends(tmp_path: Path, focuse
     assert data.count(b"\x1b[22;0t") == data.count(b"\x1b[23;0t") == 1
 
 
+@pytest.mark.tier("full")
 def test_full_disk_stops_neither_run_nor_console(tmp_path: Path) -> None:
     many = "for n in $(seq 400); do echo line $n; done; "
     command = make_blocking(fixable_project(tmp_path), tmp_path, many)
@@ -166,6 +172,7 @@ def test_full_disk_stops_neither_run_nor_console(tmp_path: Path) -> None:
         terminal.assert_restored()
 
 
+@pytest.mark.tier("full")
 def test_switching_runs_leaves_the_first_one_running(tmp_path: Path) -> None:
     done = [*fixable_project(tmp_path), "--no-ui", "--run-id", "before"]
     command = project(tmp_path)

@@ -52,6 +52,7 @@ def is_blocked(console: int, folder: Path) -> bool:
     return cpu_s(console) - used < 0.01
 
 
+@pytest.mark.tier("full")
 def test_stalled_terminal_blocks_the_console_but_not_the_run_or_a_kill(
     tmp_path: Path,
 ) -> None:

@@ -126,6 +126,7 @@ def test_posix_driver_preserves_escape(tmp_path):
     assert (tmp_path / "keys.txt").read_text("utf-8") == RECEIVED
 
 
+@pytest.mark.tier("full")
 @pytest.mark.xdist_group("wine-controller")
 def test_windows_driver_preserves_escape(wine, tmp_path):  # noqa: F811
     (tmp_path / "record_keys.py").write_text(RECORD_KEYS)
@@ -150,6 +151,7 @@ async def test_relayout_reaches_a_screen_below_a_dialog(console):
         assert covered.query_one("#keys").region.width == 110
 
 
+@pytest.mark.tier("full")
 def test_title_and_mouse_sequences_reach_the_terminal(tmp_path):
     command = [sys.executable, "-m", "preflight_tui.console", "--scene", "green"]
     with on_pty(command, tmp_path) as terminal:

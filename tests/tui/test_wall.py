@@ -72,6 +72,7 @@ async def wall(capture=None, *, is_real=False):
         yield ui
 
 
+@pytest.mark.tier("full")
 async def test_refreshes_while_visible_but_repeats_no_block_or_rejected_login(project):
     add_screenshot(project, "shop", error="[b]Defender", reason=Reason.ANTIVIRUS)
     contacts = LastSeenRecorder(project)
@@ -90,6 +91,7 @@ async def test_refreshes_while_visible_but_repeats_no_block_or_rejected_login(pr
         assert await ui.after(900) == ["cinema"]
 
 
+@pytest.mark.tier("full")
 async def test_only_the_key_wakes_dark_screens(project):
     woken = []
 
@@ -106,6 +108,7 @@ async def test_only_the_key_wakes_dark_screens(project):
     assert woken == [False, True, False]
 
 
+@pytest.mark.tier("full")
 async def test_problems_come_first_and_closing_cancels_the_capture(project):
     cancelled = []
 
@@ -125,6 +128,7 @@ async def test_problems_come_first_and_closing_cancels_the_capture(project):
         await ui.until(lambda: cancelled)
 
 
+@pytest.mark.tier("full")
 async def test_survives_extreme_images_and_terminal_sizes(project):
     add_screenshot(project, "lobby", (4000, 1))
     add_screenshot(project, "cinema", (1, 4000))
@@ -157,6 +161,7 @@ def test_hidden_machines_that_hang_give_up_their_places():
     assert schedule.due(names, (), 60) == names[24:48]
 
 
+@pytest.mark.tier("full")
 async def test_a_command_and_the_shell_have_the_keys_of_the_list(project):
     async with wall() as ui:
         await ui.press("S")
@@ -175,6 +180,7 @@ def test_a_target_that_becomes_due_during_its_refresh_does_not_wait_for_the_rest
     assert schedule.due(names, names, 21) == ["changed"]
 
 
+@pytest.mark.tier("full")
 async def test_a_sleep_is_followed_by_a_capture_but_repeats_no_refused_password(project):
     add_screenshot(project, "lobby")
     add_screenshot(project, "shop", error="wrong password", reason=Reason.SUDO_AUTH_FAILED)
@@ -187,6 +193,7 @@ async def test_a_sleep_is_followed_by_a_capture_but_repeats_no_refused_password(
         assert "live" not in ui.text
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(("was_absent", "rest_s"), [(True, 0), (False, 280)])
 async def test_a_slow_capture_delays_only_its_machine_and_an_absence_none(
     project, was_absent, rest_s
@@ -211,6 +218,7 @@ async def test_a_slow_capture_delays_only_its_machine_and_an_absence_none(
         await ui.until(lambda: captured.count("lobby") == 2)
 
 
+@pytest.mark.tier("full")
 async def test_the_preview_catches_up_when_the_wall_closes(project):
     async with wall() as ui:
         for name in ui.app.home.chosen_names():

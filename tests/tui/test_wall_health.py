@@ -53,6 +53,7 @@ async def settle(ui):
         await ui.until(lambda: not any(worker.node is screen for worker in ui.app.workers))
 
 
+@pytest.mark.tier("full")
 async def test_the_mark_follows_the_checks_but_no_refusal_or_block_is_repeated(project):
     Path("site.yml").write_text(PLAYBOOK)
     await asyncio.to_thread(preflight, project, "apply", "site.yml")
@@ -73,6 +74,7 @@ async def test_the_mark_follows_the_checks_but_no_refusal_or_block_is_repeated(p
     assert len(list_runs(project)) == 1
 
 
+@pytest.mark.tier("full")
 async def test_the_login_for_the_health_also_takes_the_next_picture(project):
     screen = project / "screen.png"
     host = {"name": "lobby", "transport": "local", "vars": {"screenshot_display": str(screen)}}
@@ -93,6 +95,7 @@ async def test_the_login_for_the_health_also_takes_the_next_picture(project):
         assert kinds == ["health", "picture"]
 
 
+@pytest.mark.tier("full")
 async def test_a_check_that_needs_a_password_shows_its_age_until_home_has_the_password(project):
     Path("site.yml").write_text(PLAYBOOK.replace("target.name", "vars.pin"))
     await asyncio.to_thread(preflight, project, "apply", "site.yml", "--var", "pin=first")
@@ -185,6 +188,7 @@ def server():
         yield running
 
 
+@pytest.mark.tier("full")
 async def test_a_machine_that_reboots_comes_back_without_a_key(project, server):
     add_screenshot(project, "source")
     async with proxy(server.port) as line:
@@ -238,6 +242,7 @@ async def test_the_apps_and_all_playbooks_share_one_login(project, server):
     assert (server.folder / "sshd.log").read_text().count("Accepted publickey") == 1
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("victim", ["launcher", "console"])
 def test_a_killed_wall_leaves_no_process_or_connection(tmp_path, server, victim):
     add_screenshot(tmp_path, "source")
@@ -263,6 +268,7 @@ def test_a_killed_wall_leaves_no_process_or_connection(tmp_path, server, victim)
         wait_until(lambda: terminal.read() or not (any(map(alive, pids)) or connections()))
 
 
+@pytest.mark.tier("full")
 @pytest.mark.xdist_group("screenshot")
 @pytest.mark.skipif(not all(map(shutil.which, ("chromium", "tmux"))), reason="needs chromium, tmux")
 def test_an_error_page_in_chromium_is_marked_and_cleared_without_a_key(tmp_path, server):

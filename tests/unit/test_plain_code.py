@@ -42,6 +42,7 @@ def advice(node, records):
     return None
 
 
+@pytest.mark.tier("full")
 def test_source_has_no_compressed_idiom():
     files = [file for root in ROOTS for file in (ROOT / root).rglob("*.py")]
     files += (ROOT / "plugins").glob("preflight-plugin-*")
@@ -61,6 +62,7 @@ def test_source_has_no_compressed_idiom():
     assert not problems, "\n".join(problems)
 
 
+@pytest.mark.tier("ci")
 @pytest.mark.parametrize(
     "code",
     [

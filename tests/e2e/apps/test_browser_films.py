@@ -100,6 +100,7 @@ def arguments_in(folder):
     return (folder / "arguments").read_text("utf-8").split("\0")[:-1]
 
 
+@pytest.mark.tier("full")
 @needs_namespaces
 def test_linux_browser(tmp_path, cinema):
     kiosk = Kiosk(tmp_path)
@@ -113,6 +114,7 @@ def test_linux_browser(tmp_path, cinema):
     assert arguments_in(tmp_path)[-len(ARGS) - 1 :] == [*ARGS, cinema.url]
 
 
+@pytest.mark.tier("full")
 def test_windows_browser(tmp_path, cinema):
     with wsman(tmp_path / "machine") as server:
         machine = server.machine

@@ -15,7 +15,8 @@ from tests.e2e.apps.test_page_health import verdict
 from tests.support.stub_programs import write_program
 from tests.support.waiting import wait_until
 
-pytestmark, kiosk, site = keeper.pytestmark, keeper.kiosk, keeper.site
+pytestmark = keeper.REAL_BROWSER
+kiosk, site = keeper.kiosk, keeper.site
 
 HASTY = {"SILENT_LOOKS": 2, "FAULT_S": 0, "PROBE_S": 1, "PAGE_S": 0, "UPDATE_LOOKS": 1}
 
@@ -59,6 +60,7 @@ def test_browser_whose_reports_stop_is_restarted_unless_paused(kiosk):
     assert not (kiosk.reports / "browser.alive").exists()
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("is_public", "args", "state"),
     [(True, [], "unhealthy"), (True, ["--disable-extensions"], "healthy"), (False, [], "healthy")],
@@ -80,6 +82,7 @@ def test_reports_avoid_the_folder_of_another_account(kiosk):
     assert verdict(kiosk)[0] == "unhealthy"
 
 
+@pytest.mark.tier("full")
 def test_replaced_browser_restarts_once_the_package_manager_has_finished(kiosk):
     start(kiosk)
     engine = kiosk.folder / "srv/engine"
@@ -98,6 +101,7 @@ def test_replaced_browser_restarts_once_the_package_manager_has_finished(kiosk):
     kiosk.wait_for_status("healthy", 0, "browser")
 
 
+@pytest.mark.tier("full")
 def test_real_browser_reports_behind_a_dialog_and_after_a_suspend_but_not_when_frozen(kiosk, site):
     def send(number, pids):
         for pid in pids:

@@ -1,8 +1,11 @@
 """With ``forget_visitors``, nothing of a visit stays, even during an outage."""
 
+import pytest
+
 from tests.e2e.apps import test_page_keeper as keeper
 
-pytestmark, kiosk, site = [*keeper.pytestmark, keeper.needs_xdotool], keeper.kiosk, keeper.site
+pytestmark = [pytest.mark.tier("full"), *keeper.REAL_BROWSER, keeper.needs_xdotool]
+kiosk, site = keeper.kiosk, keeper.site
 
 FIELD = "document.body.innerHTML = '<textarea id=field cols=80 rows=35></textarea>'"
 ACCOUNT = "await (await fetch('/account')).text()"

@@ -14,7 +14,8 @@ from tests.support.releases import Release
 from tests.support.stub_programs import write_program
 from tests.support.waiting import wait_until
 
-pytestmark, kiosk, site = keeper.pytestmark, keeper.kiosk, keeper.site
+pytestmark = [pytest.mark.tier("full"), *keeper.REAL_BROWSER]
+kiosk, site = keeper.kiosk, keeper.site
 
 
 def verdict(kiosk):
@@ -29,6 +30,7 @@ def start_browser_without_a_window(kiosk, *args):
     kiosk.wait_for_log("running")
 
 
+@pytest.mark.tier("ci")
 def test_health_follows_the_report(kiosk):
     start_browser_without_a_window(kiosk)
     assert verdict(kiosk) == ("starting", "has not drawn its page yet")
@@ -51,6 +53,7 @@ def test_nobody_waits_for_an_extension_that_is_off(kiosk):
     assert verdict(kiosk) == ("healthy", "page not watched")
 
 
+@pytest.mark.tier("ci")
 def test_worker_is_named_after_its_code(kiosk):
     folder = kiosk.etc / "preflight/page-keeper"
 

@@ -17,12 +17,13 @@ from tests.support.stub_programs import write_program
 from tests.support.waiting import wait_until
 from tests.support.x11 import x_server
 
-pytestmark = [
+REAL_BROWSER = [
     needs_namespaces,
     pytest.mark.xdist_group("films"),
     pytest.mark.timeout(400),
     pytest.mark.skipif(not shutil.which("chromium"), reason="chromium is not installed"),
 ]
+pytestmark = [pytest.mark.tier("full"), *REAL_BROWSER]
 needs_xdotool = pytest.mark.skipif(not shutil.which("xdotool"), reason="xdotool is not installed")
 
 ARGS = ["--disable-gpu", "--disable-background-networking", "--disable-component-update"]
@@ -119,6 +120,7 @@ def assert_no_load(site, seconds):
     assert site.loads == before
 
 
+@pytest.mark.tier("ci")
 def test_crashed_page_comes_back_and_counts_as_a_crash(kiosk, site):
     kiosk.show(site.url)
     site.run_in_page("location = '/private'")
@@ -314,6 +316,7 @@ def test_only_a_gateway_error_is_no_answer_at_the_start(tmp_path, site):
     assert not waits(502)
 
 
+@pytest.mark.tier("ci")
 @pytest.mark.parametrize(
     "inputs",
     [{"browser": "firefox"}, {"private": True}, {"args": ["--incognito"]}, {"idle_minutes": -1}],

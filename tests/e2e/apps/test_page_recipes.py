@@ -4,6 +4,7 @@ import json
 import ssl
 import subprocess
 
+import pytest
 import yaml
 
 from tests.e2e.apps import test_page_keeper as keeper
@@ -11,7 +12,8 @@ from tests.support.kiosk_site import Site
 from tests.support.pages import blocks
 from tests.support.stub_programs import write_program
 
-pytestmark, kiosk, site = keeper.pytestmark, keeper.kiosk, keeper.site
+pytestmark = [pytest.mark.tier("full"), *keeper.REAL_BROWSER]
+kiosk, site = keeper.kiosk, keeper.site
 
 CAMERA = ["--use-fake-device-for-media-stream", "--deny-permission-prompts"]  # as in linux-kiosk
 FLAGS = " ".join([*keeper.ARGS, *CAMERA, "--window-position=0,0"])

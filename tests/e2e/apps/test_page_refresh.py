@@ -9,7 +9,8 @@ from tests.e2e.apps.test_page_keeper import assert_no_load, needs_xdotool
 from tests.e2e.modules.test_linux_app import Exhibit
 from tests.support.waiting import wait_until
 
-pytestmark, kiosk, site = keeper.pytestmark, keeper.kiosk, keeper.site
+pytestmark = [pytest.mark.tier("full"), *keeper.REAL_BROWSER]
+kiosk, site = keeper.kiosk, keeper.site
 
 SAY = "setInterval(() => fetch('/shown', {method: 'POST', body: '%s'}), 300)"
 APP = (200, "<script src=/app.js></script>")

@@ -18,7 +18,11 @@ from tests.support.waiting import wait_until
 from tests.support.wine import TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
 
-pytestmark = [pytest.mark.timeout(900), pytest.mark.xdist_group("scenarios")]
+pytestmark = [
+    pytest.mark.tier("full"),
+    pytest.mark.timeout(900),
+    pytest.mark.xdist_group("scenarios"),
+]
 
 PROGRAM = (files("tests.support") / "exhibit_program.py").read_bytes()
 DISPLAY = ":95"
@@ -147,6 +151,7 @@ def port():
         return server.getsockname()[1]
 
 
+@pytest.mark.tier("ci", "linux-plain program", "windows-plain program")
 @pytest.mark.parametrize(
     ("command", "code", "crashes"),
     [

@@ -78,6 +78,7 @@ def site(tmp_path):
     return Site(tmp_path)
 
 
+@pytest.mark.tier("full")
 def test_modules_read_large_files_from_the_zip(site):
     zipped, tarred = io.BytesIO(), io.BytesIO()
     with zipfile.ZipFile(zipped, "w") as archive:

@@ -114,6 +114,7 @@ def test_file_path_may_be_relative_to_the_project_root(site, folder):
     assert (site.out / "copy").exists()
 
 
+@pytest.mark.tier("full")
 def test_tags_and_variables_work_as_in_any_run(site):
     site.stage("-t", "lobby")
     argv = "apply", "--bundle", site.lobby, "-t", "lobby"
@@ -135,6 +136,7 @@ def test_record_is_copied_to_the_stick_and_retry_finds_the_bundle(site):
     assert "Words" not in again.stdout
 
 
+@pytest.mark.tier("full")
 def test_zipapp_needs_only_python_and_no_network(site):
     site.stage("--with-engine")
     offline = ("unshare", "--net") if os.getuid() == 0 else ("unshare", "--user", "--net")
@@ -298,6 +300,7 @@ def test_secrets_stay_encrypted_unless_plaintext_is_allowed(site, monkeypatch, c
     assert "hunter2" not in result.stdout
 
 
+@pytest.mark.tier("quick")
 def test_action_files_and_installers_are_bundled(site):
     site.write("preflight.yml", HOSTS.replace("SYSTEM", "windows").replace("ARCH", ARCH))
     (site.project / "player.msi").write_bytes(b"msi")
@@ -490,6 +493,7 @@ def with_secrets(site, *names):
     return (site.project / "key.txt").read_text().splitlines()[-1]
 
 
+@pytest.mark.tier("quick")
 def test_indirect_secrets_are_bundled_but_not_logins_or_those_of_other_targets(site):
     with_secrets(site, "a", "b", "lobby", "cinema")
     site.write("a.j2", "{{ secret('a') }}")
@@ -561,6 +565,7 @@ def test_each_reboot_stops_the_run_until_the_machine_has_restarted(site):
     assert not list(site.home.rglob("reboots-*.json"))
 
 
+@pytest.mark.tier("quick", "1")
 @pytest.mark.skipif(os.getuid() != 0, reason="reboot needs root")
 @pytest.mark.parametrize("needed", [0, 1])
 def test_conditional_reboot_asks_the_system_and_never_restarts_it(site, tmp_path, needed):
@@ -606,6 +611,10 @@ def test_maps_keep_their_order(site):
     assert written(site) == {"order": "intro film credits"}
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", files={"a.hd", "more", "a.4k"}, loop={"for_each": [1]})
+@pytest.mark.tier("ci", variable="folder=films/de/more", loop={"for_each": [1]})
+@pytest.mark.tier("ci", variable="skip=*.hd", loop={})
 @pytest.mark.parametrize("loop", [{}, {"for_each": [1]}])
 @pytest.mark.parametrize(
     ("variable", "code", "files"),

@@ -104,6 +104,7 @@ def restart(wine):
         subprocess.run(command.split(), env=wine.env, timeout=TIMEOUT_S, check=True, **options)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.timeout(900)
 def test_stick_configures_a_kiosk_across_a_restart(wine, project, tmp_path):
     stick, exhibit = tmp_path / "USB stick", wine.drive_c / "Exhibit"
@@ -141,6 +142,7 @@ def test_stick_configures_a_kiosk_across_a_restart(wine, project, tmp_path):
     assert f"4 ok, 3 changed; {'1 warning; ' if is_slow else ''}exit 0" in replayed.out
 
 
+@pytest.mark.tier("full")
 def test_failed_download_is_reported_and_nothing_is_staged(project, tmp_path):
     result = stage(project, tmp_path, "--with-engine")
     assert result.code == 2
@@ -148,6 +150,7 @@ def test_failed_download_is_reported_and_nothing_is_staged(project, tmp_path):
     assert not (project / "dist/bundles").exists()
 
 
+@pytest.mark.tier("full")
 def test_runtime_must_match_the_wheels_and_the_target(wine, project, tmp_path):
     shutil.copy(wine.runtime / "python.exe", tmp_path)
     (tmp_path / "python313.dll").touch()

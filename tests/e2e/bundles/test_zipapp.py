@@ -38,6 +38,7 @@ def run(engine, home, *args):
     )
 
 
+@pytest.mark.tier("full")
 def test_runs_without_installed_packages(engine, tmp_path):
     (tmp_path / "site.yml").write_text("tasks:\n  - file: {dest: x, content: hi}\n")
     result = run(engine, tmp_path, "--no-ui", "apply", "site.yml")
@@ -46,12 +47,14 @@ def test_runs_without_installed_packages(engine, tmp_path):
     assert run(engine, tmp_path, "--no-ui", "apply", "site.yml").returncode == 0
 
 
+@pytest.mark.tier("full")
 def test_includes_the_manual(engine, tmp_path):
     result = run(engine, tmp_path, "help", "sudo-auth-failed")
     assert (result.returncode, result.stderr) == (0, "")
     assert "sudo refused the password" in result.stdout
 
 
+@pytest.mark.tier("full")
 def test_tasks_inherit_no_pythonpath_from_the_engine(engine, tmp_path):
     hosts = [{"name": name, "transport": "local"} for name in ("a", "b")]
     (tmp_path / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))

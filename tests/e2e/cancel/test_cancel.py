@@ -78,6 +78,7 @@ def test_sigint_reaches_the_process_on_the_target_and_its_child(tmp_path: Path) 
     assert gone([plugin])
 
 
+@pytest.mark.tier("full")
 def test_stubborn_plugin_and_its_command_are_killed_after_the_grace_period(
     tmp_path: Path,
 ) -> None:
@@ -141,6 +142,7 @@ def test_sigterm_and_sighup_cancel_gracefully(tmp_path: Path, number: int) -> No
     assert command.types()[-1] == "run_finished"
 
 
+@pytest.mark.tier("quick")
 @needs_linux("it finds the target's command in /proc")
 def test_plugin_process_is_reused_after_a_cancel(tmp_path: Path) -> None:
     limited = "- name: Probe\n    timeout: 100ms\n    ignore_errors: true"

@@ -188,6 +188,7 @@ def test_invalid_params_are_rejected_before_connecting(project: Path) -> None:
         assert [line.split(": ")[0] for line in result.err.splitlines()] == known
 
 
+@pytest.mark.tier("full")
 def test_errors_on_every_target_prevent_the_run(project: Path) -> None:
     argv = ("--plugin-dir", str(PLUGINS), "--plugin-dir-only")
     assert preflight(project, "plugin", "list", *argv).code == 0  # caches their schemas
@@ -382,6 +383,7 @@ def test_keep_runs_prunes_old_runs(project: Path) -> None:
     assert [run["run"] for run in runs] == ["r3", "r2"]
 
 
+@pytest.mark.tier("full")
 def test_demo_needs_no_setup_and_is_idempotent(tmp_path: Path) -> None:
     first = preflight(tmp_path, "demo")
     assert (first.code, first.err) == (0, "")
@@ -423,6 +425,7 @@ def test_unencodable_characters_are_escaped(project: Path) -> None:
     assert "\\u2713 changed" in result.out
 
 
+@pytest.mark.tier("full")
 def test_run_survives_closed_or_full_streams(project: Path) -> None:
     write_playbook(project, f"tasks: [{{shell: {{cmd: touch, args: [{project}/made]}}}}]\n")
     made = project / "made"

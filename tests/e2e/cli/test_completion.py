@@ -98,6 +98,7 @@ def test_fish(folder: Path) -> None:
     assert (candidates, result.stderr) == (["apply", "lobby", "upstairs", "play.yml"], "")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("zsh"), reason="zsh is not installed")
 def test_zsh(folder: Path) -> None:
     (folder / "play.yml").touch()

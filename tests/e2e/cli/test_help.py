@@ -153,6 +153,7 @@ def test_number_of_a_release_opens_its_upgrade_steps() -> None:
     assert look_up("0.7.0").partition("\n")[0].endswith("To 0.7.0")
 
 
+@pytest.mark.tier("full")
 def test_covers_every_module_and_error_code() -> None:
     about = partial(map, look_up)
     assert all(text.startswith("## ") for text in about(BUILTINS))

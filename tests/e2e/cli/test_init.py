@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 import yaml
 
 from tests.support.command import environment, preflight
@@ -9,6 +10,7 @@ from tests.support.pages import ROOT, blocks
 from tests.support.tutorial import write_block
 
 
+@pytest.mark.tier("full")
 def test_first_apply_passes_and_a_bad_change_stops_at_one_machine(tmp_path):
     env = environment(tmp_path, HOME=str(tmp_path))
     preflight(tmp_path, "init")
@@ -29,6 +31,7 @@ def test_first_apply_passes_and_a_bad_change_stops_at_one_machine(tmp_path):
     assert [name for name in "abc" if (tmp_path / name / "welcome.txt").exists()] == ["b", "c"]
 
 
+@pytest.mark.tier("full")
 def test_health_check_needs_neither_the_sample_tasks_nor_their_variables(tmp_path):
     preflight(tmp_path, "init")
     site = tmp_path / "site.yml"
@@ -41,6 +44,7 @@ def test_health_check_needs_neither_the_sample_tasks_nor_their_variables(tmp_pat
         assert preflight(tmp_path, command, "site.yml").code == 0
 
 
+@pytest.mark.tier("full")
 def test_example_has_the_same_errors(tmp_path):
     preflight(tmp_path, "init", "small")
     preflight(tmp_path, "init", "--example", "museum")
@@ -48,6 +52,7 @@ def test_example_has_the_same_errors(tmp_path):
     assert first["warnings"] == second["warnings"]
 
 
+@pytest.mark.tier("full")
 def test_a_file_named_hosts_gets_a_hint_that_works(tmp_path):
     assert "hosts_file" not in preflight(tmp_path, "init", "empty").out
     (tmp_path / "hosts").write_text("[kiosks]\nlobby ansible_host=127.0.0.1\n")

@@ -8,6 +8,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.support.command import HEADLESS, environment
 from tests.support.waiting import TIMEOUT_S
 
@@ -38,6 +40,7 @@ def test_non_utf8_variable_is_rejected(tmp_path: Path) -> None:
     assert b"-e 'x=a\\udcffb' is not UTF-8" in result.stderr
 
 
+@pytest.mark.tier("full")
 def test_non_utf8_directory_and_playbook_names_work(tmp_path: Path) -> None:
     folder = os.path.join(os.fsencode(tmp_path), INVALID_UTF8)
     os.mkdir(folder)
@@ -55,6 +58,7 @@ def test_non_utf8_directory_and_playbook_names_work(tmp_path: Path) -> None:
     assert state["localhost"][0]["playbook"] == r"odd\xff.yml"
 
 
+@pytest.mark.tier("full")
 def test_plugin_in_non_utf8_directory_works(tmp_path: Path) -> None:
     folder = Path(os.fsdecode(os.path.join(os.fsencode(tmp_path), INVALID_UTF8)))
     ignore = shutil.ignore_patterns("__pycache__")  # other tests write there concurrently

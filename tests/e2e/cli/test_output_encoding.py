@@ -14,6 +14,7 @@ NAME = "Bühne 🎭"
 ASCII = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("env", [ASCII, {"PYTHONIOENCODING": "cp1252"}])
 def test_json_and_junit_keep_non_ascii_text(tmp_path, env):
     def output(*args):

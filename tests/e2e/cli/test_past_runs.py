@@ -6,6 +6,8 @@ import json
 import signal
 from pathlib import Path
 
+import pytest
+
 from tests.support.command import RunningCommand, environment, preflight
 from tests.support.disk import full_disk
 
@@ -69,6 +71,7 @@ def test_error_during_shutdown_leaves_a_complete_record(tmp_path: Path) -> None:
     assert listed["status"] == "ok"
 
 
+@pytest.mark.tier("full")
 def test_default_run_of_a_project_is_never_a_demo(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").touch()
     assert preflight(tmp_path, "demo").code == 0
@@ -81,12 +84,14 @@ def test_default_run_of_a_project_is_never_a_demo(tmp_path: Path) -> None:
     assert "own: apply" in preflight(tmp_path, "replay").out
 
 
+@pytest.mark.tier("full")
 def test_relative_xdg_state_home_is_ignored(tmp_path: Path) -> None:
     result = preflight(tmp_path, "demo", env=environment(tmp_path, XDG_STATE_HOME="here"))
     assert result.code == 0
     assert not (tmp_path / "here").exists()
 
 
+@pytest.mark.tier("full")
 def test_run_is_selected_by_a_prefix_or_suffix(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").touch()
     (tmp_path / "p.yml").write_text("tasks: [{shell: {cmd: 'true'}}]\n", encoding="utf-8")

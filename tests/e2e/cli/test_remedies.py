@@ -19,6 +19,7 @@ def write_project(folder, tasks):
     (folder / "site.yml").write_text(json.dumps({"targets": "all", "tasks": tasks}))
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("setpriv"), reason="needs setpriv")
 def test_become_is_advised_only_for_the_targets_files(tmp_path):
     (tmp_path / "films").mkdir()

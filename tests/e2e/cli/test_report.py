@@ -58,6 +58,7 @@ def suggested(outcome):
     return shlex.split(command)
 
 
+@pytest.mark.tier("full")
 def test_following_the_advice_from_a_check_to_nothing_to_do(site, snapshot):
     check = on_terminal(site, "check", "site.yml")
     assert check.out == snapshot(name="check")
@@ -98,6 +99,7 @@ def test_a_refused_retry_names_the_edited_task_and_blames_no_other(site):
     assert '! The retry cannot run on shop\n    a retry leaves out "Settings"' in report
 
 
+@pytest.mark.tier("full")
 def test_halted_rollout(site, snapshot):
     (site / "hall-1.full").touch()
     assert stable(on_terminal(site, "apply", "site.yml", "--waves", "1,1,rest").out) == snapshot
@@ -115,6 +117,7 @@ def test_cancel_after_a_prompt(site, snapshot):
     assert stable(outcome.out) == snapshot
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("tmux"), reason="tmux is not installed")
 def test_keys_and_resizes_leave_no_debris(site):
     (site / "cafe.slow").touch()
@@ -203,6 +206,7 @@ def test_an_apply_says_that_a_folder_went_with_its_contents(site):
     assert "/old  removed: a directory, with everything in it\n" in out
 
 
+@pytest.mark.tier("full")
 def test_exec_and_debug_show_their_output(site):
     outcome = on_terminal(site, "exec", "-t", "cafe", "--", "echo", "hello")
     assert outcome.out == "cafe | hello\n\n1 machine succeeded.\n"
@@ -237,6 +241,7 @@ def test_next_command_repeats_the_selection_and_no_secret(site):
     assert suggested(preflight(site, *apply)) == ["check", *chosen, "--save", "my review.json"]
 
 
+@pytest.mark.tier("full", "250-at least 200")
 @pytest.mark.parametrize(("count", "line"), [(150, "150"), (250, "at least 200")])
 def test_count_of_deletions_is_true_when_the_diff_is_cut(tmp_path, count, line):
     for folder in ("new", "old"):

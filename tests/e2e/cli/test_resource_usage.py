@@ -8,6 +8,8 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
+import pytest
+
 from tests.support.command import ROOT, environment
 
 # Ten times the targets, in the CPU time of the short list with its start. Measured: 4 and 110 MB.
@@ -75,6 +77,7 @@ def list_targets(folder: Path, targets: int) -> Usage:
     return measure(folder, "inventory", "list")
 
 
+@pytest.mark.tier("full")
 def test_lists_ten_thousand_targets(tmp_path: Path) -> None:
     result, small = list_targets(tmp_path, 10_000), list_targets(tmp_path, 1_000)
     assert result.code == 0
@@ -108,6 +111,7 @@ def apply_loop(folder: Path, items: int) -> Usage:
     )
 
 
+@pytest.mark.tier("full")
 def test_applies_ten_thousand_items(tmp_path: Path) -> None:
     result, small = apply_loop(tmp_path / "large", 10_000), apply_loop(tmp_path / "small", 1_000)
     events = [json.loads(line) for line in result.out.splitlines()]

@@ -54,6 +54,7 @@ def record(folder: Path) -> list[bytes]:
     return path.read_bytes().splitlines() if path.exists() else []
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("argv", [["--output", "json"], ["-v"]])
 def test_stalled_reader_delays_neither_the_run_nor_a_cancel(
     tmp_path: Path, argv: list[str]
@@ -70,6 +71,7 @@ def test_stalled_reader_delays_neither_the_run_nor_a_cancel(
     assert (last["type"], last["exit_code"]) == ("run_finished", 130)
 
 
+@pytest.mark.tier("full")
 def test_cancel_exits_when_stdout_and_stderr_are_both_stalled(tmp_path: Path) -> None:
     with run_with_stalled_reader(tmp_path, "sleep 300", "-v", stderr=subprocess.STDOUT) as process:
         wait_until((tmp_path / "done").exists)
@@ -95,6 +97,7 @@ def test_signal_after_the_run_stops_waiting_for_the_reader(tmp_path: Path) -> No
         assert process.wait(TIMEOUT_S) in (1, 130)
 
 
+@pytest.mark.tier("full")
 def test_signal_during_engine_shutdown_stops_waiting_for_the_reader(tmp_path: Path) -> None:
     program = """if True:
         import asyncio, signal

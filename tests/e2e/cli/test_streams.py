@@ -41,6 +41,7 @@ def target_args(name: str, servers: Servers) -> list[str]:
     return [str(server.port), server.me, str(server.key_file)]
 
 
+@pytest.mark.tier("full", "ssh")
 @pytest.mark.parametrize("name", ["local", "ssh"])
 def test_large_file_uses_bounded_memory(servers: Servers, folder: Path, name: str) -> None:
     source, dest = folder / "here", folder / "there"
@@ -53,6 +54,7 @@ def test_large_file_uses_bounded_memory(servers: Servers, folder: Path, name: st
     assert (report["put_kib"] < 18 * 1024, report["got_kib"] < 18 * 1024) == (True, True), report
 
 
+@pytest.mark.tier("full")
 async def test_killed_controller_leaves_no_temporary_file(servers: Servers, folder: Path) -> None:
     (folder / "to").mkdir()
     (folder / "to").chmod(0o777)

@@ -13,6 +13,7 @@ ROOT = Path(__file__).resolve().parents[3]
 PYRIGHT = shutil.which("pyright", path=str(ROOT / ".venv" / "bin")) or shutil.which("pyright")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(PYRIGHT is None, reason="pyright is not installed: nothing was type-checked")
 def test_example_plugins_pass_strict_type_checking(tmp_path: Path) -> None:
     assert PYRIGHT is not None

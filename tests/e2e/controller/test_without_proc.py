@@ -22,7 +22,10 @@ RESTRICT = (
 )
 LIKE_A_MAC = ["unshare", "--mount", "sh", "-c", RESTRICT, "sh"]
 
-pytestmark = pytest.mark.skipif(not is_isolated(), reason="hiding /proc needs root on Linux")
+pytestmark = [
+    pytest.mark.tier("full"),
+    pytest.mark.skipif(not is_isolated(), reason="hiding /proc needs root on Linux"),
+]
 
 
 def run(folder, *args):

@@ -62,6 +62,7 @@ cp -sf /usr/lib/cargo/bin/coreutils/* /usr/bin/
 """
 
 
+@pytest.mark.tier("ci")
 def test_suites_name_tests_that_exist(pytestconfig):
     """Needs no lab, so a renamed test is noticed before the full run."""
     for test in (test for tests in SUITES.values() for test in tests):

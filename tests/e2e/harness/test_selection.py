@@ -1,4 +1,4 @@
-"""Which tests a command line selects, and the list of tiers."""
+"""Which tests a command line selects, and the tier markers."""
 
 import os
 import re
@@ -8,24 +8,18 @@ import sys
 import pytest
 
 from tests.support.preloaded import ROOT
-from tests.support.tiers import Tiers
 
-LIST = """
-["tests/unit"]
-tier = "quick"
-
-["tests/unit/test_sample.py"]
-full = ["test_costly"]
-ci = ["test_costly[1]"]
-
-["tests/lab/test_sample.py"]
-tier = "full"
-"""
+MARKERS = {
+    "unit": '@pytest.mark.tier("full")\n@pytest.mark.tier("ci", "1")',
+    "new": "",
+    "lab": 'pytestmark = pytest.mark.tier("full")',
+}
 SAMPLE = """
 import pytest
 
 def test_cheap(): pass
 
+{}
 @pytest.mark.parametrize("size", [1, 2])
 def test_costly(size): pass
 """
@@ -34,30 +28,32 @@ CI = {"unit costly[1]", "new cheap", "new costly[1]", "new costly[2]"}
 FULL = {"unit costly[2]", "lab cheap", "lab costly[1]", "lab costly[2]"}
 
 
-def run_pytest(folder, *args, **variables):
+def run_pytest(folder, *args, code=0, **variables):
     command = [sys.executable, "-m", "pytest", *args]
     env = os.environ | variables
     result = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True)
-    assert result.returncode == 0, result.stdout + result.stderr
+    assert result.returncode == code, result.stdout + result.stderr
     return result.stdout
 
 
 @pytest.fixture
 def run_sample(tmp_path):
-    for folder in ("unit", "new", "lab"):
+    for folder, markers in MARKERS.items():
         (tmp_path / "tests" / folder).mkdir(parents=True)
-        (tmp_path / "tests" / folder / "test_sample.py").write_text(SAMPLE)
-    (tmp_path / "tests/tiers.toml").write_text(LIST)
+        (tmp_path / "tests" / folder / "test_sample.py").write_text(SAMPLE.format(markers))
     (tmp_path / "pytest.ini").write_text("[pytest]\ntestpaths = tests")
     plugins = "-pxdist", "-ptests.support.tiers", "-ptests.support.time_report"
     variables = {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
 
-    def run(*args):
-        return run_pytest(tmp_path, "-rp", "--import-mode=importlib", *plugins, *args, **variables)
+    def run(*args, code=0):
+        return run_pytest(
+            tmp_path, "-rp", "--import-mode=importlib", *plugins, *args, code=code, **variables
+        )
 
     return run
 
 
+@pytest.mark.tier("full", "workers")
 @pytest.mark.parametrize(
     ("args", "expected"),
     [
@@ -86,14 +82,27 @@ def test_run_ends_with_the_time_of_each_folder(run_sample):
     assert sorted(rows) == [("2", "tests/unit"), ("3", "tests/new")]
 
 
-def test_list_names_only_variants_that_exist_and_leaves_no_folder_to_the_full_run():
-    collected = run_pytest(ROOT, "-n0", "--collect-only", "-q", "--tier", "full")
-    names = {}
-    for file, name in re.findall(r"^(tests/\S+?\.py)::(?:\w+::)?(.+)$", collected, re.MULTILINE):
-        names.setdefault(file, set()).add(name)
-    tiers = Tiers(ROOT)
-    for path in tiers.entries:
-        variants = {name for name in tiers.names_in(path) if "[" in name}
-        assert variants <= names.get(path, set()), f"correct tests/tiers.toml for {path}"
-    in_ci = {file for file in names for name in names[file] if tiers.of_test(file, name) != "full"}
-    assert {os.path.dirname(file) for file in in_ci} == {os.path.dirname(file) for file in names}
+def test_marker_names_a_variant_by_value_and_outranks_file_and_folder(run_sample, tmp_path):
+    markers = MARKERS["lab"] + '\n@pytest.mark.tier("quick", size=2)'
+    (tmp_path / "tests/lab/test_sample.py").write_text(SAMPLE.format(markers))
+    assert re.findall(r"PASSED tests/lab/\S+::(\S+)", run_sample()) == ["test_costly[2]"]
+
+
+@pytest.mark.parametrize(
+    ("marker", "error"),
+    [
+        ('tier("ful")', "one of quick, ci, full"),
+        ("full", 'write pytest.mark.tier("NAME")'),
+        ('tier("ci", "1", "3")', "has no variant '3'"),
+        ('tier("ci", size=3)', "has no variant {'size': 3}"),
+    ],
+)
+def test_mistake_in_a_marker_is_an_error(run_sample, tmp_path, marker, error):
+    (tmp_path / "tests/unit/test_sample.py").write_text(SAMPLE.format(f"@pytest.mark.{marker}"))
+    assert error in run_sample("--strict-tiers", code=2)
+
+
+def test_markers_name_only_variants_that_exist_and_leave_no_folder_to_the_full_run():
+    in_ci = run_pytest(ROOT, "-n0", "--collect-only", "-qq", "--strict-tiers", "-m", "not full")
+    folders = {ROOT / name for name in re.findall(r"^(tests/\S+)/\w+\.py: ", in_ci, re.MULTILINE)}
+    assert folders == {file.parent for file in ROOT.glob("tests/**/test_*.py")}

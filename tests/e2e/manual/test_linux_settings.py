@@ -74,6 +74,7 @@ def test_kernel_settings(machine):
     assert machine.run(f"sysctl -qp /etc/sysctl.d/zz-*; sysctl -n {name}") == "80"
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("update-locale"), reason="locales is not installed")
 def test_locale(machine):
     machine.run(
@@ -83,6 +84,7 @@ def test_locale(machine):
     assert machine.run(". /etc/default/locale; LC_ALL=$LANG date -d 2030-03-01 +%A") == "Freitag"
 
 
+@pytest.mark.tier("full")
 def test_mount(machine):
     def with_disk(name, kind="tmpfs"):
         return MOUNT.replace("LABEL=films", name).replace("ext4", kind)

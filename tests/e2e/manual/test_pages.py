@@ -213,6 +213,20 @@ def test_tables_have_no_stale_entries() -> None:
     assert {*INTERACTIVE, *EXPECTED_OUTPUT} <= set(examples)
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier(
+    "ci",
+    "README.md",
+    "docs/README.md",
+    "docs/guides/health.md",
+    "docs/plugins/sdk.md",
+    "docs/reference/linux-actions.md",
+    "docs/reference/modules.md",
+    "docs/reference/secrets.md",
+    "docs/reference/templates.md",
+    "docs/reference/windows.md",
+    "docs/start/install.md",
+)
 @pytest.mark.parametrize("page", [page for page in PAGES if _runnable(page)])
 def test_commands_behave_as_documented(sandbox: Sandbox, page: str) -> None:
     sandbox.reset()
@@ -249,6 +263,7 @@ def test_commands_behave_as_documented(sandbox: Sandbox, page: str) -> None:
             )
 
 
+@pytest.mark.tier("full")
 def test_example_museum_is_set_up_from_an_installation_and_shared(sandbox: Sandbox) -> None:
     sandbox.reset()
     copy, secrets, validate = blocks("docs/example/README.md", "sh")
@@ -267,6 +282,7 @@ def test_example_museum_is_set_up_from_an_installation_and_shared(sandbox: Sandb
     assert result.out.count("site.yml: ok; targets 7") == 2
 
 
+@pytest.mark.tier("full")
 def test_example_inventories_load(sandbox: Sandbox) -> None:
     """Their hosts do not exist, so they are only listed."""
     examples = [text for page in PAGES for text in blocks(page, "yaml") if "\n  hosts:\n" in text]

@@ -60,6 +60,7 @@ def playbook(sandbox: BecomeSandbox, become: str, *, secret: str = PASSWORD) -> 
     )
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("account", "become"),
     [
@@ -92,6 +93,7 @@ def test_builtins_run_as_root_without_leaking_the_password(
         assert json.dumps(PASSWORD) not in text
 
 
+@pytest.mark.tier("full", "wrong-become: {password: '{{ vars.secret }}'}-sudo-auth-failed")
 @pytest.mark.parametrize(
     ("secret", "become", "reason"),
     [
@@ -114,6 +116,7 @@ def test_sudo_refusal_has_its_own_reason(
     assert not (sandbox.folder / "kept").exists()
 
 
+@pytest.mark.tier("full")
 def test_a_wrong_password_in_a_loop_is_tried_once(tmp_path: Path) -> None:
     """More attempts could lock the account."""
     sandbox, log = BecomeSandbox(tmp_path, "asks"), tmp_path / "sudo.log"
@@ -162,6 +165,7 @@ def test_tasks_needing_root_are_refused_up_front_without_become(tmp_path: Path) 
     assert not (sandbox.folder / "touched").exists()
 
 
+@pytest.mark.tier("full", "asks-ignores", "free-ignores")
 @pytest.mark.parametrize("trap", ["", "trap '' TERM INT HUP; "], ids=["obeys", "ignores"])
 @pytest.mark.parametrize("account", ["free", "asks"])
 def test_cancel_kills_root_processes(tmp_path: Path, account: str, trap: str) -> None:

@@ -1,5 +1,7 @@
 """``download``, ``archive``, ``symlink`` and ``authorized_key`` in reviews and bundles."""
 
+import pytest
+
 from tests.support.content import CHECKSUM, FILM, public_key, web, write_archive
 from tests.support.secret_project import make_project
 from tests.support.site import Site
@@ -7,6 +9,7 @@ from tests.support.site import Site
 __all__ = ["web"]
 
 
+@pytest.mark.tier("full")
 def test_reviewed_bundle_carries_its_sources(tmp_path, web):
     site, out = Site(tmp_path), tmp_path / "out"
     write_archive(tmp_path / "app.zip", {"run": b"app"})

@@ -83,6 +83,7 @@ def playing(team, name):
     return {name: data for name, data in read_tree(team / name).items() if data is not None}
 
 
+@pytest.mark.tier("full")
 def test_three_clones_add_replace_retire_and_revert_films(tmp_path, anna):
     start_lfs(anna)
     films = {"whale.mp4": film("whale"), "shark.mp4": film("shark"), "list.m3u": b"1"}
@@ -133,6 +134,7 @@ def test_three_clones_add_replace_retire_and_revert_films(tmp_path, anna):
     assert fresh.states() == {"in_order"}
 
 
+@pytest.mark.tier("full")
 def test_job_retires_a_film_that_git_used_to_ignore(tmp_path, anna):
     own = anna.read(".gitignore")
     anna.write(".gitignore", f"{own}/films/*\n!/films/list.m3u\n")

@@ -54,6 +54,7 @@ LIGHTDM_EDITED = (
 )
 
 
+@pytest.mark.tier("full", "sddm-sddm.conf--[Autologin]\\nUser=games\\n")
 @pytest.mark.parametrize(
     ("manager", "file", "before", "after"),
     [
@@ -115,6 +116,7 @@ def configure_consoles(kiosk, options_by_file):
     kiosk.write("linux-autologin", {"username": "games"})
 
 
+@pytest.mark.tier("full", "gdm3-getty@.service.d/all.conf---noclear \\\\\\n --autologin=pi")
 @pytest.mark.parametrize(
     ("manager", "file", "options"),
     [
@@ -136,6 +138,9 @@ def test_autologin_gives_the_task_that_ends_another_sign_in(kiosk, manager, file
     assert "console_signed_in" not in kiosk.preflight("apply", 0)
 
 
+@pytest.mark.tier("full", "lightdm-files2")
+@pytest.mark.tier("full", files={"getty@tty1.service.d/autologin.conf": "--autologin games"})
+@pytest.mark.tier("full", files={"getty@tty1.service.d/autologin.conf.old": "--autologin pi"})
 @pytest.mark.parametrize(
     ("manager", "files"),
     [
@@ -180,6 +185,10 @@ def test_autologin_gives_sddm_a_session(kiosk, installed, expected):
         assert "set it to one of a b" in kiosk.preflight("apply", 1)
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", inputs={"username": "games"})
+@pytest.mark.tier("ci", inputs={"hide_pointer": True})
+@pytest.mark.tier("ci", message="installed: xfce")
 @pytest.mark.parametrize(
     ("manager", "action", "inputs", "message"),
     [
@@ -203,6 +212,7 @@ def test_input_that_would_have_no_effect_is_reported(kiosk, manager, action, inp
     assert "ignored" not in output
 
 
+@pytest.mark.tier("full", "chromium", "firefox-esr")
 @pytest.mark.parametrize("browser", ["chromium", "firefox-esr"])
 def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str, request) -> None:
     archive.publish(browser, "1.0")
@@ -232,6 +242,7 @@ def test_browser(kiosk: Kiosk, archive: DebArchive, browser: str, request) -> No
         assert policies["policies"]["Permissions"] == {"Autoplay": {"Default": "allow-audio-video"}}
 
 
+@pytest.mark.tier("full")
 def test_log_outlasts_its_launcher(kiosk):
     """The dd of uutils 0.0.30 empties a file to which it has nothing to append."""
     kiosk.program("chromium", f"echo last words; {END_LAUNCHER}")
@@ -242,6 +253,7 @@ def test_log_outlasts_its_launcher(kiosk):
     assert "last words" in log.read_text()
 
 
+@pytest.mark.tier("full")
 def test_firefox_is_kept_out_of_its_troubleshooting_mode(kiosk):
     kiosk.program("firefox", f"echo $MOZ_DISABLE_AUTO_SAFE_MODE >shown; {END_LAUNCHER}")
     kiosk.write("linux-browser", {"url": "page", "package": "", "browser": "firefox"})
@@ -250,6 +262,7 @@ def test_firefox_is_kept_out_of_its_troubleshooting_mode(kiosk):
     assert (kiosk.folder / "shown").read_text() == "1\n"
 
 
+@pytest.mark.tier("full", action="linux-browser")
 @pytest.mark.parametrize(
     ("action", "inputs"),
     [
@@ -302,6 +315,7 @@ def test_firefox_policies_of_release_0_7_are_updated(kiosk):
     assert json.loads((kiosk.folder / name).read_text())["policies"]["TranslateEnabled"] is False
 
 
+@pytest.mark.tier("full")
 def test_firefox_policies_get_autoplay_unless_they_are_the_users(kiosk):
     name, inputs = "etc/firefox/policies/policies.json", {"url": "page", "package": ""}
     kiosk.create({name: POLICIES_OF_0_6})
@@ -319,6 +333,7 @@ def test_browser_refuses_args_that_are_no_list(kiosk):
     assert not (kiosk.etc / "preflight/browser.sh").exists()
 
 
+@pytest.mark.tier("full", "fedora-chromium", "ubuntu-chromium-browser")
 @pytest.mark.parametrize(
     ("system", "package"), [("ubuntu", "chromium-browser"), ("fedora", "chromium")]
 )
@@ -386,6 +401,7 @@ def test_unsupported_desktop_is_refused_before_any_change(kiosk):
     kiosk.preflight("apply", 0, "--tags", "packages")
 
 
+@pytest.mark.tier("full")
 def test_session_has_one_browser_that_restarts_on_request_and_ends_with_the_display(kiosk):
     log, display = kiosk.folder / "log", kiosk.folder / "wayland-1"
     kiosk.create({**SWAY, "log": ""})
@@ -462,6 +478,7 @@ def test_snaps_refresh_in_the_update_window(kiosk, start, end, window):
     kiosk.preflight("check", 0, "--exit-code")
 
 
+@pytest.mark.tier("full", "False", "True")
 @pytest.mark.parametrize("renamed", [False, True])
 def test_browser_clears_a_foreign_lock_and_restarts_with_the_new_url(kiosk, renamed):
     script = kiosk.etc / "preflight/browser.sh"
@@ -479,6 +496,7 @@ def test_browser_clears_a_foreign_lock_and_restarts_with_the_new_url(kiosk, rena
     assert lock.is_symlink() != renamed
 
 
+@pytest.mark.tier("full")
 def test_browser_reports_an_unknown_account(kiosk):
     kiosk.write("linux-browser", {"url": "page", "package": "", "username": "kisok"})
     warning = "Look for the account: there is no account kisok"
@@ -489,6 +507,7 @@ def test_browser_reports_an_unknown_account(kiosk):
         assert "ignored" not in output
 
 
+@pytest.mark.tier("full")
 def test_screen(kiosk: Kiosk) -> None:
     kiosk.check("linux-screen", {})
     kiosk.converge("linux-screen", {})
@@ -537,6 +556,7 @@ eval(code);
 """
 
 
+@pytest.mark.tier("full")
 def test_screen_under_gnome(kiosk):
     kiosk.create({"mutter.js": MUTTER, "cursor-theme": ""})
     kiosk.program("journalctl", "! mkdir asked 2>/dev/null && touch ready && echo started")
@@ -579,6 +599,7 @@ def test_screen_under_gnome(kiosk):
     assert (kiosk.folder / "cursor-theme").read_text() == ""
 
 
+@pytest.mark.tier("full")
 def test_git_sync(kiosk: Kiosk) -> None:
     repo, dest = kiosk.folder / "repo", kiosk.folder / "there" / "show"
     git(kiosk.folder, "init", "-q", "-b", "main", str(repo))
@@ -636,6 +657,7 @@ def truncate_files(folder, pattern):
             path.write_text("")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("lost", ["**/*", ".git/objects/*/*", ".git/index", ".git/HEAD"])
 def test_git_sync_repairs_a_damaged_checkout(kiosk, lost):
     repo, outer = kiosk.folder / "repo", kiosk.folder / "outer"
@@ -655,6 +677,7 @@ def test_git_sync_repairs_a_damaged_checkout(kiosk, lost):
     git(dest, "fsck")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("step", ["fetch", "checkout"])
 @pytest.mark.parametrize("reset", [False, True])
 def test_git_sync_completes_an_interrupted_update(kiosk, step, reset):
@@ -674,6 +697,7 @@ def test_git_sync_completes_an_interrupted_update(kiosk, step, reset):
     assert read_files(dest) == {"page": "3", "settings": "default" if reset else "local"}
 
 
+@pytest.mark.tier("full")
 def test_git_sync_without_reset_never_overwrites_a_local_change(kiosk):
     repo, dest = kiosk.folder / "repo", kiosk.folder / "show"
     commit_files(repo, page="1")
@@ -685,6 +709,7 @@ def test_git_sync_without_reset_never_overwrites_a_local_change(kiosk):
         assert read_files(dest) == {"page": "local"}
 
 
+@pytest.mark.tier("full")
 def test_git_sync_names_and_keeps_what_it_discards(kiosk):
     repo, dest = kiosk.folder / "repo", kiosk.folder / "show"
     files = {"page": "1", "a é": "1", "film": "1"}
@@ -719,6 +744,7 @@ def test_git_sync_names_and_keeps_what_it_discards(kiosk):
     assert "undo each other" in kiosk.preflight("check", 0)
 
 
+@pytest.mark.tier("full")
 def test_git_sync_follows_submodules(kiosk):
     repo, theme, font, dest = (kiosk.folder / name for name in ("repo", "theme", "font", "show"))
     (kiosk.etc / "gitconfig").write_text('[protocol "file"]\nallow = always\n')
@@ -771,6 +797,7 @@ def test_git_sync_warns_about_lfs_placeholders_and_a_home(kiosk):
     assert (home / ".local").stat().st_uid == 4321
 
 
+@pytest.mark.tier("full")
 def test_network_writes_nothing_without_network_manager(kiosk: Kiosk) -> None:
     kiosk.write("linux-network", {"interface": "lo"})
     if not shutil.which("nmcli"):

@@ -161,6 +161,7 @@ def exhibit(tmp_path):
     assert exhibit.running() == []
 
 
+@pytest.mark.tier("full", "build.zip", "build")
 @pytest.mark.parametrize("build", ["build", "build.zip"])
 def test_deploy_update_and_go_back(exhibit, build):
     inputs = {"build": build, "keep": ["settings"]}
@@ -195,6 +196,7 @@ def test_deploy_update_and_go_back(exhibit, build):
     exhibit.has_run("1 2 1")
 
 
+@pytest.mark.tier("full")
 def test_zip_from_windows_with_a_top_folder(exhibit):
     programs = {"start": b"#!/bin/sh\nexec ./bin/a\\ game app", "helper": b"#!/bin/sh\n"}
     programs["bin/a game"] = Path("/bin/sh").read_bytes()
@@ -207,6 +209,7 @@ def test_zip_from_windows_with_a_top_folder(exhibit):
     exhibit.preflight("check", 0, "--exit-code")
 
 
+@pytest.mark.tier("full")
 def test_link_to_a_folder_stays_a_link(exhibit):
     exhibit.build("1", **{"lib/1.0/core": b"1"})
     (exhibit.folder / "build/lib/current").symlink_to("1.0")
@@ -215,6 +218,7 @@ def test_link_to_a_folder_stays_a_link(exhibit):
     assert (exhibit.dest / "lib/current").readlink() == Path("1.0")
 
 
+@pytest.mark.tier("full")
 def test_reviewed_install_and_update(exhibit):
     for version, starts in (("1", "1"), ("2", "1 2")):
         exhibit.build(version)
@@ -223,6 +227,7 @@ def test_reviewed_install_and_update(exhibit):
         exhibit.has_run(starts)
 
 
+@pytest.mark.tier("full")
 def test_starts_at_sign_in_and_after_a_crash_that_leaves_a_reporter(exhibit):
     exhibit.sign_out()
     app = f"sh -c 'printf chrome_crashpad >/proc/$$/comm; kill -STOP $$' & {NOTE_START}; wait"
@@ -243,6 +248,7 @@ def test_starts_at_sign_in_and_after_a_crash_that_leaves_a_reporter(exhibit):
     assert exhibit.running() == []
 
 
+@pytest.mark.tier("full")
 def test_window_is_needed_once_shown_but_may_follow_a_splash_screen(exhibit):
     window = f"{AS_GRAPHICAL} sh -c '{NOTE_START}; exec sleep 600'"
     os.mkfifo(exhibit.home / "go")
@@ -268,6 +274,7 @@ def test_window_is_needed_once_shown_but_may_follow_a_splash_screen(exhibit):
     assert "(its window closed)" in exhibit.control("health", "show")[1]
 
 
+@pytest.mark.tier("full")
 def test_crash_loop_backs_off_and_is_unhealthy(exhibit):
     start = b'sleep 600 & echo "helper $!" >>~/starts; echo no licence >&2; exit 7'
     exhibit.build("1", start=start)
@@ -283,6 +290,7 @@ def test_crash_loop_backs_off_and_is_unhealthy(exhibit):
     assert not any(alive(int(pid)) for _, pid in exhibit.starts()[:3])
 
 
+@pytest.mark.tier("full")
 def test_log_is_bounded_and_never_missing(exhibit):
     start = b"cat ~/go; head -c 30000000 /dev/zero; touch ~/done; exec sleep 600"
     os.mkfifo(exhibit.home / "go")
@@ -303,6 +311,7 @@ def test_log_is_bounded_and_never_missing(exhibit):
     assert {log.name for log in seen} == {"show.log", "show.log.1"}
 
 
+@pytest.mark.tier("full")
 def test_copy_made_by_hand_is_taken_over_with_one_warning(exhibit):
     build = exhibit.build("1")
     own = dict.fromkeys(["db.txt", "v.db", "v.db-wal", "scores"], b"1")
@@ -321,6 +330,7 @@ def test_copy_made_by_hand_is_taken_over_with_one_warning(exhibit):
     assert not re.search(r"db\.txt|also runs", exhibit.deploy(keep=keep))
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("javac", path=os.defpath), reason="no JDK is installed")
 def test_jar_is_a_build_and_a_command(exhibit):
     main = 'public static void main(String[] args) { System.out.println("got " + args[0]); }'
@@ -332,6 +342,7 @@ def test_jar_is_a_build_and_a_command(exhibit):
     assert exhibit.status()["build"].startswith("show.jar ")
 
 
+@pytest.mark.tier("full")
 def test_appimage_runtime_outlives_its_app_to_clean_up(exhibit):
     exhibit.build("1", **{"Show.AppImage": Path("/bin/sh").read_bytes()})
     exhibit.deploy(command="Show.AppImage", args=["-c", "sh ./app; mv unsaved cleaned"])
@@ -340,6 +351,7 @@ def test_appimage_runtime_outlives_its_app_to_clean_up(exhibit):
     assert (exhibit.dest / "cleaned").exists()
 
 
+@pytest.mark.tier("full")
 def test_unusable_build_leaves_the_old_one_and_its_settings(exhibit):
     first = exhibit.build("1")
     exhibit.deploy()
@@ -355,6 +367,7 @@ def test_unusable_build_leaves_the_old_one_and_its_settings(exhibit):
     assert "new has Windows line endings" in exhibit.control("start", "show")[1]
 
 
+@pytest.mark.tier("full")
 def test_renamed_app_does_not_run_twice(exhibit):
     exhibit.build("1")
     exhibit.deploy()
@@ -370,6 +383,7 @@ def test_renamed_app_does_not_run_twice(exhibit):
     wait_until(lambda: len(exhibit.running()) == 2, exhibit.log)
 
 
+@pytest.mark.tier("full")
 def test_app_joins_a_desktop_whose_only_program_was_another_app(exhibit):
     def leave(name, **inputs):
         output = exhibit.deploy("-v", name=name, **inputs)
@@ -403,6 +417,7 @@ def test_app_joins_a_desktop_whose_only_program_was_another_app(exhibit):
     assert "show starts when kiosk next signs in" in exhibit.deploy("-v")
 
 
+@pytest.mark.tier("full")
 def test_failures_leave_the_app_running(exhibit):
     exhibit.build("1")
     exhibit.deploy()
@@ -438,6 +453,7 @@ def test_failures_leave_the_app_running(exhibit):
     exhibit.has_run("1 1 1 1")
 
 
+@pytest.mark.tier("full")
 def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
     text = 'it\'s "$HOME" `id`\n größe\\'
     script = 'printf "%s|" $$ "$@" "$program" >new; mv new other; exec sleep 600'
@@ -492,6 +508,10 @@ def test_stop_restart_pause_and_remove_leave_another_app_alone(exhibit):
     assert exhibit.log("screen").count("starting") == 1
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", message="name takes only")
+@pytest.mark.tier("ci", inputs={"stop_timeout": 0})
+@pytest.mark.tier("ci", inputs={"username": ""})
 @pytest.mark.parametrize(
     ("inputs", "message"),
     [
@@ -531,6 +551,7 @@ def test_kiosk_of_release_0_4_is_taken_over_without_a_second_browser(exhibit, re
     exhibit.has_run("old new new")
 
 
+@pytest.mark.tier("full")
 def test_health_rule_and_status(exhibit):
     # Until it has become sleep, the forked shell still has the trap, and would swallow a TERM.
     exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"exit'", b"kill -KILL $!; exit 0'"))
@@ -576,6 +597,7 @@ def test_health_rule_and_status(exhibit):
     assert "show has been running" in exhibit.run("sh", "-c", later).stdout
 
 
+@pytest.mark.tier("full")
 def test_crashes_just_after_the_sign_in_count_only_with_a_later_one(exhibit):
     exhibit.sign_out()
     exhibit.build("1", start=b"#!/bin/sh\nmkdir ~/tried && exit 3" + APP)
@@ -600,6 +622,7 @@ function love.update() love.timer.sleep(0.2) end
 """
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not LOVE, reason="love is not installed")
 def test_game_that_dies_beside_a_script_or_helper_is_restarted(exhibit):
     settings = b"function love.conf(t) t.modules.audio = false end"
@@ -620,6 +643,7 @@ def test_game_that_dies_beside_a_script_or_helper_is_restarted(exhibit):
             (exhibit.home / "starts").unlink()
 
 
+@pytest.mark.tier("full", "", "exec")
 @pytest.mark.parametrize("prefix", ["exec", ""])
 def test_program_may_open_and_close_windows_of_its_children(exhibit, prefix):
     film = f"{AS_GRAPHICAL} sleep 2; sleep 2; . ./app"
@@ -630,6 +654,7 @@ def test_program_may_open_and_close_windows_of_its_children(exhibit, prefix):
     exhibit.wait_for_status("healthy", 0)
 
 
+@pytest.mark.tier("full")
 def test_script_that_kills_its_process_group_spares_the_launcher(exhibit):
     exhibit.build("1", start=b'#!/bin/bash\ntrap "kill 0" EXIT\nsh ./app\n')
     exhibit.deploy()
@@ -637,6 +662,7 @@ def test_script_that_kills_its_process_group_spares_the_launcher(exhibit):
     exhibit.has_run("1 1")
 
 
+@pytest.mark.tier("full")
 def test_closed_exhibit_passes_a_restart_and_its_piped_script_is_warned_of(exhibit):
     exhibit.build("1", start=b"#!/bin/sh\nsh ./app 2>&1 | tee -a app.log\n")
     assert "[app_exit_code_lost]" in exhibit.deploy(state="stopped")
@@ -644,6 +670,7 @@ def test_closed_exhibit_passes_a_restart_and_its_piped_script_is_warned_of(exhib
     assert exhibit.starts() == []
 
 
+@pytest.mark.tier("full")
 def test_edits_saved_as_an_error_stops_before_the_file_is_replaced(exhibit):
     exhibit.build("1", scores=b"0")
     exhibit.deploy()
@@ -657,6 +684,7 @@ def test_edits_saved_as_an_error_stops_before_the_file_is_replaced(exhibit):
     assert (exhibit.dest / "scores").read_text() == "0"
 
 
+@pytest.mark.tier("full")
 def test_edit_that_the_app_makes_as_it_closes_stops_the_update_before_the_swap(exhibit):
     script = b"#!/bin/sh" + APP
     exhibit.build("1", start=script, unsaved=b"default")
@@ -672,6 +700,7 @@ def test_edit_that_the_app_makes_as_it_closes_stops_the_update_before_the_swap(e
     assert (exhibit.dest / "unsaved").read_text() == ""
 
 
+@pytest.mark.tier("full")
 def test_apps_with_builds_of_their_own_may_have_the_same_start_script(exhibit):
     exhibit.build("1")
     exhibit.deploy()
@@ -681,6 +710,7 @@ def test_apps_with_builds_of_their_own_may_have_the_same_start_script(exhibit):
     wait_until(lambda: len(exhibit.running()) == 2, exhibit.log)
 
 
+@pytest.mark.tier("full")
 def test_status_keeps_the_crashes_that_a_change_has_forgiven(exhibit):
     exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"sleep 600 & wait", b"sleep 1"))
     exhibit.deploy(state="stopped")
@@ -697,6 +727,7 @@ def test_status_keeps_the_crashes_that_a_change_has_forgiven(exhibit):
     assert (status["reason"].partition(":")[0], status["is_declared"]) == ("by hand", False)
 
 
+@pytest.mark.tier("full")
 def test_crash_just_before_a_change_does_not_count_after_it(exhibit):
     exhibit.build("1", start=b"#!/bin/sh" + APP.replace(b"sleep 600 & wait", b"sleep 1"))
     exhibit.deploy(state="stopped")
@@ -729,6 +760,7 @@ def free_port():
         return unused.getsockname()[1]
 
 
+@pytest.mark.tier("full")
 @needs_node
 def test_deploy_warns_of_a_background_server_and_a_probe_watches_it(exhibit):
     port = free_port()
@@ -744,6 +776,7 @@ def test_deploy_warns_of_a_background_server_and_a_probe_watches_it(exhibit):
     assert "(its probe failed)" in exhibit.control("health", "show")[1]
 
 
+@pytest.mark.tier("full")
 def test_deploy_warns_once_of_an_endless_loop(exhibit):
     exhibit.build("1", start=b"#!/bin/sh\nwhile true; do\n  sleep 600\ndone\n")
     assert "[app_restarts_itself]" in exhibit.deploy()
@@ -753,6 +786,7 @@ def test_deploy_warns_once_of_an_endless_loop(exhibit):
     assert "warning" not in exhibit.deploy()
 
 
+@pytest.mark.tier("full")
 def test_probe_command_that_hangs_leaks_nothing_and_restarts_nothing_in_a_pause(exhibit):
     check = '[ -e "$1$SUFFIX" ] || { setsid sleep 600 & echo $! >>~/hung; wait; }'
     exhibit.build("1", check=f"#!/bin/sh\n{check}".encode())
@@ -774,6 +808,7 @@ def test_probe_command_that_hangs_leaks_nothing_and_restarts_nothing_in_a_pause(
     exhibit.has_run("1 1")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("has_curl", [True, False])
 def test_forms_of_an_address(exhibit, has_curl):
     class Handler(BaseHTTPRequestHandler):
@@ -802,6 +837,7 @@ def test_forms_of_an_address(exhibit, has_curl):
     assert answered == good
 
 
+@pytest.mark.tier("full")
 def test_app_that_waits_for_a_server_says_so_and_can_be_deployed(exhibit):
     port = free_port()
     exhibit.build("1")
@@ -817,6 +853,7 @@ def test_app_that_waits_for_a_server_says_so_and_can_be_deployed(exhibit):
         exhibit.has_run("2")
 
 
+@pytest.mark.tier("full")
 def test_kill_is_reported_and_a_new_stop_timeout_applies_at_once(exhibit):
     app = f"trap 'sleep 3; echo saved; exit' TERM; {NOTE_START}; sleep 600 & wait"
     exhibit.build("1", app=app.encode())
@@ -834,6 +871,7 @@ def test_kill_is_reported_and_a_new_stop_timeout_applies_at_once(exhibit):
     assert "show did not close within 1 s, and was killed" in exhibit.log()
 
 
+@pytest.mark.tier("full")
 def test_exit_with_0_is_no_crash_and_a_change_clears_the_record(exhibit):
     lines = r"printf 'one\ntwo\n\033[1mthree\a\r\n\nfour\nfour'"
     exhibit.build("1", start=f"#!/bin/sh\n[ -e ~/font ] && exec sleep 600; {lines}".encode())
@@ -852,6 +890,7 @@ def test_exit_with_0_is_no_crash_and_a_change_clears_the_record(exhibit):
     assert exhibit.control("health", "show")[0] == 0
 
 
+@pytest.mark.tier("full")
 def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
     write_tree(exhibit.dest, exhibit.build("1", start=b"#!/bin/sh" + APP, unsaved=b"default"))
     (exhibit.home / "starts").touch()
@@ -870,6 +909,7 @@ def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
     assert "show/unsaved  changed" in output
 
 
+@pytest.mark.tier("full")
 @needs_node
 def test_browser_waits_for_its_server_but_not_for_ever(exhibit):
     port = free_port()
@@ -897,6 +937,7 @@ def test_browser_waits_for_its_server_but_not_for_ever(exhibit):
     exhibit.wait_for_status("healthy", 0)
 
 
+@pytest.mark.tier("full")
 def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
     exhibit.build("1")
     exhibit.deploy()
@@ -923,6 +964,7 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
     assert exhibit.status("off")["state"] == "stopped"
 
 
+@pytest.mark.tier("full", "0bde79c-5", "0c8820c-4", "0e942b5-5", "1db43fb-5", "76811d0-5")
 @pytest.mark.parametrize(
     ("release", "separators"),
     [("0c8820c", 4), ("76811d0", 5), ("0e942b5", 5), ("0bde79c", 5), ("1db43fb", 5)],
@@ -994,6 +1036,7 @@ console.log("ready");
 """
 
 
+@pytest.mark.tier("full")
 @needs_node
 def test_app_saves_undisturbed_behind_a_script_and_a_pipe(exhibit):
     exhibit.build("1", start=b"#!/bin/sh\nnode app | tee log\n", app=SAVES_SLOWLY)
@@ -1003,6 +1046,7 @@ def test_app_saves_undisturbed_behind_a_script_and_a_pipe(exhibit):
     assert (exhibit.dest / "save").read_text() == "signal of the child: null"
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="the system has no Python")
 def test_command_of_a_venv_runs_in_its_new_place(exhibit):
     exhibit.build(

@@ -10,6 +10,7 @@ from tests.support.kiosk import needs_namespaces
 pytestmark = needs_namespaces
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("has_launcher", [False, True])
 def test_separate_sync_comes_before_the_app_is_set_up(exhibit, has_launcher):
     if has_launcher:

@@ -13,6 +13,10 @@ pytestmark = needs_namespaces
 PAGE = {"url": "http://127.0.0.1/"}
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", inputs={"username": "a b"})
+@pytest.mark.tier("ci", message="need url")
+@pytest.mark.tier("ci", inputs={"media_folder": "."})
 @pytest.mark.parametrize(
     ("inputs", "message"),
     [
@@ -44,6 +48,7 @@ def write_project(folder, inputs, *tasks):
     (folder / "site/dist/a.png").write_text("a")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("inputs", "missing"),
     [
@@ -58,6 +63,7 @@ def test_missing_content_is_found_without_a_machine(tmp_path, inputs, missing):
     assert f"{missing} [missing_source]" in outcome.err
 
 
+@pytest.mark.tier("full", "media_folder-clock-False")
 @pytest.mark.parametrize(
     ("kind", "name", "is_refused"),
     [
@@ -74,6 +80,7 @@ def test_own_app_cannot_share_the_name_of_the_kiosks(tmp_path, kind, name, is_re
     assert ("rename your app" in outcome.err) == is_refused
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("kind", ["site_folder", "media_folder", "url"])
 def test_bundle_has_the_folder(tmp_path, kind):
     write_project(tmp_path, {kind: "site/dist"})

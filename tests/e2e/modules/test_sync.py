@@ -19,6 +19,7 @@ def project(tmp_path):
     return write_tree(tmp_path, {"preflight.yml": b"{}", "site.yml": playbook.encode(), **files})
 
 
+@pytest.mark.tier("full")
 def test_review_binds_content_and_every_deletion(project):
     out = write_tree(project / "out", {f"{n:03}": b"" for n in range(210)})
     assert preflight(project, "check", "site.yml", "--save", "review").code == 0
@@ -34,6 +35,7 @@ def test_review_binds_content_and_every_deletion(project):
     assert read_tree(out) == {"a": b"1", "void": None}
 
 
+@pytest.mark.tier("full")
 def test_review_that_could_not_check_the_folder_approves_only_the_deletions_it_lists(project):
     out = write_tree(project / "out", {"mine": b"1"})
     fetch = {"sync": {"src": "films", "dest": f"{project}/cache", "exclude": ["*.psd"]}}
@@ -61,6 +63,7 @@ def test_bundle_carries_the_folder_without_excluded_files(project):
     assert read_tree(project / "out") == {"a": b"1", "void": None}
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(bool(become_skip_reason()), reason="needs sudo")
 def test_become_on_the_local_machine(tmp_path):
     sandbox, out = BecomeSandbox(tmp_path, "free"), tmp_path / "out"

@@ -10,6 +10,7 @@ from tests.support.command import preflight
 from tests.support.probe_plugin import events, probe, run, write
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(os.name != "posix" or os.geteuid() != 0, reason="needs root")
 def test_check_shows_the_owner_that_a_home_gives_to_new_files(tmp_path):
     home = tmp_path / "home/screen"

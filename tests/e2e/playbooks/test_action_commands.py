@@ -43,6 +43,7 @@ def lines(outcome: Outcome) -> list[list[str]]:
     return [line.split(maxsplit=2) for line in outcome.out.splitlines()]
 
 
+@pytest.mark.tier("full")
 def test_apply_fetches_and_then_works_without_a_network(server: GitServer, tmp_path: Path) -> None:
     ref = f"{server.host}/org/repo/a@v1"
     for command in (["validate"], ["plan"], ["state", "diff"]):

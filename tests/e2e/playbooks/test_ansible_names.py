@@ -37,6 +37,7 @@ def write_template(site, text, **keys):
     site.playbook({"file": {"dest": str(site.folder / "out"), "content_template": "a.j2"}}, **keys)
 
 
+@pytest.mark.tier("full")
 def test_each_name_has_the_value_that_ansible_gives_it(site):
     pytest.importorskip("ansible")
     hosts = ["pc.example.org", "127.0.0.1", "set"]

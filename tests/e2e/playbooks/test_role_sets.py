@@ -8,6 +8,8 @@ import json
 import os
 import random
 
+import pytest
+
 from tests.support.roles import ansible, ansible_inventory, renders, role
 from tests.support.site import Site, sh
 
@@ -83,6 +85,7 @@ def write_set(site, number, rng):
     return {"hosts": "all", "gather_facts": False, "roles": roles}, outputs
 
 
+@pytest.mark.tier("full")
 def test_generated_sets_of_roles_agree_with_ansible(tmp_path):
     site = Site(tmp_path)
     ansible_inventory(site)

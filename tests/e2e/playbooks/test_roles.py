@@ -32,6 +32,7 @@ def apply_strictly(site, *flags):
     assert "warning" not in site.apply(*flags)
 
 
+@pytest.mark.tier("full")
 def test_every_combination_of_places_and_the_guides_role_agree_with_ansible(site):
     paths = {
         "outer_defaults": "roles/outer/defaults/main.yml",
@@ -116,6 +117,7 @@ def test_defaults_are_read_as_in_ansible(site, texts):
     assert site.read("out") == "1 true"
 
 
+@pytest.mark.tier("quick")
 def test_variables_refer_to_each_other_and_to_facts_inputs_and_results(site):
     defaults = """
 base: /srv
@@ -140,6 +142,7 @@ raw: !unsafe "{% if %}{{ x }}"
     assert site.read("out") == "/opt/x/page true hello you yes! {% if %}{{ x }}"
 
 
+@pytest.mark.tier("quick")
 def test_vars_beat_the_playbook_which_beats_the_defaults(site):
     task = writes(site, "{{ both }} {{ everywhere }} {{ preset }}")
     defaults = "{both: defaults, everywhere: defaults, preset: defaults}"
@@ -181,6 +184,7 @@ def test_each_role_has_its_own_variables(site):
     assert "only the tasks of kiosk and the roles of its playbook see it" in site.apply(code=2)
 
 
+@pytest.mark.tier("quick")
 def test_a_role_reads_the_variables_of_the_other_roles_of_its_playbook(site, tmp_path):
     role(site, name="common", defaults="{turn: 90, url: '{{ server }}/{{ page }}', page: a}")
     role(site, name="later", vars="server: cms")
@@ -235,6 +239,7 @@ def test_roles_of_an_imported_playbook_are_those_of_another_play(site):
     assert site.read("out") == "0"
 
 
+@pytest.mark.tier("quick")
 def test_secret_and_fact_of_another_role_are_available(site):
     site.run("secret", "identity", "generate", "--out", "key.txt")
     site.write("value", "rosebud-1941")
@@ -273,6 +278,13 @@ def test_backslashes_keep_their_meaning_outside_roles(site):
     assert site.read("out") == r"C:\temp"
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier(
+    "ci",
+    '{% set path = "C:\\\\\\\\temp" %}{{ path }}-False',
+    '{{ "C:\\\\\\\\temp\\\\\\\\new" }}-True',
+    '{{ "a" | regex_replace("\\\\n", "\\\\t") }}{% set end = "\\\\n" %}-False',
+)
 @pytest.mark.parametrize(
     ("value", "is_misread"),
     [
@@ -303,6 +315,7 @@ def test_newline_in_double_quotes_of_yaml_is_a_newline(site):
     assert site.read("out") == "a\nb"
 
 
+@pytest.mark.tier("full")
 def test_variable_file_with_a_mistake_stops_a_new_project(tmp_path):
     site = Site(tmp_path)
     (tmp_path / "preflight.yml").unlink()
@@ -344,6 +357,7 @@ def test_advice_for_blockinfile_takes_over_the_block_of_ansible(site):
     assert site.read("config.txt") == block.format("cec=0")
 
 
+@pytest.mark.tier("full", "preflight-vars")
 @pytest.mark.parametrize("place", ["playbook", "preflight-vars"])
 def test_secret_that_only_preflight_reads_leaves_ansible_its_password(site, place):
     task = renders(site, "wifi.j2")
@@ -395,6 +409,7 @@ def move_to_actions(site):
     (site.folder / "roles").rename(site.folder / "actions")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("place", ["roles", "actions"])
 def test_order_of_the_search_is_the_same_in_a_run_and_in_a_bundle(site, tmp_path, place):
     folder = {"sync": {"src": "films", "dest": str(site.folder / "copy")}}
@@ -437,6 +452,7 @@ def test_a_file_beside_an_action_outside_roles_comes_first(site):
     assert (site.read("out"), site.read("page.out")) == ("beside", "beside")
 
 
+@pytest.mark.tier("full")
 def test_a_role_finds_each_file_where_ansible_does(site):
     ansible_inventory(site)
     names, ours, theirs = [], [], []
@@ -469,6 +485,7 @@ def inventory_named_hosts(site):
     site.write("preflight.yml", "inventory: {hosts_file: hosts, vars_dir: .}  # rosebud")
 
 
+@pytest.mark.tier("full")
 def test_an_actions_own_file_wins_over_the_inventory(site, tmp_path):
     inventory_named_hosts(site)
     folder = {"sync": {"src": "group_vars", "dest": str(site.folder / "copy")}}
@@ -517,6 +534,7 @@ def test_src_that_means_a_template_does_not_copy_an_inventory(site, place, name)
     assert not of_plugin.find(name).exists()
 
 
+@pytest.mark.tier("full", "copies-./hosts", "copies-{{ 'ho' ~ 'sts' }}", "renders-./hosts")
 @pytest.mark.parametrize("name", ["hosts", "./hosts", "{{ 'ho' ~ 'sts' }}"])
 @pytest.mark.parametrize("task", [copies, renders])
 def test_a_role_that_lacks_its_file_does_not_send_the_inventory(site, task, name):
@@ -583,6 +601,7 @@ def test_bundle_takes_no_inventory_for_a_plugins_param(site, tmp_path):
     assert b"rosebud" not in content
 
 
+@pytest.mark.tier("quick")
 def test_src_does_not_copy_a_template(site):
     hint = "write content_template instead of src, or `src: templates/smb.j2` to copy it as it is"
     site.write("roles/kiosk/templates/smb.j2", "{{ share }}")
@@ -596,6 +615,7 @@ def test_src_does_not_copy_a_template(site):
     assert site.read("smb.j2.out") == "works"
 
 
+@pytest.mark.tier("quick")
 def test_mistakes_about_a_template_are_found_by_validate(site):
     template = site.write("roles/kiosk/templates/autostart", "{{ kiosk_ulr }}")
     role(site, renders(site, "autostrat"), renders(site, "autostart", "b"), defaults="kiosk_url: a")
@@ -604,6 +624,7 @@ def test_mistakes_about_a_template_are_found_by_validate(site):
     assert "autostart:1: vars.kiosk_ulr is not defined; did you mean 'kiosk_url'?" in output
 
 
+@pytest.mark.tier("quick")
 def test_plugin_searches_files_in_the_same_order(site, tmp_path):
     def find(name):
         task = prepare(Request(playbook=site.folder / "site.yml")).playbook.tasks[0]
@@ -621,6 +642,7 @@ def test_plugin_searches_files_in_the_same_order(site, tmp_path):
     assert find("a") == site.folder / "actions/kiosk/files/a"
 
 
+@pytest.mark.tier("quick")
 def test_unrelated_folders_change_nothing(site):
     role(site, writes(site, "{{ page }}", when="page"))
     site.playbook({"uses": "kiosk"}, vars={"page": "a"})
@@ -633,6 +655,7 @@ def test_unrelated_folders_change_nothing(site):
     assert site.read("out") == "a"
 
 
+@pytest.mark.tier("full", "vars/main.yml")
 @pytest.mark.parametrize(
     "name", ["defaults/main.yml", "vars/main.yml", "templates/page.j2", "files/logo"]
 )

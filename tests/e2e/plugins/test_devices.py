@@ -17,6 +17,7 @@ def project(folder, port, *tasks):
     return write_project(folder, {"inventory": {"hosts": [host]}}, *tasks)
 
 
+@pytest.mark.tier("full")
 def test_projector_is_a_target_like_any_other(tmp_path):
     for_linux = shell("Skipped", "exit 1", when="facts.os.family == 'linux'")
     with projector() as server:
@@ -57,6 +58,7 @@ def test_nothing_meant_for_a_device_runs_on_the_controller(tmp_path):
     assert not mark.exists()
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("is_deaf", [False, True])
 def test_verify_tries_a_silent_device(tmp_path, is_deaf):
     plugin = tmp_path / "preflight-plugin-pjlink"
@@ -85,6 +87,7 @@ def test_replay_contacts_a_device_only_with_its_flag(tmp_path):
         assert server.power == "0"
 
 
+@pytest.mark.tier("full", "False", "True")
 @pytest.mark.parametrize("obeys", [True, False])
 def test_verify_tests_the_effect_on_a_mock(tmp_path, obeys):
     plugin = tmp_path / "preflight-plugin-pjlink"

@@ -56,6 +56,7 @@ def assert_says(project: Path, message: str) -> None:
     assert (outcome.code, message in outcome.out) == (0, True), outcome
 
 
+@pytest.mark.tier("full", "commonjs")
 @pytest.mark.parametrize("kind", ["commonjs", "module"])
 def test_pin_covers_the_packages(kind: str, tmp_path: Path) -> None:
     write(tmp_path, PROJECT | {"package.json": json.dumps({"type": kind})})
@@ -67,6 +68,7 @@ def test_pin_covers_the_packages(kind: str, tmp_path: Path) -> None:
     assert (refused.code, "plugins.lock" in refused.err) == (2, True), refused
 
 
+@pytest.mark.tier("full")
 def test_built_file_is_fetched_and_staged_without_its_sources(tmp_path: Path) -> None:
     built, project = build(tmp_path / "author", "lilies"), tmp_path / "project"
     shutil.rmtree(tmp_path / "author")

@@ -31,6 +31,7 @@ def pytest_in(folder: Path, test: Path) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.tier("full")
 def test_new_plugin_passes_its_test_and_verify(tmp_path: Path) -> None:
     created = preflight(tmp_path, "plugin", "new", "my-thing")
     assert created.code == 0, created.err
@@ -141,6 +142,7 @@ def project(folder: Path) -> Path:
     return plugin
 
 
+@pytest.mark.tier("full")
 def test_locked_plugin_is_rejected_once_changed(tmp_path: Path) -> None:
     plugin = project(tmp_path)
     assert preflight(tmp_path, "plugin", "list").out.split("\n")[1].split()[4] == "-"

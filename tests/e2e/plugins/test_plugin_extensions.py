@@ -94,6 +94,7 @@ def test_registered_results_are_bounded_and_masked_only_for_display(tmp_path):
     assert "data of check is not JSON" in invalid
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(os.getuid() != 0, reason="needs root")
 def test_errors_tell_not_found_from_denied(tmp_path):
     (tmp_path / "closed").mkdir(0o700)
@@ -157,6 +158,7 @@ def test_put_folder_keeps_empty_folders(tmp_path):
     }
 
 
+@pytest.mark.tier("full")
 def test_plugin_run_shows_data_and_a_due_restart(tmp_path):
     write(tmp_path)
     params = {
@@ -185,6 +187,7 @@ def test_a_device_refuses_become(tmp_path):
         Harness(object(), info=TargetInfo(runtime_kind="none"), capabilities=[BECOME], become="x")
 
 
+@pytest.mark.tier("full")
 def test_copy_converges_for_a_file_and_a_folder(tmp_path):
     (tmp_path / "media/sub").mkdir(parents=True)
     (tmp_path / "media/sub/film").write_bytes(film := os.urandom(5 << 20))
@@ -215,6 +218,7 @@ def test_check_may_upload_a_probe_with_a_warning(tmp_path, call):
     assert "check wrote to the target" in events(outcome, "diagnostic")[0]["summary"]
 
 
+@pytest.mark.tier("full")
 def test_review_binds_a_source_that_no_param_names(tmp_path):
     def reviewed():
         return preflight(tmp_path, "apply", "--reviewed", "review.json", "--output", "json")
@@ -260,6 +264,7 @@ def test_bundle_carries_the_sources_in_params_and_config(tmp_path):
     assert [(tmp_path / name).read_text() for name in ("films/one", "logo")] == ["film", "logo"]
 
 
+@pytest.mark.tier("full")
 def test_cancelled_copy_keeps_the_old_file_and_resumes(tmp_path):
     (tmp_path / "film").write_bytes(film := os.urandom(6 << 20))
     (dest := tmp_path / "shown").write_text("old")
@@ -327,6 +332,7 @@ def test_every_refusal_of_become_has_its_code(tmp_path):
     assert [event["reason"] for event in finished] == ["plugin_become"] * 2
 
 
+@pytest.mark.tier("full")
 @needs_sudo
 def test_become_elevates_every_operation_and_keeps_the_password(tmp_path, executable_folder):
     sandbox = BecomeSandbox(tmp_path, "asks")
@@ -356,6 +362,7 @@ def test_become_elevates_every_operation_and_keeps_the_password(tmp_path, execut
     assert sandbox.run("plugin", "replay", "wire", "--plugin", plugin).code == 0
 
 
+@pytest.mark.tier("full")
 @needs_sudo
 def test_cancel_reaches_root_and_a_sudo_refusal_keeps_its_reason(tmp_path, executable_folder):
     sandbox, seconds = BecomeSandbox(tmp_path, "free"), unique_duration()
@@ -397,6 +404,7 @@ def test_verify_finds_misuse(tmp_path, id, check, error, seen):
         SCENARIOS[id](kit)
 
 
+@pytest.mark.tier("full")
 def test_verify_accepts_a_relative_source(tmp_path):
     (tmp_path / "preflight.yml").write_text("{}")
     write(tmp_path)
@@ -405,6 +413,7 @@ def test_verify_accepts_a_relative_source(tmp_path):
     assert verified.code == 0, verified.out
 
 
+@pytest.mark.tier("full")
 def test_failed_clean_up_is_a_warning(tmp_path):
     (tmp_path / "preflight.yml").write_text("{}")
     failing = probe("CheckResult(handle.run_cleanup('exit 3'))")

@@ -29,6 +29,7 @@ def warnings(outcome):
     return [event["summary"] for event in events(outcome, "diagnostic")]
 
 
+@pytest.mark.tier("full")
 def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_path):
     project, out = tmp_path / "project", tmp_path / "out"
 

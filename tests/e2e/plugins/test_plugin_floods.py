@@ -94,6 +94,8 @@ def apply(folder: Path, flood: str) -> tuple[list[dict[str, object]], float]:
     return [json.loads(line) for line in output.read_bytes().splitlines()], (after - before) / 1024
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "one line of a quarter of a gigabyte")
 @pytest.mark.parametrize("flood", _FLOODS)
 def test_flood_uses_bounded_memory_and_the_next_task_works(tmp_path: Path, flood: str) -> None:
     events, grown_mib = apply(tmp_path, _FLOODS[flood])
@@ -107,6 +109,7 @@ def test_flood_uses_bounded_memory_and_the_next_task_works(tmp_path: Path, flood
     assert grown_mib < (150 if too_large else 12)
 
 
+@pytest.mark.tier("full")
 def test_every_line_of_a_flood_of_output_is_in_the_record(tmp_path: Path) -> None:
     """tests/bench/console.py measures the console's responsiveness under this load."""
     flood = """

@@ -80,6 +80,7 @@ def test_unusable_plugin_file_is_reported_with_a_hint(project: Path) -> None:
     assert f"chmod +x {project}/plugins/preflight-plugin-slow_probe" in below.err
 
 
+@pytest.mark.tier("full")
 def test_validate_lists_every_violation_with_its_pointer(project: Path) -> None:
     params = {"seconds": 4000, "mode": "rude", "more": 1}
     tasks = [

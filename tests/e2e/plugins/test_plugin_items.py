@@ -86,6 +86,7 @@ def setting(path, item, **keys):
     return {"module": "probe", "params": {"path": str(path), "item": item}, **keys}
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("plugin", "flags"), [("recheck", ()), ("own checks", ("--processes", "2")), ("unbatched", ())]
 )
@@ -117,6 +118,7 @@ def test_loop_ends_like_separate_tasks(tmp_path, plugin, flags):
         assert (tmp_path / f"loop{case}").read_text() == (tmp_path / f"apart{case}").read_text()
 
 
+@pytest.mark.tier("full", "older", "own batches")
 @pytest.mark.parametrize("plugin", ["own batches", "older"])
 def test_items_that_come_together_leave_the_state_of_separate_tasks(tmp_path, plugin):
     choose, tasks, expected = random.Random(plugin).choice, [], {}
@@ -187,6 +189,7 @@ def test_retry_registers_the_items_that_the_failed_run_changed(tmp_path, is_edit
     assert ("no work is left undone" in retried.out) == is_edited
 
 
+@pytest.mark.tier("full")
 def test_items_whose_turn_never_came_are_not_changed_for_a_handler(tmp_path):
     (tmp_path / "preflight.yml").write_text("{}")
     loop = {"name": "Set", "for_each": [0, 1, 2], "register": "r"}
@@ -201,6 +204,7 @@ def test_items_whose_turn_never_came_are_not_changed_for_a_handler(tmp_path):
     assert events(run(tmp_path), "task_finished")[-1]["message"] == "-x-"
 
 
+@pytest.mark.tier("full")
 def test_timeout_in_a_recheck_batch_keeps_the_finished_items(tmp_path):
     (tmp_path / "preflight.yml").write_text("{}")
     apply = "ctx.wait(300) and ctx.raise_if_cancelled() if {{ item }} == 2 else ApplyResult()"

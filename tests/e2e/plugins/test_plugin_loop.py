@@ -94,6 +94,7 @@ def test_run_takes_one_target(note: Path, tmp_path: Path) -> None:
     assert (refused.code, "selects 2 targets" in refused.err) == (2, True)
 
 
+@pytest.mark.tier("full")
 def test_breakpoint_opens_the_debugger(note: Path, tmp_path: Path) -> None:
     piped = preflight(tmp_path, *DEBUG, stdin="p answer + 1000\nc\n")
     assert (piped.code, "(Pdb) 1042" in piped.err) == (0, True), piped
@@ -115,6 +116,7 @@ def test_verify_sends_a_given_or_generated_config(note: Path) -> None:
         kit_after(note, "V2-IM-01", params={}, config={"token": "*"})
 
 
+@pytest.mark.tier("full")
 def test_verify_cancels_work_that_uses_no_handle(note: Path) -> None:
     kit_after(note, "V2-GR-01", params={"apply": "ctx.wait(600)"})
     with pytest.raises(ConformanceError, match="after apply was cancelled with no operation"):

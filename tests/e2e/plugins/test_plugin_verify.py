@@ -45,11 +45,13 @@ def params_of(plugin: str, folder: Path) -> list[str]:
             return ["--local", "--params", json.dumps({"seconds": 0.01})]
 
 
+@pytest.mark.tier("full")
 def test_marker_file_is_fully_tested_with_generated_params(tmp_path: Path) -> None:
     completed = verify(tmp_path, PLUGINS / "preflight-plugin-marker_file", "--strict")
     assert completed.returncode == 0, completed.stdout
 
 
+@pytest.mark.tier("full", "marker_file", "signage_sync", "slow_probe")
 @pytest.mark.parametrize("plugin", ["marker_file", "signage_sync", "slow_probe"])
 def test_example_plugins_pass(plugin: str, tmp_path: Path) -> None:
     arguments = ["--output", "json", *params_of(plugin, tmp_path)]
@@ -69,6 +71,7 @@ def test_example_plugins_pass(plugin: str, tmp_path: Path) -> None:
     assert skipped == ({"V2-IM-02", "V2-IM-03"} if plugin == "slow_probe" else set())
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
 def test_node_example_from_the_manual_passes(tmp_path: Path) -> None:
     page = (PLUGINS.parent / "docs/plugins/protocol.md").read_text("utf-8")
@@ -153,6 +156,7 @@ serve(Sloppy)
 """
 
 
+@pytest.mark.tier("full")
 def test_look_script_compares_local_state(tmp_path: Path) -> None:
     path = tmp_path / "preflight-plugin-sloppy"
     path.write_text(SLOPPY)
@@ -172,6 +176,7 @@ def test_look_script_compares_local_state(tmp_path: Path) -> None:
     assert "the --look script exited with 3" in verdicts["V2-IM-01"]["seen"]
 
 
+@pytest.mark.tier("full")
 def test_unsimulated_script_skips_dependent_requirements(
     tmp_path: Path,
 ) -> None:
@@ -190,6 +195,7 @@ def test_unsimulated_script_skips_dependent_requirements(
     assert reason.endswith("define its result with --answers, or use --local")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("schema", "arguments"),
     [
@@ -210,6 +216,7 @@ def test_params_come_from_a_file_or_from_the_schema(
     assert "not tested" not in completed.stdout
 
 
+@pytest.mark.tier("full", "None-specify --params")
 @pytest.mark.parametrize(
     ("schema", "reason"),
     [
@@ -258,6 +265,7 @@ def test_reports_a_missing_interpreter(tmp_path: Path) -> None:
     assert (replayed.code, replayed.err) == (2, f"{arguments}\n")
 
 
+@pytest.mark.tier("full")
 def test_failure_shows_requirement_and_frames(tmp_path: Path) -> None:
     path = write_faulty_plugin(tmp_path, "wrong name")
     completed = verify(tmp_path, path, "--params", json.dumps(PARAMS))
@@ -359,6 +367,7 @@ def test_signal_stops_verify_and_the_plugin(number: signal.Signals, tmp_path: Pa
             command.kill()
 
 
+@pytest.mark.tier("full")
 def test_cleanup_that_marks_the_work_as_done_fails(tmp_path: Path) -> None:
     files = json.dumps([{"path": "/new", "content": "film"}])
     params = {"work": "rm /new", "done": "/done", "note": "/note", "unlock": "mv /note /done"}
@@ -370,6 +379,7 @@ def test_cleanup_that_marks_the_work_as_done_fails(tmp_path: Path) -> None:
     assert "/new" in verdicts["V2-CO-03"]["seen"]
 
 
+@pytest.mark.tier("full", "frobnicate-n/a", "sleep 0-failed")
 @pytest.mark.parametrize(("work", "status"), [("sleep 0", "failed"), ("frobnicate", "n/a")])
 def test_cleanup_that_leaves_a_lock_never_passes_quietly(tmp_path: Path, work, status) -> None:
     plugin = write_locking_plugin(tmp_path)

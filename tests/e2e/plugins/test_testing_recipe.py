@@ -26,6 +26,7 @@ def repack(name, folder, requires=()):
     build_wheel(folder, name, files, version=package.version, requires=requires)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(not shutil.which("uv"), reason="uv is not installed")
 def test_plugin_under_test_can_import_its_dependency(tmp_path):
     wheels, plugins = tmp_path / "wheels", tmp_path / "plugins"

@@ -110,6 +110,7 @@ def test_check_fails_if_the_review_cannot_be_saved(preflight, tmp_path):
     assert not (tmp_path / "new.json").exists()
 
 
+@pytest.mark.tier("full")
 def test_review_is_saved_when_stdout_fails(preflight, tmp_path):
     line = [
         sys.executable,

@@ -93,6 +93,9 @@ def test_item_restores_what_an_earlier_item_removed(site):
     assert os.listdir(site.folder / "kept/sub") == []
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "change3-3", "change6-0")
+@pytest.mark.tier("ci", change=("site.yml", "disk.rc == limit", "true"))
 @pytest.mark.parametrize(
     ("change", "code"),
     [

@@ -56,6 +56,7 @@ def site(installed):
     return installed
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(("tasks", "flags"), [((), ("--processes", "2")), ([sh("true")], ())])
 def test_failed_content_takes_no_second_screen_in_a_fresh_checkout(site, tasks, flags):
     site.configure(*tasks, style="bad")
@@ -68,6 +69,7 @@ def test_failed_content_takes_no_second_screen_in_a_fresh_checkout(site, tasks, 
     assert site.showing("new") == "abc"
 
 
+@pytest.mark.tier("full")
 def test_failed_content_takes_no_second_screen_after_a_rename(site):
     site.configure(style="bad")
     site.apply(code=1)
@@ -85,6 +87,7 @@ def test_a_broken_target_that_is_up_to_date_stops_no_other_content(site, changed
     assert site.showing("new") == changed
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(("waves", "first"), [("1", "b"), ("a,rest", "a")])
 def test_a_target_that_was_broken_before_a_typo_does_not_block_the_fix(site, waves, first):
     site.write("a.dead", "")
@@ -95,6 +98,7 @@ def test_a_target_that_was_broken_before_a_typo_does_not_block_the_fix(site, wav
     assert site.showing("new") == "abc"
 
 
+@pytest.mark.tier("full")
 def test_a_target_that_broke_after_its_change_has_to_be_left_out_only_once(site):
     site.apply("-e", "style=bad", code=1)
     site.write("a.dead", "")
@@ -121,6 +125,7 @@ def test_an_unrelated_edit_takes_no_second_screen_in_a_fresh_checkout(site):
     assert site.showing("bad") == "b"
 
 
+@pytest.mark.tier("full")
 def test_an_edit_elsewhere_in_a_bad_folder_takes_no_second_screen_in_a_fresh_checkout(site):
     sync = {"sync": {"src": "web", "dest": str(site.folder / "{{ screen }}.web")}}
     site.playbook(sync, health=[sh("! grep -rqs bad {{ screen }}.web")], rollout={"waves": 1})
@@ -141,6 +146,7 @@ def test_a_revert_repairs_a_target_although_only_a_broken_one_has_the_old_conten
     assert site.showing("old") == "abc"
 
 
+@pytest.mark.tier("full")
 def test_a_retry_that_catches_up_warns_only_of_an_edit(site):
     guard = {**sh("test {{ screen }} != c"), "read_only": True}
     site.playbook(guard, SHOW, health=HEALTH, vars={"style": "new"}, rollout={"waves": 1})
@@ -149,6 +155,7 @@ def test_a_retry_that_catches_up_warns_only_of_an_edit(site):
     assert "a, b: passed earlier" in site.run("retry", "-e", "style=newer", code=1)
 
 
+@pytest.mark.tier("full")
 def test_a_broken_target_that_was_left_out_is_left_out_to_go_back(site):
     site.write("a.dead", "")
     site.apply("-e", "style=wrong", "-t", "!a")
@@ -165,6 +172,7 @@ def test_the_closing_lines_name_an_unhealthy_target(site):
     assert "2 ok, 1 failed" in summary
 
 
+@pytest.mark.tier("full")
 def test_other_tags_neither_halt_at_a_broken_target_nor_forget_it(site):
     film = {"tags": "films", "when": "screen == 'c'", "file": {"dest": "film", "content": "new"}}
     site.configure(film, style="bad")
@@ -183,6 +191,7 @@ def test_a_dead_screen_without_a_cache_does_not_stop_its_removal(site):
     assert site.showing("new") == "abc"
 
 
+@pytest.mark.tier("full")
 def test_a_fresh_checkout_runs_a_restart_that_failed(site):
     for name, script, code in [("Typo", "false", 1), ("Restart", "printf {{ screen }} >>log", 0)]:
         site.configure({"name": name, **sh(script), "on_change": ["Show"]}, style="new")
@@ -192,6 +201,7 @@ def test_a_fresh_checkout_runs_a_restart_that_failed(site):
     assert site.read("log") == "abc"
 
 
+@pytest.mark.tier("full")
 def test_a_restart_that_is_due_everywhere_takes_no_second_screen_in_fresh_checkouts(site):
     restart = {**sh("cp {{ screen }} {{ screen }}.live"), "on_change": ["Show"], "tags": "restart"}
     health = [sh("! grep -qs bad {{ screen }}.live")]
@@ -205,6 +215,7 @@ def test_a_restart_that_is_due_everywhere_takes_no_second_screen_in_fresh_checko
     site.apply("-e", "style=new")
 
 
+@pytest.mark.tier("full")
 def test_a_fresh_checkout_begins_with_the_broken_target_until_it_is_left_out(site):
     def job(style, *flags, code=1):
         site.forget()
@@ -218,6 +229,7 @@ def test_a_fresh_checkout_begins_with_the_broken_target_until_it_is_left_out(sit
     assert "Done, but 1 is unhealthy." in job("newer")
 
 
+@pytest.mark.tier("full")
 def test_a_halt_that_another_controller_has_settled_is_forgotten(site):
     site.apply("-e", "style=bad", "--run-id", "halted", code=1)
     site.apply_elsewhere("-e", "style=new", "--run-id", "ci")
@@ -261,6 +273,7 @@ def switched_off(site, name):
         site.edit("preflight.yml", off, on)
 
 
+@pytest.mark.tier("full")
 def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(site):
     site.apply("-e", "style=bad", code=1)
     with switched_off(site, "a"):
@@ -271,6 +284,7 @@ def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(s
     assert site.showing("new") == "bc"
 
 
+@pytest.mark.tier("full")
 def test_a_broken_target_that_is_switched_off_holds_its_change_in_other_checkouts(site):
     screen = f"{site.folder}/{{{{ screen }}}}"
 
@@ -295,6 +309,7 @@ def test_a_broken_target_that_is_switched_off_holds_its_change_in_other_checkout
     assert site.showing("new") == "bc"
 
 
+@pytest.mark.tier("full", "v2-0", "v3-3")
 @pytest.mark.parametrize(("later", "code"), [("v3", 3), ("v2", 0)])
 def test_a_retry_does_not_undo_a_later_apply_of_another_checkout(site, later, code):
     clear = {"file": {"dest": "{{ screen }}.cache", "ensure": "absent"}}
@@ -329,6 +344,7 @@ def test_a_halt_with_nobody_left_does_not_advise_to_go_on(site):
     assert "Done, but 1 is unhealthy." in output
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("is_fresh", [False, True])
 def test_a_corrected_restart_runs_again_only_after_a_halt(site, is_fresh):
     def configure(script):
@@ -346,6 +362,7 @@ def test_a_corrected_restart_runs_again_only_after_a_halt(site, is_fresh):
     assert site.read("log") == "abc"
 
 
+@pytest.mark.tier("full")
 def test_a_retry_brings_the_fix_to_a_broken_target_whose_last_task_failed(site):
     site.configure({**sh("! grep -q bad {{ screen }}"), "read_only": True}, style="bad")
     site.apply("--run-id", "bad", code=1)
@@ -361,6 +378,7 @@ def test_warns_before_the_first_wave_if_tags_leave_out_a_restart(site):
     assert "soak may not test" in site.apply("--skip-tags", "restart").partition("wave 1")[0]
 
 
+@pytest.mark.tier("full")
 def test_a_halted_review_advises_a_new_review_which_begins_with_the_broken_target(site):
     site.configure(style="bad")
     site.run("check", "site.yml", "--save", "r.json")
@@ -382,6 +400,7 @@ def test_a_playbook_and_its_import_share_a_halt(site, playbooks):
     assert site.showing("bad") == "a"
 
 
+@pytest.mark.tier("full")
 def test_the_console_repeats_the_whole_apply_of_a_halted_retry(site):
     site.configure(style="new", b="bad")
     site.apply("-t", "a,b", code=1)
@@ -402,6 +421,7 @@ def test_every_checkouts_check_warns_of_an_open_halt_and_offers_waves(site, flag
         site.forget()
 
 
+@pytest.mark.tier("full")
 def test_a_check_does_not_warn_of_a_halt_that_a_colleague_has_closed(site):
     site.playbook(SHOW, health=HEALTH, vars={"style": "bad"})
     site.apply("--waves", "1,rest", code=1)
@@ -413,6 +433,7 @@ def test_a_check_does_not_warn_of_a_halt_that_a_colleague_has_closed(site):
     assert "stopped at" not in site.run("check", "site.yml", "-e", "style=new")
 
 
+@pytest.mark.tier("full")
 def test_a_halt_is_open_in_every_check_until_a_fix_has_passed(site):
     site.configure(style="bad")
     site.apply("--run-id", "bad", code=1)
@@ -430,6 +451,7 @@ def test_a_halt_is_open_in_every_check_until_a_fix_has_passed(site):
     assert "halt" not in site.run("check", "site.yml")
 
 
+@pytest.mark.tier("full", "2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_a_finished_soak_is_not_repeated(site, processes):
     site.configure(style="new")

@@ -22,7 +22,7 @@ from tests.support.site import Site
 from tests.support.wine import wine_prefix
 from tests.support.x11 import XVFB, x_server
 
-pytestmark = pytest.mark.xdist_group("frozen-display")
+pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("frozen-display")]
 
 DISPLAY = ":167"
 # Wine has no sessions and no Task Scheduler. The second process and its pipe are real.
@@ -64,6 +64,7 @@ def frozen(tmp_path, monkeypatch):
             server.terminate()
 
 
+@pytest.mark.tier("ci", "retries")
 @pytest.mark.parametrize(
     ("section", "keys", "expected"),
     [

@@ -43,6 +43,7 @@ def test_markdown_has_the_halt_and_its_flags(site):
     assert " ".join(FLAGS) in text
 
 
+@pytest.mark.tier("full")
 def test_a_refused_apply_offers_a_rollout_that_goes_on_after_a_false_alarm(site):
     site.write("false-alarm", "")
     output = site.apply(code=1)
@@ -76,6 +77,7 @@ def test_a_check_of_other_tags_leaves_the_halt_in_the_status(site):
     assert site.run("status").count(HELD) == 2
 
 
+@pytest.mark.tier("full")
 def test_no_rollout_is_offered_that_overlooks_the_broken_machine(site):
     assert offer(site.run("check", "site.yml", "-t", "b,c", code=1)) == ["check", "site.yml"]
     assert offer(site.apply("-t", "b,c", code=1)) == ["check", "site.yml"]
@@ -90,6 +92,7 @@ def test_watch_names_the_held_change_before_other_drift(site):
     assert site.run("status").count(HELD) == 2
 
 
+@pytest.mark.tier("full")
 def test_after_a_colleagues_repair_neither_verdict_nor_halt_nor_flags_remain(site):
     site.apply(*FLAGS, code=1)
     site.run("check", "site.yml", code=1)
@@ -108,6 +111,7 @@ def test_after_a_colleagues_repair_neither_verdict_nor_halt_nor_flags_remain(sit
     assert "preflight health" not in site.run("status")
 
 
+@pytest.mark.tier("full")
 def test_a_rollout_that_halts_again_names_the_earlier_change(site):
     site.edit("site.yml", "home", "news")
     output = site.apply(*FLAGS, code=1)
@@ -118,6 +122,7 @@ def test_a_rollout_that_halts_again_names_the_earlier_change(site):
     assert "A halt is open" not in site.apply(*FLAGS)
 
 
+@pytest.mark.tier("full")
 def test_an_edit_of_the_page_that_halted_with_the_settings_ends_held_in_the_status(tmp_path):
     site = halted_site(tmp_path / "site", old_page="old")
     site.apply("--tags", "page", "-t", "!a", *FLAGS)
@@ -129,6 +134,7 @@ def test_an_edit_of_the_page_that_halted_with_the_settings_ends_held_in_the_stat
     assert "held" not in site.run("status")
 
 
+@pytest.mark.tier("full")
 def test_a_broken_machine_goes_last_once_others_have_gone_on_and_is_still_named(tmp_path):
     site = halted_site(tmp_path / "site", old_page="old")
     site.edit("site.yml", "volume=bad", "volume=4")

@@ -75,6 +75,7 @@ def test_without_the_error_the_warning_comes_before_the_first_change(site):
     assert site.having("bad") == "abc"
 
 
+@pytest.mark.tier("full", "good")
 @pytest.mark.parametrize("setting", ["good", "fixed"])
 def test_a_revert_or_a_fix_is_only_warned_of(site, setting):
     site.run("check", "site.yml", "-e", f"setting={setting}")
@@ -84,6 +85,8 @@ def test_a_revert_or_a_fix_is_only_warned_of(site, setting):
     assert site.having(setting) == "abc"
 
 
+@pytest.mark.tier("full", flags=("-t", "b", "--waves", "1,rest", "--soak", "1ms"))
+@pytest.mark.tier("full", flags=("--waves", "rest", "--soak", "0"))
 @pytest.mark.parametrize(
     "flags",
     [
@@ -179,6 +182,7 @@ def test_a_revert_of_the_first_halt_releases_the_page_of_a_second(site):
     assert site.having("new", ".page") == "abc"
 
 
+@pytest.mark.tier("full")
 def test_the_other_suspects_stay_when_one_has_run(site):
     both = "-e", "page=new", "-e", "setting=bad2"
     site.apply(*both, *WAVES, code=1)
@@ -197,6 +201,7 @@ def test_a_held_change_that_the_check_cannot_foresee_is_not_made(site):
     assert (site.read("b.page"), site.read("b")) == ("new", "good")
 
 
+@pytest.mark.tier("full")
 def test_a_rollout_releases_a_suspect_that_turns_out_to_have_nothing_to_do(tmp_path):
     site = Screens(tmp_path)
     probe = {**sh("printf {{ at }}"), "register": "who"}

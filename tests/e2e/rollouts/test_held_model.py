@@ -24,6 +24,8 @@ from preflight_tui.command.main import run
 from tests.support.command import preflight
 from tests.support.site import sh
 
+pytestmark = pytest.mark.tier("full")
+
 NAMES = [f"pc{number:02}" for number in range(1, 13)]
 TASKS = ("page", "setting")  # the page comes first, so that a late refusal leaves a trace
 CLOCK_ERRORS = {"slow": timedelta(days=-400), "fast": timedelta(days=400), "ci": timedelta()}

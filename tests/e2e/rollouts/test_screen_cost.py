@@ -27,6 +27,7 @@ async def arrives_without_loss(folder, image):
     return decode_image(data) == image
 
 
+@pytest.mark.tier("full")
 def test_a_frozen_photo_fails_motion_and_resembles_its_lossless_screenshot(tmp_path):
     image, gallery = photo(SIZE), tmp_path / ".preflight/screenshots"
     host = {"name": "kiosk", "transport": "local", "vars": {"screenshot_display": DISPLAY}}
@@ -62,6 +63,7 @@ async def test_a_broken_encoder_does_not_fail_the_capture(tmp_path, monkeypatch,
     assert await arrives_without_loss(tmp_path, photo(SIZE))
 
 
+@pytest.mark.tier("full")
 async def test_windows_sends_only_a_large_frame_as_a_jpeg(tmp_path, monkeypatch):
     image = photo((1024, 768))
     with on_x11(tmp_path, DISPLAY, image), wine_prefix(tmp_path / "wine", DISPLAY=DISPLAY) as wine:

@@ -51,6 +51,7 @@ async def capture_for_wall(name):
     return await replies.get()
 
 
+@pytest.mark.tier("full")
 def test_a_bundle_and_a_worker_compare_with_the_picture(site, screen, tmp_path):
     site.playbook(
         {"debug": {"msg": "hello"}}, health=[{"screen": LIKE}], vars={"picture": "start.png"}
@@ -76,6 +77,7 @@ def test_a_bundle_and_a_worker_compare_with_the_picture(site, screen, tmp_path):
     assert not Gallery.of_project(elsewhere.folder).read()
 
 
+@pytest.mark.tier("full")
 def test_a_reviewed_apply_reads_the_picture_and_the_status_notices_another(site):
     write = {"file": {"dest": "written-{{ target.name }}", "content": "1"}}
     site.targets("here")

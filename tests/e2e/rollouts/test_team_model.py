@@ -172,6 +172,7 @@ def new_team(tmp_path, monkeypatch, capfd):
     return lambda: Team(tmp_path, monkeypatch, capfd)
 
 
+@pytest.mark.tier("full")
 def test_generated_histories(new_team):
     limits = settings(
         max_examples=int(os.environ.get("PREFLIGHT_TEST_INPUTS", "4")),
@@ -196,6 +197,7 @@ def live_through_a_day(team, random):
     team.repaired |= {(name, team.content(name)) for name in NAMES}
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "6"))))
 def test_a_fresh_clone_is_told_of_a_halt_as_the_first_checkout_is(new_team, seed):
     team, random = new_team(), Random(seed)
@@ -236,6 +238,7 @@ def test_a_fresh_clone_is_told_of_a_halt_as_the_first_checkout_is(new_team, seed
     assert "rollout" not in team.command("ci", "apply", "site.yml")[1].replace(str(team.folder), "")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "4"))))
 def test_a_check_that_reaches_no_machine_changes_no_word_for_playbooks(new_team, seed):
     team, random = new_team(), Random(seed)
@@ -246,6 +249,7 @@ def test_a_check_that_reaches_no_machine_changes_no_word_for_playbooks(new_team,
         assert team.words_for_playbooks() == before
 
 
+@pytest.mark.tier("full")
 def test_a_missed_apply_stays_known_after_a_run_with_other_tags(new_team):
     team = new_team()
     team.page = "new"
@@ -258,6 +262,7 @@ def test_a_missed_apply_stays_known_after_a_run_with_other_tags(new_team):
     assert team.words_for_playbooks() == ["up_to_date", "behind", "up_to_date"]
 
 
+@pytest.mark.tier("full", "switch it on-laptop")
 @pytest.mark.parametrize("second", ["laptop", "ci"])
 @pytest.mark.parametrize("way_on", ["leave it out", "switch it on"])
 def test_a_machine_that_was_only_switched_off_in_its_soak_blocks_nothing_for_good(
@@ -286,6 +291,7 @@ def halted(new_team):
     return team
 
 
+@pytest.mark.tier("full", "ci")
 @pytest.mark.parametrize("checkout", ["laptop", "ci"])
 def test_a_halt_outlasts_other_tags_and_other_targets_are_warned(halted, checkout):
     halted.page = "new"
@@ -322,6 +328,7 @@ def test_a_repaired_machine_with_a_newer_commit_is_not_taken_for_silent(halted, 
     assert halted.having(halted.wanted) == []
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("harm", ["darkens", "silences"])
 def test_a_revert_reaches_the_machines_that_had_passed(new_team, harm):
     team = new_team()
@@ -353,6 +360,8 @@ def cancel_in_soak(team, checkout):
     grace.unlink()
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "0")
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "6"))))
 def test_a_bad_change_and_all_wrong_fixes_break_one_machine(new_team, seed):
     team, random = new_team(), Random(seed)
@@ -424,6 +433,7 @@ def look_at_the_machines(team, look, checkout):
     team.has_waves = True
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "7"))))
 def test_a_restart_ends_no_halt_whoever_sees_the_machine_healthy(new_team, seed):
     team, random = halt_at_a(new_team()), Random(seed)
@@ -444,6 +454,7 @@ def test_a_restart_ends_no_halt_whoever_sees_the_machine_healthy(new_team, seed)
     assert "wave 1" not in team.apply("ci")[1], "a fix or a revert leaves no soak to do"
 
 
+@pytest.mark.tier("full")
 def test_the_others_still_wait_for_a_restarted_machine_that_other_tags_saw_healthy(new_team):
     team = halt_at_a(new_team())
     with restarted(team):
@@ -496,6 +507,7 @@ def test_nobody_waits_for_a_machine_that_has_left_the_inventory(waiting, monkeyp
     assert waiting.apply("ci")[0] == 0
 
 
+@pytest.mark.tier("full")
 def test_other_tags_neither_wait_nor_end_the_wait(waiting):
     for waiting.page in ("b,c", "!a"):
         assert apply_with(waiting, "--tags", "content", "-t", waiting.page)[0] == 0
@@ -503,6 +515,7 @@ def test_other_tags_neither_wait_nor_end_the_wait(waiting):
     assert waiting.having(waiting.wanted) == []
 
 
+@pytest.mark.tier("full")
 def test_leaving_the_machine_out_once_ends_the_halt_for_every_checkout(waiting):
     assert apply_with(waiting, "-t", "!a,!c")[0] == 0
     waiting.edit("darkens a")
@@ -520,6 +533,7 @@ def test_nobody_waits_for_a_machine_that_a_revert_has_repaired(waiting):
     assert apply_with(waiting, "-t", "b,c")[0] == 0
 
 
+@pytest.mark.tier("full")
 def test_an_interrupted_soak_is_no_halt_and_ends_when_the_others_go_on(new_team):
     team = new_team()
     team.levels = STRICT
@@ -532,6 +546,7 @@ def test_an_interrupted_soak_is_no_halt_and_ends_when_the_others_go_on(new_team)
     assert team.having(team.wanted) == [*NAMES]
 
 
+@pytest.mark.tier("full")
 def test_a_halt_in_the_last_wave_is_open_until_the_others_pass_again(new_team):
     team = new_team()
     team.a_change_breaks_only_the_last_machine("darkens", "ci")
@@ -541,6 +556,7 @@ def test_a_halt_in_the_last_wave_is_open_until_the_others_pass_again(new_team):
     assert "A halt is open" not in team.command("ci", "check", "site.yml")[1]
 
 
+@pytest.mark.tier("full", "ci-", "ci-new", "laptop-")
 @pytest.mark.parametrize(("halted_by", "page"), [("laptop", ""), ("ci", ""), ("ci", "new")])
 def test_a_halt_after_an_interrupted_soak_makes_the_others_wait(new_team, halted_by, page):
     team = new_team()
@@ -573,6 +589,7 @@ def test_a_refusal_for_an_unselected_machine_offers_a_command_that_goes_on(waiti
     assert "b" in waiting.having(waiting.wanted)
 
 
+@pytest.mark.tier("full", "False")
 @pytest.mark.parametrize("is_revert", [True, False])
 def test_no_warning_of_a_halt_that_another_checkout_has_ended(waiting, is_revert):
     waiting.wanted, waiting.switched_off = waiting.last_good if is_revert else "mended", set()

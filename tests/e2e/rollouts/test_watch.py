@@ -59,6 +59,7 @@ def statuses(site, *args, code):
     return {target["name"]: target["status"] for target in report["targets"]}
 
 
+@pytest.mark.tier("full")
 def test_a_killed_player_gives_one_alert_and_one_recovery(site, server):
     configure(site, server, heartbeat=f"{server.url}/alive")
     check = sh('kill -0 "$(cat player-{{ target.name }})"')
@@ -127,6 +128,7 @@ def import_players(site, *, before=(), **keys):
     site.run("check", "players.yml")
 
 
+@pytest.mark.tier("full", first=[])
 @pytest.mark.parametrize("first", [[], ["players.yml"]])
 def test_an_import_is_watched_through_its_importer(site, server, first):
     import_players(site)
@@ -164,6 +166,7 @@ def test_an_import_with_other_variables_is_also_watched_alone(site):
     assert statuses(site, code=1) == {"a": "unhealthy", "b": "ok"}
 
 
+@pytest.mark.tier("quick")
 def test_a_failing_importer_never_hides_the_problems_of_its_import(site, server):
     configure(site, server, alert_after=1)
     import_players(site, before=[{"assert": {"that": "target.name == 'nobody'"}}])
@@ -307,6 +310,7 @@ def test_a_check_that_hangs_is_unknown(site):
     assert "a: unknown: site.yml: the check took more than 0.1 s" in output
 
 
+@pytest.mark.tier("quick")
 def test_offline_targets_alert_unless_closed_or_never_set_up(site, server):
     with socket.socket() as closed_port:
         closed_port.bind(("127.0.0.1", 0))
@@ -341,6 +345,7 @@ def test_a_target_whose_playbook_is_unknown_is_a_problem(site, server):
     assert "can be checked again: a" in server.accepted[1][1]["text"]
 
 
+@pytest.mark.tier("quick")
 def test_bad_edits_stop_the_heartbeat_but_not_the_watcher(site, server):
     configure(site, server, heartbeat=f"{server.url}/alive")
     with RunningCommand(site.folder, ["watch", "--every", "50ms"]) as watcher:
@@ -366,6 +371,7 @@ def debug_output(site):
     return output + json.dumps(watcher.events)
 
 
+@pytest.mark.tier("full")
 def test_each_destination_gets_text_and_no_address_is_shown(site, server):
     token = "t0ps3cr3t"
     address = f"{server.url}/{token}"

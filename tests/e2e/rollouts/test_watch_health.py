@@ -88,6 +88,7 @@ def test_health_is_judged_if_a_task_cannot_be_planned(site, fault):
     assert conditions(site) == ["unhealthy", "healthy", "healthy"]
 
 
+@pytest.mark.tier("full")
 def test_health_is_judged_if_a_task_hangs(site):
     playbook(site, HANGING_TASK, {**sh("true"), "barrier": True})
     touch(site, "dark-a", "stuck-a", "stuck-b")
@@ -103,6 +104,7 @@ def test_an_ordinary_pass_logs_in_and_judges_once(site):
     assert types.count("target_ready") == types.count("health_checked") == 3
 
 
+@pytest.mark.tier("full", "hangs")
 @pytest.mark.parametrize("fault", ["invalid", "unplanned", "hangs"])
 def test_health_that_a_pass_could_not_judge_is_unknown_everywhere(site, fault):
     good = [PLAYER, HANGING_CHECK]
@@ -124,6 +126,7 @@ def test_health_that_a_pass_could_not_judge_is_unknown_everywhere(site, fault):
     site.run("status", "--exit-code")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("flags", [[], ["--concurrency", "1"]], ids=["default", "one_slot"])
 def test_a_slow_machine_holds_back_no_alert_and_reports_later(site, server, flags):
     playbook(site, health=[HANGING_CHECK], name="base.yml")
@@ -139,6 +142,7 @@ def test_a_slow_machine_holds_back_no_alert_and_reports_later(site, server, flag
     assert server.alerts() == [[("alert", name, "unhealthy")] for name in "ca"]
 
 
+@pytest.mark.tier("full")
 def test_alerts_go_out_together_long_before_the_next_pass(site, server):
     site.edit("preflight.yml", '"alerts"', '"alert_after": 1, "alerts"')
     playbook(site, health=[HANGING_CHECK, PLAYER])
@@ -148,6 +152,7 @@ def test_alerts_go_out_together_long_before_the_next_pass(site, server):
     assert server.alerts() == [[("alert", name, "unhealthy") for name in "bc"]]
 
 
+@pytest.mark.tier("full", "base.yml", "site.yml")
 @pytest.mark.parametrize("hangs_in", ["site.yml", "base.yml"])
 def test_a_player_is_watched_while_a_task_hangs(site, server, hangs_in):
     playbook(site)
@@ -165,6 +170,7 @@ def test_a_player_is_watched_while_a_task_hangs(site, server, hangs_in):
     assert server.alerts() == [[("alert", "a", "unhealthy")]]
 
 
+@pytest.mark.tier("full")
 def test_one_bad_look_of_a_slow_visit_counts_once(site, server):
     playbook(site, name="base.yml")
     playbook(site, health=[HANGING_CHECK])

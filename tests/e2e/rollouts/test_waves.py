@@ -40,6 +40,7 @@ def test_a_first_rollout_brings_its_check_and_tells_a_failure_once(site):
     assert "already failed" not in report
 
 
+@pytest.mark.tier("full", "2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     rollout = {"waves": [1, "rest"], "soak": "1ms"}
@@ -56,6 +57,7 @@ def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     assert "nothing is left to retry" in site.run("retry")
 
 
+@pytest.mark.tier("full")
 def test_the_fix_reaches_the_whole_halted_wave(site):
     look = {"shell": {"script": "! grep -q bad {{ target.name }} || test {{ target.name }} = a"}}
     site.playbook(WRITE, {**sh("true"), "barrier": True}, health=[look], vars={"value": "bad"})
@@ -89,6 +91,7 @@ def cancel_in_first_soak(site):
         assert command.finish() == 130
 
 
+@pytest.mark.tier("full", "2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     site.write("page", "old\n")
@@ -104,6 +107,7 @@ def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
     assert values(site) == ["old"] * 3
 
 
+@pytest.mark.tier("full", "2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_a_retry_watches_the_passed_waves_without_repeating_them(site, flags):
     gate = sh("test {{ target.name }} = a || sh ./fix")
@@ -163,6 +167,7 @@ def test_a_refusal_for_the_values_of_a_check_advises_no_retry(site):
     assert "preflight retry" not in output
 
 
+@pytest.mark.tier("full")
 def test_applying_a_failed_change_again_breaks_no_further_target(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"}, rollout={"waves": [1, "rest"]})
     site.apply(code=1)
@@ -229,6 +234,7 @@ def test_a_typo_in_a_variable_of_the_health_check_reaches_one_target(site):
     assert values(site) == ["bad", "-", "-"]
 
 
+@pytest.mark.tier("full", "2")
 @pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
 def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
     read = {**sh("seq 450; echo x >> read-{{ target.name }}"), "read_only": True, "throttle": 1}
@@ -248,6 +254,7 @@ def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
     assert "nothing to change, 3 up to date" in site.apply("--soak", "1h", *flags)
 
 
+@pytest.mark.tier("full")
 def test_a_handler_that_is_due_waits_for_its_wave_and_survives_a_halt(site):
     restart = {**sh("test -e fixed && echo x >> ran-{{ target.name }}"), "on_change": ["Write"]}
     site.playbook(WRITE, restart, vars={"value": 1})
@@ -339,6 +346,7 @@ def test_new_content_of_a_plugin_goes_to_one_target_first(site):
     assert sorted(value.split()[0] for value in values(site)) == ["-", "bad", "good"]
 
 
+@pytest.mark.tier("full")
 def test_warns_of_dropping_the_waves_after_a_halt(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
     site.apply("--waves", "1", code=1)

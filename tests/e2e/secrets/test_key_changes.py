@@ -36,6 +36,7 @@ def ssh_key(path, passphrase=""):
     return path.with_suffix(".pub").read_text().strip()
 
 
+@pytest.mark.tier("full")
 def test_first_secret_for_a_colleague_alone_warns(tmp_path):
     (tmp_path / "preflight.yml").write_text("project: hall\n")
     own = preflight(tmp_path, "secret", "identity", "generate").out.split()[-1]

@@ -46,6 +46,7 @@ async def test_files_arrive_and_keep_their_mode(servers: Servers, folder: Path) 
             assert sorted(os.listdir(folder)) == ["bin", "f"]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("tools", ["GNU", "BusyBox"])
 async def test_a_fed_file_is_old_or_exact_after_any_cut(servers, folder, monkeypatch, tools):
     monkeypatch.setattr(Files, "_put_streamed", None)

@@ -74,6 +74,7 @@ async def test_missing_password_is_reported(servers: Servers) -> None:
         assert (await target.exec("echo on")).text == "on\n"
 
 
+@pytest.mark.tier("full")
 async def test_wrong_password_is_detected_in_any_locale(servers: Servers) -> None:
     """The cases run concurrently, because sudo takes two seconds to refuse."""
     started = [
@@ -116,6 +117,7 @@ async def test_missing_sudo_is_reported(servers: Servers) -> None:
         assert caught.value.reason is Reason.SUDO_MISSING
 
 
+@pytest.mark.tier("full")
 async def test_the_password_is_in_no_argument_and_no_environment(servers: Servers) -> None:
     server = servers.isolated()
     canary = PASSWORD.encode()
@@ -138,6 +140,7 @@ async def test_the_password_is_in_no_argument_and_no_environment(servers: Server
         assert secret.encode() not in shown.stdout
 
 
+@pytest.mark.tier("full")
 async def test_wrong_password_is_tried_once_for_concurrent_commands(servers: Servers) -> None:
     """More attempts could lock the account."""
     server = servers.isolated("ClientAliveInterval 95")  # a dedicated server
@@ -160,6 +163,7 @@ async def test_wrong_password_is_tried_once_for_concurrent_commands(servers: Ser
     assert log.read_text(encoding="utf-8").count("incorrect password attempt") == 1
 
 
+@pytest.mark.tier("full", "1")
 @pytest.mark.parametrize("tries", [1, 3])
 async def test_wrong_password_is_tried_once_across_users_and_operations(
     servers: Servers, tries: int
@@ -189,6 +193,7 @@ async def test_wrong_password_is_tried_once_across_users_and_operations(
     assert log.read_text(encoding="utf-8").count("incorrect password attempt") == 1
 
 
+@pytest.mark.tier("full")
 def test_exec_becomes_root_with_the_password_variable(servers: Servers, tmp_path: Path) -> None:
     server = servers.isolated()
     login = {

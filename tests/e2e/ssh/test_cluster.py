@@ -52,6 +52,7 @@ def start(folder: Path, args: list[str]) -> RunningCommand:
     return RunningCommand(folder, args, events=True, env=settings)
 
 
+@pytest.mark.tier("full")
 def test_record_matches_a_single_process_run(
     dask: Cluster, servers: Servers, folder: Path, tmp_path: Path
 ) -> None:
@@ -86,6 +87,7 @@ def test_a_rollout_halts_on_what_a_worker_finds_in_the_soak(
     assert [name for name in NAMES if (folder / name).exists()] == ["a"]
 
 
+@pytest.mark.tier("full")
 def test_frozen_process_cannot_outlast_a_cancel(
     dask: Cluster, servers: Servers, folder: Path, tmp_path: Path
 ) -> None:
@@ -107,6 +109,7 @@ def test_frozen_process_cannot_outlast_a_cancel(
         assert later["reason"] == ("unknown_outcome" if status == "failed" else "cancelled")
 
 
+@pytest.mark.tier("full")
 def test_lost_process_is_reported_and_retry_finishes_the_run(
     dask: Cluster, servers: Servers, folder: Path, tmp_path: Path
 ) -> None:
@@ -130,6 +133,7 @@ def test_lost_process_is_reported_and_retry_finishes_the_run(
     assert ends(again) == dict.fromkeys(failed, "ok")
 
 
+@pytest.mark.tier("full")
 def test_lost_scheduler_is_reported_without_dask_logs(
     servers: Servers, folder: Path, tmp_path: Path
 ) -> None:
@@ -146,6 +150,7 @@ def test_lost_scheduler_is_reported_without_dask_logs(
     assert set(ends(command).values()) == {"failed"}
 
 
+@pytest.mark.tier("full")
 async def test_run_starts_without_a_process_that_exits_during_startup(
     dask: Cluster, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

@@ -45,6 +45,7 @@ def events(outcome, kind):
     return [event for event in map(json.loads, outcome.out.splitlines()) if event["type"] == kind]
 
 
+@pytest.mark.tier("full")
 def test_apply_cancel_resume_and_bundle(servers, line, offline, folder, tmp_path):
     project, kiosk, imports = tmp_path / "project", folder / "kiosk", folder / "imports"
     project.mkdir()

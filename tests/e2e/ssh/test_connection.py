@@ -96,6 +96,7 @@ async def test_interrupted_command_is_not_run_again(
         assert line.connections == 2
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
 async def test_command_that_survives_a_disconnect_is_reported(servers: Servers) -> None:
     """The engine reconnects to look for it, but does not kill it."""

@@ -32,6 +32,7 @@ pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_sk
 LOGIN_TRIPS = 11
 
 
+@pytest.mark.tier("full")
 async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each script is one round trip; logging in and out takes eleven more."""
     monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
@@ -48,6 +49,7 @@ async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPa
             assert Usage.of(server).since(before).processes <= max_processes
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("state", ["new", "outdated", "up to date"])
 async def test_reviewed_apply_costs_at_most_a_check_and_a_plain_apply(
     servers, folder, tmp_path, monkeypatch, state
@@ -96,6 +98,7 @@ async def test_a_login_brings_the_change_notes_without_another_script(servers, m
         assert scripts.call_count == 0
 
 
+@pytest.mark.tier("full")
 async def test_only_an_operators_check_estimates(servers, folder, tmp_path, monkeypatch):
     estimate = mock.create_autospec(Sender.estimate, side_effect=Sender.estimate)
     monkeypatch.setattr(Sender, "estimate", estimate)

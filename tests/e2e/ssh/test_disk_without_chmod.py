@@ -29,6 +29,7 @@ def disk(folder):
     subprocess.run(["umount", "-l", disk], check=True)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("transport", ["local", "ssh"])
 def test_only_a_task_with_mode_fails(servers, folder, disk, transport):
     site, host = Site(folder), {"name": "pc", "transport": transport}

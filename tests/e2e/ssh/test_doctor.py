@@ -42,6 +42,7 @@ def accounts(server):
     return "".join((server.folder / "etc" / name).read_text() for name in ("passwd", "group"))
 
 
+@pytest.mark.tier("full")
 async def test_passes_with_modules_and_leaves_nothing(server):
     before = accounts(server)
     report = await diagnosed(host_of(server, "asks"), modules=True, sudo_password=PASSWORD)
@@ -62,6 +63,7 @@ async def test_warns_that_acls_are_lost_without_a_tool_that_reads_them(servers, 
     assert "loses its ACL, if it has one: install the package acl" in warning.detail
 
 
+@pytest.mark.tier("full")
 async def test_missing_elevation_is_a_warning_and_skips_privileged_modules(server):
     report = await diagnosed(host_of(server, "plain"), modules=True)
     assert report.passed, report.results
@@ -69,6 +71,7 @@ async def test_missing_elevation_is_a_warning_and_skips_privileged_modules(serve
     assert "module user" in steps(report, "skipped")
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("fields", "step", "text"),
     [
@@ -100,6 +103,7 @@ async def test_closed_port_directly_and_behind_a_jump_host(server):
     assert steps(report, "ok") == ["settings", "name", *LOGIN]
 
 
+@pytest.mark.tier("quick")
 async def test_port_without_an_ssh_server(server):
     async def stay_silent(reader, writer):
         await reader.read(1)  # the client's banner
@@ -122,6 +126,7 @@ async def test_changed_host_key(server, tmp_path):
     assert_fails_at(report, "host key", "SHA256:")
 
 
+@pytest.mark.tier("quick")
 async def test_refused_shell_that_repeats_the_password(servers):
     server = servers.isolated("ForceCommand echo no shell for open-sesame >&2; exit 1")
     report = await diagnosed(host_of(server, password="open-sesame"))
@@ -140,6 +145,7 @@ async def test_altered_input(servers, folder):
     assert_fails_at(await diagnosed(host_of(server)), "stdin pause", "garbled")
 
 
+@pytest.mark.tier("quick")
 async def test_full_disk(servers, folder):
     script = 'case $* in *pfdoctor*) echo No space left >&2; exit 1; esac; exec /bin/mkdir "$@"'
     server = with_program(servers, folder, "mkdir", script)
@@ -148,6 +154,8 @@ async def test_full_disk(servers, folder):
     assert steps(report, "skipped") == ["modules"]
 
 
+@pytest.mark.tier("quick", "live output-cancel")
+@pytest.mark.tier("full", "file-live output")
 @pytest.mark.parametrize(("after", "step"), [("file", "live output"), ("live output", "cancel")])
 async def test_machine_goes_down(tmp_path, after, step):
     with sshd(f"SetEnv TMPDIR={tmp_path}") as server:
@@ -164,6 +172,7 @@ async def test_machine_goes_down(tmp_path, after, step):
     assert f"{left} may remain" in report.results[-1].detail
 
 
+@pytest.mark.tier("full")
 async def test_failed_removal_names_what_remains(servers, folder):
     server = with_program(servers, folder, "userdel", "echo locked >&2; exit 1")
     report = await diagnosed(host_of(server, "root"), modules=True)
@@ -173,6 +182,7 @@ async def test_failed_removal_names_what_remains(servers, folder):
     assert f"\n{cleanup.detail.split()[1]}:" in accounts(server)
 
 
+@pytest.mark.tier("full")
 async def test_cancel_during_a_change_removes_the_resource(server, monkeypatch):
     module, before, existed, results = BUILTINS["user"].module, accounts(server), [], []
     apply = module.apply
@@ -211,6 +221,7 @@ def test_command_reports_every_target_as_text_and_json(tmp_path):
     assert first["steps"][0]["remedy"] in text
 
 
+@pytest.mark.tier("quick")
 def test_interrupted_command_finishes_its_report(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = {"address": "127.0.0.1", "port": silent.getsockname()[1]}
@@ -222,6 +233,7 @@ def test_interrupted_command_finishes_its_report(tmp_path):
     assert "cancelled port" in outcome.out
 
 
+@pytest.mark.tier("quick")
 def test_modules_need_confirmation(tmp_path, monkeypatch):
     write_inventory(tmp_path, {"name": "broken", "address": "127.0.0.1", "transport": "winrm"})
     outcome = preflight(tmp_path, "doctor", "--modules", stdin="y\n")

@@ -55,6 +55,7 @@ async def test_a_reader_never_sees_half_a_file(servers: Servers, folder: Path) -
     assert seen == sizes
 
 
+@pytest.mark.tier("full", "62914560")
 @pytest.mark.parametrize("size", [30_000, 60 * MIB])
 @pytest.mark.usefixtures("long_grace")
 async def test_cancel_keeps_the_old_file_and_removes_the_temporary(
@@ -171,6 +172,7 @@ async def test_a_source_that_changes_while_it_is_sent_is_refused(
     assert os.listdir(folder) == ["f"]
 
 
+@pytest.mark.tier("full")
 async def test_permanent_disconnect_keeps_the_old_file_and_removes_the_temporary(
     servers: Servers, folder: Path
 ) -> None:
@@ -282,6 +284,7 @@ async def test_script_follows_only_a_finished_write(
     assert sorted(os.listdir(folder)) == ["a", "b"]
 
 
+@pytest.mark.tier("full")
 async def test_a_login_file_that_reads_its_input(servers, folder):
     server, path = servers.isolated(), str(folder / "f")
     login_file, data = server.home("free") / ".bashrc", f"touch {folder}/ran\n".encode() * 40_000

@@ -15,6 +15,7 @@ from tests.support.waiting import wait_until
 TREE = 'sleep 300 & sh -c "sleep 300 & sleep 300" & setsid sleep 300 & echo up; wait'
 
 
+@pytest.mark.tier("full")
 def test_a_second_run_changes_nothing_on_many_targets(
     servers: Servers, folder: Path, tmp_path: Path
 ) -> None:
@@ -81,6 +82,7 @@ def test_signal_kills_commands_on_every_target(
     assert server.ops() == []
 
 
+@pytest.mark.tier("full")
 def test_second_signal_skips_the_grace_and_third_exits(
     servers: Servers, tmp_path: Path
 ) -> None:  # after the third, the control shells clean up

@@ -44,6 +44,7 @@ def session_of(pid: int) -> list[int]:
     return pids
 
 
+@pytest.mark.tier("full", "200")
 @pytest.mark.parametrize("size", [40, 200])
 def test_each_target_gets_the_right_outcome(servers: Servers, tmp_path: Path, size: int) -> None:
     """20 are unreachable, 5 hang and 2 lose their connection; the rest are unaffected."""
@@ -146,6 +147,7 @@ def _counts(finished: Fields, name: str) -> dict[str, object]:
     return {key: count for key, count in counts.items() if count}  # pyright: ignore[reportUnknownVariableType]  # JSON
 
 
+@pytest.mark.tier("full")
 def test_50_targets_behind_a_server_that_takes_two_at_a_time_all_succeed(
     servers: Servers, tmp_path: Path
 ) -> None:

@@ -36,6 +36,7 @@ def contents(folder: Path) -> dict[str, tuple[bytes, int]]:
     }
 
 
+@pytest.mark.tier("full", "ssh with one session")
 @pytest.mark.parametrize("transport", ["ssh", "ssh root", "ssh with one session"])
 async def test_folder_is_created_atomically(
     servers: Servers, folder: Path, tmp_path: Path, transport: str
@@ -112,6 +113,7 @@ async def test_disconnect_leaves_nothing(servers: Servers, folder: Path, tmp_pat
         await wait_for_listing(folder)
 
 
+@pytest.mark.tier("full")
 async def test_little_data_is_queued_on_a_slow_connection(
     servers: Servers, folder: Path, tmp_path: Path
 ) -> None:

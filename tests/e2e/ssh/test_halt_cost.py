@@ -57,6 +57,7 @@ def cost(servers, folder, tmp_path, monkeypatch):
     return measure
 
 
+@pytest.mark.tier("full")
 def test_a_run_without_a_halt_spends_no_round_trip_on_halts(cost):
     """The counts are those of 0.8.0, for two targets. The rollout leaves a note on each."""
     assert cost("check", "good 1") == (2, 2)
@@ -67,6 +68,7 @@ def test_a_run_without_a_halt_spends_no_round_trip_on_halts(cost):
     assert cost("apply", "good 3") == (2, 4)
 
 
+@pytest.mark.tier("full")
 def test_a_halt_that_was_reverted_costs_no_round_trip(cost):
     """The waiting target keeps its entry, since the revert changes nothing there."""
     before = [cost(command, "good") for command in ("check", "apply")]
@@ -76,6 +78,7 @@ def test_a_halt_that_was_reverted_costs_no_round_trip(cost):
     assert [cost(command, "good") for command in ("check", "apply")] == before
 
 
+@pytest.mark.tier("full")
 def test_a_soak_costs_one_round_trip_to_note_its_end(cost):
     """0.9.0 took 24 scripts for these two targets."""
     cost("apply", "good 1")

@@ -239,6 +239,7 @@ async def test_concurrent_handshakes_are_limited(
             task.cancel()
 
 
+@pytest.mark.tier("full")
 @needs_accounts
 async def test_dropped_connections_are_retried(servers: Servers, monkeypatch) -> None:
     """The server drops every third unauthenticated connection."""
@@ -420,6 +421,7 @@ def slow_login(servers, monkeypatch):
     return server
 
 
+@pytest.mark.tier("full")
 async def test_slow_login_outlasts_keepalives(slow_login, monkeypatch):
     monkeypatch.setattr("preflight.targets.ssh.handshake.KEEPALIVE_S", 0.5)
     pool = ConnectionPool(route_to(host_of(slow_login, timeout=60.0)))

@@ -102,6 +102,8 @@ async def wait_disconnected(target: SshTarget) -> None:
     await eventually(lambda: not target._connections.is_open)
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "50 children-root", "leader without a mark-free", "setsid-free")
 @pytest.mark.parametrize("account", ACCOUNTS)
 @pytest.mark.parametrize("name", ESCAPES)
 async def test_cancel_kills_every_process(servers: Servers, account: str, name: str) -> None:
@@ -115,6 +117,8 @@ async def test_cancel_kills_every_process(servers: Servers, account: str, name: 
         assert (await target.exec("echo on")).text == "on\n"
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "50 children-root", "leader without a mark-free", "setsid-free")
 @pytest.mark.parametrize("account", ACCOUNTS)
 @pytest.mark.parametrize("name", ESCAPES)
 async def test_disconnect_kills_every_process(servers: Servers, account: str, name: str) -> None:
@@ -249,6 +253,7 @@ async def test_daemons_survive_a_delayed_quit_request(servers: Servers) -> None:
         kill_and_wait(*sleepers(seconds))
 
 
+@pytest.mark.tier("full")
 async def test_a_cancel_in_the_first_round_trip_leaves_nothing(servers: Servers) -> None:
     """The cancel comes before the controller knows the pid."""
     seconds = unique_duration()
@@ -311,6 +316,7 @@ async def test_command_waiting_for_a_shell_is_cancelled_unsent(
     assert not (folder / "never").exists()
 
 
+@pytest.mark.tier("full")
 @pytest.mark.usefixtures("long_grace")
 async def test_twenty_targets_are_cancelled_at_once(servers: Servers) -> None:
     seconds = unique_duration()
@@ -412,6 +418,7 @@ async def test_cancel_kills_processes_under_sudo(
         assert [report.survivors for report in reports] == [[]]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(bool(sudo_skip_reason()), reason=sudo_skip_reason() or "-")
 async def test_unkillable_process_is_reported_as_a_survivor(servers: Servers) -> None:
     """The script calls sudo itself, so the login account may not signal its child."""

@@ -171,6 +171,7 @@ async def test_a_task_says_that_its_write_may_still_happen(servers, file, tmp_pa
     assert "may still be running: its end could not be confirmed" in finished.error
 
 
+@pytest.mark.tier("full")
 async def test_a_line_slower_than_the_lease_runs_everything_once(servers, file, monkeypatch):
     monkeypatch.setattr(lease, "LEASE_S", 0.02)
     server = servers.get()

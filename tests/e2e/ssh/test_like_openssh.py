@@ -96,6 +96,13 @@ async def assert_both_log_in(
         return target.notices
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier(
+    "ci",
+    "an unknown key type beside a known one",
+    "another authority, and a new key",
+    "no port, and another key",
+)
 @pytest.mark.parametrize(
     ("policy", "known"),
     [
@@ -146,6 +153,7 @@ async def test_ssh_accepts_our_hashed_entry(server: Sshd, home: Path) -> None:
     assert result.stdout == "in\n", result.stderr
 
 
+@pytest.mark.tier("full", "a jump before a command", "one family", "quotes")
 @pytest.mark.parametrize(
     "config",
     [
@@ -251,6 +259,7 @@ async def test_legacy_algorithms_can_be_enabled(home: Path) -> None:
         await assert_both_log_in(server, home, config=config)
 
 
+@pytest.mark.tier("full")
 async def test_rsa_key_prefers_sha512(home: Path) -> None:
     key = asyncssh.generate_private_key("ssh-rsa", key_size=2048)  # pyright: ignore[reportUnknownMemberType]  # asyncssh
     (home / "rsa").write_bytes(key.export_private_key())

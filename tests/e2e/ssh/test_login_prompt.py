@@ -43,6 +43,7 @@ def answer(command, question, keys):
     command.type(keys)
 
 
+@pytest.mark.tier("full", "1", "2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_a_wrong_password_is_sent_once_each_time_and_kept_nowhere(project, server, processes):
     command = start(project, "apply", "site.yml", "--debug", "--processes", processes)
@@ -57,6 +58,7 @@ def test_a_wrong_password_is_sent_once_each_time_and_kept_nowhere(project, serve
     assert files_with_password(project) == []
 
 
+@pytest.mark.tier("full")
 def test_a_password_is_for_one_machine_and_escape_leaves_sudo_its_question(project, server):
     write_project(project, server, one="asks", two="asks", three="asks")
     remove_keys(project, server)
@@ -70,6 +72,7 @@ def test_a_password_is_for_one_machine_and_escape_leaves_sudo_its_question(proje
     assert logged(server, "Accepted password") == 1
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("server", [["MaxAuthTries 1"]], indirect=True)
 def test_a_new_machine_that_hangs_up_on_our_keys_is_asked_about_once(project, server, tmp_path):
     new_key(server.key_file)
@@ -116,6 +119,7 @@ def test_a_changed_host_key_causes_no_question(project, server, tmp_path):
     assert "has changed" in finish(start(project, "facts", "-t", "one")).out
 
 
+@pytest.mark.tier("full")
 def test_without_a_terminal_the_error_says_how_to_store_a_password(project):
     done = preflight(project, "apply", "site.yml")
     assert "`preflight secret encrypt login`" in " ".join(done.out.split())
@@ -127,6 +131,7 @@ def test_without_a_terminal_the_error_says_how_to_store_a_password(project):
     assert preflight(project, "facts", "-t", "one", env=env).code == 0
 
 
+@pytest.mark.tier("full")
 def test_a_machine_that_refuses_the_shared_password_gets_it_once(project, server):
     write_project(project, server, one="asks", two="free")
     remove_keys(project, server)
@@ -137,6 +142,7 @@ def test_a_machine_that_refuses_the_shared_password_gets_it_once(project, server
     assert logged(server, "Failed password") == 1
 
 
+@pytest.mark.tier("full")
 def test_the_waves_of_a_rollout_ask_no_more(project):
     flags = "--waves=1,rest", "--soak=1s", "--processes=2"
     command = start(project, "apply", "site.yml", *flags)
@@ -146,6 +152,7 @@ def test_the_waves_of_a_rollout_ask_no_more(project):
     assert (done.code, done.out.count(PROMPT)) == (0, 2), done
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("server", [["LoginGraceTime 2"]], indirect=True)
 def test_other_machines_go_on_and_typing_is_no_timeout(project, server):
     """The task of ``two`` outlasts the time limits of the other's login."""
@@ -161,6 +168,7 @@ def test_other_machines_go_on_and_typing_is_no_timeout(project, server):
     assert finish(command).code == 0
 
 
+@pytest.mark.tier("full", "doctor")
 @pytest.mark.parametrize("name", ["facts", "doctor"])
 def test_a_query_asks_for_the_login_but_not_for_sudo(project, name):
     command = start(project, name, "-t", "one")
@@ -170,6 +178,7 @@ def test_a_query_asks_for_the_login_but_not_for_sudo(project, name):
     assert files_with_password(project) == []
 
 
+@pytest.mark.tier("full", args=["exec", "-t", "all", "--", "touch", "done"])
 @pytest.mark.parametrize("args", [["facts"], ["exec", "-t", "all", "--", "touch", "done"]])
 def test_a_new_host_key_is_announced_after_the_question(project, server, args):
     with sshd() as late:
@@ -193,6 +202,7 @@ def test_a_new_host_key_is_announced_after_the_question(project, server, args):
     assert "host key of" in after
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("args", [["check", "site.yml"], ["check", "site.yml", "-q"], ["doctor"]])
 def test_a_machine_without_sudo_gets_one_remedy(project, server, args):
     (tools := server.folder / "bin").mkdir()
@@ -212,6 +222,7 @@ def test_a_machine_without_sudo_gets_one_remedy(project, server, args):
             assert "log in as root" not in done.out
 
 
+@pytest.mark.tier("full")
 def test_the_question_says_that_a_key_is_locked(project, tmp_path):
     locked = new_key(tmp_path / "key").export_private_key("pkcs8-pem", "sesame")
     (folder := project / "home/.ssh").mkdir(parents=True, exist_ok=True)

@@ -128,6 +128,7 @@ async def test_hanging_login_shell_is_killed(
         await eventually(lambda: not sleepers())
 
 
+@pytest.mark.tier("full")
 async def test_login_shell_is_killed_before_its_start_is_confirmed(
     servers: Servers,
 ) -> None:

@@ -64,6 +64,7 @@ async def shell_pid(target, become=ROOT):
     return (await target.exec("echo $$", become=become, short=True)).text.strip()
 
 
+@pytest.mark.tier("full", "the login")
 @pytest.mark.parametrize("account", ["plain", "free"], ids=["another", "the login"])
 def test_an_account_can_use_its_new_group(apply, folder, account):
     apply(*join_and_use_a_group(account, folder))
@@ -82,6 +83,7 @@ def test_an_account_gets_the_new_id_of_its_group(apply, folder):
     assert (folder / "films/day").is_dir()
 
 
+@pytest.mark.tier("full")
 def test_a_local_account_can_use_its_new_group(folder):
     sandbox = BecomeSandbox(folder, "free")
     sandbox.write(playbook(join_and_use_a_group("plain", folder)))
@@ -89,6 +91,7 @@ def test_a_local_account_can_use_its_new_group(folder):
     assert (folder / "films/day").is_dir(), outcome
 
 
+@pytest.mark.tier("full")
 def test_the_old_local_shell_goes_on_if_sudo_refuses(folder):
     sandbox = BecomeSandbox(folder, "plain")
     sandbox.rule("%films ALL=(ALL) NOPASSWD: ALL\nDefaults !authenticate")
@@ -105,6 +108,7 @@ def test_the_old_local_shell_goes_on_if_sudo_refuses(folder):
     assert (folder / "b").is_dir(), outcome
 
 
+@pytest.mark.tier("full", "file_line", "sync")
 @pytest.mark.parametrize("way", ["file", "file_line", "link", "loop", "sync"])
 def test_the_next_check_runs_with_the_new_environment(apply, server, folder, tmp_path, way):
     """The new Path has a ``stat`` that leaves a trace, and the last task only checks."""

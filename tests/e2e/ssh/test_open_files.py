@@ -11,6 +11,7 @@ from tests.support.ssh_fixtures import host_of
 from tests.support.waiting import TIMEOUT_S
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("limit", "flags", "count", "at_once"),
     [

@@ -46,6 +46,7 @@ async def test_line_written_in_two_parts_arrives_whole(servers: Servers) -> None
     assert watch.of("out") == ["half whole"]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.usefixtures("whole_lines")
 async def test_flood_neither_starves_other_targets_nor_fills_memory(
     servers: Servers, folder: Path

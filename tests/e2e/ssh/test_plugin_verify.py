@@ -19,6 +19,7 @@ def shared():
         yield Path(name)
 
 
+@pytest.mark.tier("full")
 def test_first_plugin_of_the_manual_passes_over_ssh(servers, tmp_path, shared):
     write_project(tmp_path, inventory(servers.get(), ["a", "b"]))
     plugin, ini = tmp_path / "preflight-plugin-ini", shared / "player.ini"

@@ -85,6 +85,7 @@ async def test_disconnect_kills_the_command(servers: Servers, home: Path) -> Non
         os.kill(group, 0)
 
 
+@pytest.mark.tier("full")
 async def test_commands_ignoring_sigterm_are_killed(
     servers: Servers, home: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

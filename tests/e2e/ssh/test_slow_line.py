@@ -23,6 +23,7 @@ from tests.support.waiting import advance_clock, default_timeout, eventually
 pytestmark = pytest.mark.skipif(bool(sshd_skip_reason()), reason=sshd_skip_reason() or "-")
 
 
+@pytest.mark.tier("full")
 async def test_slow_transfer_does_not_time_out(servers: Servers, folder: Path) -> None:
     """The file fits in the default window, but takes longer than the idle timeout."""
     data, server = os.urandom(800_000), servers.get()
@@ -121,6 +122,7 @@ async def put_midway(
     return putting
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(("kill", "grace_s"), [(False, 15.0), (True, 300.0)])
 async def test_cancel_does_not_wait_for_the_transfer(
     servers: Servers,
@@ -150,6 +152,7 @@ async def test_cancel_does_not_wait_for_the_transfer(
         assert (await target.exec(f"ls -A {folder}; echo on")).text == "on\n"
 
 
+@pytest.mark.tier("full")
 async def test_cancel_does_not_wait_for_a_picture(servers, folder):
     server = servers.get()
     async with default_timeout(), proxy(server.port) as line, ssh_over(line, server) as target:
@@ -161,6 +164,7 @@ async def test_cancel_does_not_wait_for_a_picture(servers, folder):
         assert line.sent_bytes < 375_000
 
 
+@pytest.mark.tier("full")
 async def test_kill_and_disconnect_leave_no_partial_file(servers: Servers, folder: Path) -> None:
     server = servers.get()
     async with default_timeout(), proxy(server.port) as line:
@@ -175,6 +179,7 @@ async def test_kill_and_disconnect_leave_no_partial_file(servers: Servers, folde
         await wait_for_listing(folder)
 
 
+@pytest.mark.tier("full")
 async def test_kill_interrupts_the_wait_for_cleanup(
     servers: Servers, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -37,6 +37,12 @@ def write_playbook(project, become):
     (project / "site.yml").write_text(json.dumps(playbook))
 
 
+@pytest.mark.tier(
+    "full",
+    "apply site.yml --processes 2-Root",
+    "doctor asks-root through sudo",
+    "exec -t asks --become -- id-uid=0",
+)
 @pytest.mark.parametrize(
     ("command", "shows"),
     [

@@ -28,6 +28,7 @@ def project(servers, tmp_path):
     return folder
 
 
+@pytest.mark.tier("full", "1", "2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_one_answer_serves_all_machines_and_is_kept_nowhere(project, tmp_path, processes):
     (tmp_path / "leak").write_text(PASSWORD)
@@ -53,6 +54,7 @@ def test_one_answer_serves_all_machines_and_is_kept_nowhere(project, tmp_path, p
     assert files_with_password(project) == []
 
 
+@pytest.mark.tier("full")
 def test_a_wrong_password_asks_again_and_the_wait_is_no_timeout(project):
     """The same task hangs on ``free``, whose timeout shows that the time is up."""
     task = {"shell": {"script": "[ {{ target.name }} = one ] || sleep 60"}, "timeout": "3s"}
@@ -76,6 +78,7 @@ def task_results(project):
     return {event["target"]: event.get("reason") or event["status"] for event in finished}
 
 
+@pytest.mark.tier("full")
 def test_a_refused_stored_password_asks_once_but_only_on_a_terminal(project):
     store_old_password(project)
     command = start(project, "exec", "-t", "all", "--become", "--processes=2", "--", "id")
@@ -89,6 +92,7 @@ def test_a_refused_stored_password_asks_once_but_only_on_a_terminal(project):
     assert "sudo rejected the password" in done.out
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("key", "code", "shows"), [("\x1b", 1, "sudo requires a password"), ("\x03", 130, "")]
 )
@@ -102,6 +106,7 @@ def test_escape_declines_and_ctrl_c_cancels(project, key, code, shows):
     assert "half" not in done.out
 
 
+@pytest.mark.tier("full")
 def test_fetch_asks_too(project, tmp_path):
     (log := tmp_path / "app.log").write_text("for root alone\n")
     log.chmod(0o600)
@@ -113,6 +118,7 @@ def test_fetch_asks_too(project, tmp_path):
     assert [path.read_text() for path in project.rglob("app.log")] == ["for root alone\n"] * 2
 
 
+@pytest.mark.tier("full")
 def test_nothing_is_asked_without_a_need_or_a_terminal(project):
     assert on_terminal(project, "apply", "site.yml", "-t", "free").code == 0
     done = preflight(project, "apply", "site.yml")

@@ -31,6 +31,7 @@ async def bench_on(target, folder):
         yield bench
 
 
+@pytest.mark.tier("full", "file-1", "sync-10")
 @pytest.mark.parametrize(("module", "files"), [("file", 1), ("sync", 10)])
 async def test_upload_survives_five_cuts(servers, folder, tmp_path, module, files):
     size = 40 * MB
@@ -45,6 +46,7 @@ async def test_upload_survives_five_cuts(servers, folder, tmp_path, module, file
     assert read_tree(folder) == read_tree(src)
 
 
+@pytest.mark.tier("full")
 async def test_stream_of_small_files_resumes(servers, folder, tmp_path):
     files = {f"{n}.js": os.urandom(10_000).hex().encode() for n in range(300)}
     src, server = write_tree(tmp_path / "src", files), servers.get()
@@ -56,6 +58,7 @@ async def test_stream_of_small_files_resumes(servers, folder, tmp_path):
     assert read_tree(folder) == read_tree(src)
 
 
+@pytest.mark.tier("full")
 async def test_cancelled_stream_of_small_files_replaces_nothing(servers, folder, tmp_path):
     files = {f"{n}.js": os.urandom(10_000).hex().encode() for n in range(300)}
     src, server = write_tree(tmp_path / "src", files), servers.get()
@@ -84,6 +87,7 @@ async def test_short_film_survives_cuts(servers, folder, tmp_path):
     assert read_tree(folder) == read_tree(src)
 
 
+@pytest.mark.tier("full", "outage")
 @pytest.mark.parametrize("how", ["cancel", "outage"])
 async def test_next_run_resumes(servers, folder, tmp_path, monkeypatch, how):
     monkeypatch.setattr(staging, "RECONNECT_S", 0.1)
@@ -116,6 +120,7 @@ async def test_next_run_resumes(servers, folder, tmp_path, monkeypatch, how):
     assert read_tree(folder) == {"film": film}
 
 
+@pytest.mark.tier("full", config=("MaxSessions 1",))
 @pytest.mark.parametrize("config", [(), ("MaxSessions 1",)])
 async def test_become_with_a_password(servers, folder, tmp_path, config):
     src = write_tree(tmp_path / "src", {f"en/{n}": os.urandom(99_999) for n in range(9)})
@@ -127,6 +132,7 @@ async def test_become_with_a_password(servers, folder, tmp_path, config):
     assert {path.stat()[4:6] for path in folder.rglob("*")} == {(ACCOUNTS["free"],) * 2}
 
 
+@pytest.mark.tier("full", "300")
 @pytest.mark.parametrize("files", [1, 300])
 async def test_small_update_and_listing_are_compressed(servers, folder, tmp_path, files):
     pages = {f"{n:060}.js": os.urandom(450_000 // files).hex().encode() for n in range(files)}
@@ -142,12 +148,14 @@ async def test_small_update_and_listing_are_compressed(servers, folder, tmp_path
         assert line.received_bytes < 15_000
 
 
+@pytest.mark.tier("full")
 async def test_small_updates_send_little(servers, folder, tmp_path):
     server = servers.get()
     async with proxy(server.port) as line, bench_on(ssh_over(line, server), tmp_path) as bench:
         await check_small_updates(bench, line, folder, str(folder), encoding=1.4)
 
 
+@pytest.mark.tier("full", "archive-src.tar", "file-src/a.pak", "sync-src")
 @pytest.mark.parametrize(
     ("module", "src"), [("sync", "src"), ("archive", "src.tar"), ("file", "src/a.pak")]
 )
@@ -163,6 +171,7 @@ async def test_check_survives_a_cut(servers, folder, tmp_path, module, src):
     assert not lost
 
 
+@pytest.mark.tier("full")
 async def test_targets_share_the_limit_and_report_progress(servers, folder, tmp_path):
     write_tree(tmp_path, {"src/film": os.urandom(2 * MB)})
     transfers, events = Transfers(2 * MB), []
@@ -181,6 +190,8 @@ async def test_targets_share_the_limit_and_report_progress(servers, folder, tmp_
     assert events[-1].describe() == "2.0 MB of 2.0 MB sent"
 
 
+@pytest.mark.tier("full", config=())
+@pytest.mark.tier("full", module="sync")
 @pytest.mark.parametrize(("module", "config"), [("file", ()), ("sync", ("MaxSessions 1",))])
 async def test_update_from_a_fresh_checkout_resumes(
     servers, folder, tmp_path, monkeypatch, module, config

@@ -34,6 +34,7 @@ async def copy(server, folder, **params):
     return finished
 
 
+@pytest.mark.tier("full")
 async def test_large_file_is_hashed_once(servers, folder, tmp_path):
     log = f'[ /dev/stdin -ef /dev/null ] || echo read >>{folder}/log; exec $real "$@"'
     in_folder = f'case $* in *./*) echo read >>{folder}/log; exec $real "$@" ;; esac; {log}'

@@ -86,6 +86,7 @@ def team(tmp_path):
     return make
 
 
+@pytest.mark.tier("full")
 def test_an_older_checkout_is_warned_first_and_once_until_it_pulls(team):
     _, laptop, newer = team()
     output = laptop.run("check", "site.yml")
@@ -102,6 +103,8 @@ def test_an_older_checkout_is_warned_first_and_once_until_it_pulls(team):
     assert "warning" not in laptop.run("check", "site.yml")
 
 
+@pytest.mark.tier("full", flags=[])
+@pytest.mark.tier("full", flags=["--waves", "1,rest", "--soak", "0", "--processes", "2"])
 @pytest.mark.parametrize("flags", [[], ["--waves", "1,rest", "--soak", "0", "--processes", "2"]])
 def test_as_an_error_it_stops_every_change_but_going_back_on_purpose(team, flags):
     office, laptop, newer = team(warnings={"newer_commit": "error"})
@@ -122,6 +125,7 @@ def test_as_an_error_it_stops_every_change_but_going_back_on_purpose(team, flags
     assert "newer_commit" not in office.apply(*flags)
 
 
+@pytest.mark.tier("quick")
 def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     office.git("checkout", "HEAD~")
@@ -133,6 +137,7 @@ def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
     assert "Next, after updating this checkout" in office.apply(code=1)
 
 
+@pytest.mark.tier("quick")
 def test_a_colleagues_uncommitted_edits_are_not_undone(team):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     laptop.git("pull")
@@ -146,6 +151,8 @@ def test_a_colleagues_uncommitted_edits_are_not_undone(team):
     assert laptop.pages() == ["draft", "draft"]
 
 
+@pytest.mark.tier("full", flags=[])
+@pytest.mark.tier("full", saved="logo")
 @pytest.mark.parametrize(
     ("saved", "is_sent", "flags"),
     [
@@ -183,6 +190,7 @@ def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, 
     assert (f"with uncommitted edits (such as {saved})" in output) == is_sent
 
 
+@pytest.mark.tier("full")
 def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp_path, monkeypatch):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     films = {"sync": {"src": "films", "dest": f"{office.machines}/films"}, "tags": "films"}
@@ -213,6 +221,7 @@ def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp
     assert "ben has applied site.yml from commit" in office.apply(code=1)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("is_sent", [False, True])
 def test_an_edit_during_an_upload_counts_only_if_it_is_sent(team, tmp_path, monkeypatch, is_sent):
     office, _, _ = team()
@@ -234,6 +243,7 @@ def test_an_edit_during_an_upload_counts_only_if_it_is_sent(team, tmp_path, monk
     assert office.json("runs")[0]["has_edits"] == is_sent
 
 
+@pytest.mark.tier("full", "file-films/new", "sync-films")
 @pytest.mark.parametrize(("module", "source"), [("sync", "films"), ("file", "films/new")])
 def test_an_unfinished_upload_stops_no_colleague(team, module, source):
     office, laptop, newer = team(warnings={"newer_commit": "error"})
@@ -257,6 +267,7 @@ def test_an_unfinished_upload_stops_no_colleague(team, module, source):
     assert "with uncommitted edits" in laptop.run("check", "site.yml", code=1)
 
 
+@pytest.mark.tier("full")
 def test_only_an_edit_of_a_file_that_the_run_reads_stops_a_colleague(team):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     laptop.user = "ben"
@@ -290,6 +301,7 @@ def test_only_an_edit_of_a_file_that_the_run_reads_stops_a_colleague(team):
     assert all(map(is_stopped_by, ["pages/b", "actions/x/more.txt", "films/new.mp4"]))
 
 
+@pytest.mark.tier("full")
 def test_a_clean_apply_of_all_tasks_ends_the_warning_of_harmless_edits(team):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     laptop.user = "ben"
@@ -305,6 +317,8 @@ def test_a_clean_apply_of_all_tasks_ends_the_warning_of_harmless_edits(team):
     assert "newer_commit" not in laptop.run("check", "site.yml")
 
 
+@pytest.mark.tier("full", flags=())
+@pytest.mark.tier("full", flags=("--waves", "1,rest"))
 @pytest.mark.parametrize("flags", [(), ("--waves", "1,rest")])
 def test_an_apply_that_changes_nothing_ends_the_warning_of_a_squashed_commit(team, flags):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
@@ -333,6 +347,7 @@ def test_a_newer_commit_stops_even_the_tasks_that_always_run(team):
     assert not (office.machines / "ran").exists()
 
 
+@pytest.mark.tier("full", "2-False")
 @pytest.mark.parametrize(("depth", "is_named"), [(1, True), (2, False)])
 def test_a_shallow_clone_names_the_commit_that_it_replaces(team, tmp_path, depth, is_named):
     office, _, replaced = team(warnings={"newer_commit": "error"})
@@ -345,6 +360,7 @@ def test_a_shallow_clone_names_the_commit_that_it_replaces(team, tmp_path, depth
     assert "this replaces" not in job.apply()
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(("level", "code"), [({}, 0), ({"newer_commit": "error"}, 1)])
 def test_status_names_the_newer_commit_until_the_pull(team, level, code):
     _, laptop, newer = team(warnings=level)
@@ -363,12 +379,14 @@ def test_status_names_the_newer_commit_until_the_pull(team, level, code):
         assert each["configuration"] in ("edited", "unchecked")
 
 
+@pytest.mark.tier("quick")
 def test_a_refresh_of_home_notices_the_newer_commit(team):
     _, laptop, _ = team()
     laptop.run("facts", "--for-menu")
     assert {each["configuration"] for each in laptop.json("status")} == {"newer"}
 
 
+@pytest.mark.tier("full")
 def test_after_a_pull_status_tells_which_machine_has_the_commit(team):
     office, laptop, _ = team()
     laptop.git("pull")
@@ -382,6 +400,7 @@ def test_after_a_pull_status_tells_which_machine_has_the_commit(team):
     assert "has applied this commit; not checked from here" in laptop.run("status")
 
 
+@pytest.mark.tier("full")
 def test_a_colleagues_apply_withdraws_a_healthy_verdict(team):
     office, laptop, _ = team()
     laptop.run("health", "site.yml")
@@ -394,6 +413,7 @@ def test_a_colleagues_apply_withdraws_a_healthy_verdict(team):
     assert laptop.json("status")[0]["condition"] == "healthy"
 
 
+@pytest.mark.tier("full")
 def test_a_review_does_not_undo_what_was_applied_since(team):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     laptop.git("pull")
@@ -420,6 +440,7 @@ def test_another_playbook_is_warned_and_an_apply_without_changes_leaves_the_comm
     assert {each["last_change"]["commit"] for each in laptop.json("status")} == {newer}
 
 
+@pytest.mark.tier("full")
 def test_status_and_runs_show_a_colleagues_apply_after_any_contact(team):
     office, laptop, newer = team()
     assert laptop.json("status")[0]["last_change"] is None
@@ -445,6 +466,7 @@ def test_status_and_runs_show_a_colleagues_apply_after_any_contact(team):
     assert office.json("status")[0]["last_change"] is None
 
 
+@pytest.mark.tier("full")
 def test_a_bundle_leaves_the_commit_from_which_it_was_staged(team):
     office, laptop, newer = team()
     newest = office.commit("three")
@@ -467,6 +489,7 @@ def test_runs_shows_a_halt_as_a_halt(team):
     assert office.run("runs").splitlines()[1].endswith(" halted")
 
 
+@pytest.mark.tier("full")
 def test_watch_says_once_that_it_is_behind_and_still_judges_health(team):
     with webhook() as server:
         watch = {"alert_after": 1, "alerts": {"team": {"webhook": f"{server.url}/"}}}

@@ -55,6 +55,7 @@ def take_log(site: Path) -> list[str]:
     return lines
 
 
+@pytest.mark.tier("full")
 def test_handler_runs_only_after_a_change(site: Path) -> None:
     assert preflight(site, "apply", "site.yml").code == 0
     assert take_log(site) == ALL
@@ -101,6 +102,7 @@ def test_handler_skipped_by_tags_stays_due(site: Path) -> None:
     assert take_log(site) == ["told"]
 
 
+@pytest.mark.tier("full")
 def test_handlers_run_in_worker_processes(site: Path) -> None:
     hosts = ", ".join(f"{{name: t{n}, transport: local}}" for n in range(3))
     config = f"vars: {{folder: {site}}}\ninventory: {{hosts: [{hosts}]}}\n"
@@ -127,6 +129,7 @@ RESTART = sh("echo restarted >>log") | {"name": "restart", "on_change": "conf", 
 NOT_RUN = "on_change_not_run"
 
 
+@pytest.mark.tier("full")
 def test_tags_cause_a_warning_only_for_handlers_whose_condition_may_hold(tmp_path: Path) -> None:
     site = Site(tmp_path)
     site.write("actions/again/action.yml", ACTION)

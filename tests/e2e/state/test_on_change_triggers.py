@@ -117,6 +117,7 @@ def test_renamed_playbook_or_target_is_reported(site):
     assert "still due on here (restart), but that target" in site.run("apply", "new.yml")
 
 
+@pytest.mark.tier("full", "2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_importing_playbook_shows_and_runs_a_due_handler(site, processes):
     site.targets("a", "b")
@@ -163,6 +164,7 @@ def test_handler_that_another_playbook_made_due_after_the_review_is_not_run(site
     assert site.read("log") == "r"
 
 
+@pytest.mark.tier("full", "False-all.yml")
 @pytest.mark.parametrize("other", ["site.yml", "all.yml"])
 @pytest.mark.parametrize("killed", [False, True])
 def test_concurrent_run_neither_repeats_nor_clears_a_trigger(site, killed, other):
@@ -203,6 +205,7 @@ def test_unwritable_state_fails_the_cause_before_its_change(site, flags):
     assert site.read("conf") is site.read("log") is None
 
 
+@pytest.mark.tier("full", "changed_when-loop", "guard-ignored", "guard-loop")
 @pytest.mark.parametrize(
     "keys", [{}, {"for_each": [1]}, {"ignore_errors": True}], ids=["plain", "loop", "ignored"]
 )
@@ -258,6 +261,7 @@ def loop_over_changed(site, names, *between):
     )
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_due_handler_sees_the_items_that_earlier_runs_changed(site, processes):
     site.targets("one", "two")
@@ -294,6 +298,7 @@ def test_due_handler_fails_if_the_loop_that_it_reads_is_skipped(site):
     assert site.read("log") == "a"
 
 
+@pytest.mark.tier("full", "1", "2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_skipped_item_is_pending_only_while_it_can_run_and_is_reviewed_alone(site, processes):
     site.targets("one", "two")

@@ -171,6 +171,7 @@ def test_target_past_a_barrier_does_not_block_it(project: Path) -> None:
     ]
 
 
+@pytest.mark.tier("full")
 def test_the_demo_is_retried_from_anywhere(tmp_path: Path) -> None:
     args = ["demo", "--probe", "300", "--output", "json", "--run-id", "first"]
     state = {"XDG_STATE_HOME": str(tmp_path / "state")}
@@ -188,6 +189,7 @@ def test_the_demo_is_retried_from_anywhere(tmp_path: Path) -> None:
         assert second.end().code == 130
 
 
+@pytest.mark.tier("full")
 def test_run_is_found_from_its_working_directory_despite_a_newer_demo(
     tmp_path: Path,
 ) -> None:
@@ -304,6 +306,7 @@ def test_retry_warns_about_renamed_tasks_and_left_out_targets(tmp_path):
     assert "preflight retry first -t b\n" in site.run("retry")
 
 
+@pytest.mark.tier("full")
 def test_an_empty_retry_names_the_run_that_is_still_unfinished(project: Path) -> None:
     def hint() -> list[str]:
         done = preflight(project, "retry")

@@ -41,6 +41,7 @@ def test_diff_compares_the_playbook_with_the_last_apply(preflight):
     assert "Words" in preflight("state", "show")[1]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("loop", [{}, {"for_each": [1, 2]}])
 def test_task_that_a_result_has_skipped_is_listed_only_after_an_edit(preflight, tmp_path, loop):
     probe = {"shell": {"cmd": "echo", "args": ["x11"]}, "register": "found"}

@@ -41,6 +41,7 @@ def report(site, output, *names, period="30d"):
     return site.run("status", *names, "--downtime", period, "--output", output)
 
 
+@pytest.mark.tier("full")
 def test_passes_from_cron_without_alerts_make_the_history(site):
     assert "No pass is recorded" in report(site, "text")
     site.write("dark-b", "")

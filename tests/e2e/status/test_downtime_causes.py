@@ -42,6 +42,7 @@ def test_display_that_listens_but_cannot_be_read_is_not_known(tmp_path):
     assert verdicts(site) == {"a": NOT_KNOWN}
 
 
+@pytest.mark.tier("full")
 def test_no_network_for_every_address_is_not_known(tmp_path):
     if subprocess.call(["unshare", "-rnm", "true"]):
         pytest.skip("cannot make a network namespace")

@@ -82,6 +82,7 @@ def test_the_reason_begins_with_the_finding_whatever_the_check_is_called(tmp_pat
     assert [*target["health"]] == ["verdict", "reason", "at", "run_id", "playbook"]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", range(6))
 async def test_every_view_agrees_on_each_machine(tmp_path, monkeypatch, seed):
     rng, site = random.Random(seed), make_site(tmp_path)

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from tests.support.command import preflight
 
 
@@ -16,6 +18,7 @@ def status(folder):
     return target
 
 
+@pytest.mark.tier("full")
 def test_status_follows_a_new_project_through_partial_and_pruned_runs(tmp_path):
     folder = tmp_path / 'it\'s: "{{ new }}" #ü'
     run(tmp_path, "init", folder.name)
@@ -38,6 +41,7 @@ def test_status_follows_a_new_project_through_partial_and_pruned_runs(tmp_path):
     assert row.split()[:6] == ["this-machine", "healthy", "up", "to", "date", "now"]
 
 
+@pytest.mark.tier("full")
 def test_a_new_project_never_changes_the_controller_by_accident(tmp_path):
     run(tmp_path, "init")
     (tmp_path / "kiosk.yml").write_text("tasks: [{file: {dest: page, content: x}}]")
@@ -55,6 +59,7 @@ def test_a_new_project_never_changes_the_controller_by_accident(tmp_path):
     assert not (tmp_path / "example-kiosk").exists()
 
 
+@pytest.mark.tier("full")
 def test_init_overwrites_nothing_and_follows_no_dangling_link(tmp_path):
     (tmp_path / "site.yml").write_text("mine")
     (tmp_path / "schemas").mkdir()
@@ -66,6 +71,7 @@ def test_init_overwrites_nothing_and_follows_no_dangling_link(tmp_path):
     assert "inventory" in json.loads((tmp_path / schema).read_text())["properties"]
 
 
+@pytest.mark.tier("full")
 def test_init_adds_no_example_to_an_existing_project(tmp_path):
     (tmp_path / "preflight.yml").write_text("project: mine")
     run(tmp_path, "init")

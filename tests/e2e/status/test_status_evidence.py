@@ -51,6 +51,10 @@ def verdict(site, name="here"):
     return target["pending"], {gap["cause"]: [*gap["tasks"]] for gap in target["reasons"]}
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", old="}}")
+@pytest.mark.tier("ci", old='"Page"')
+@pytest.mark.tier("ci", old='"a": "1"')
 @pytest.mark.parametrize(
     ("file", "old", "new", "expected"),
     [
@@ -93,6 +97,7 @@ def test_a_playbook_in_indented_json_is_found(site):
     assert verdict(site) == (None, {"unchecked": ["page"]})
 
 
+@pytest.mark.tier("full")
 def test_overrides_are_no_evidence_for_the_plain_playbook(site):
     site.write("config", "9")
     site.run("check", "site.yml")
@@ -145,6 +150,14 @@ def edit(**params):
     return {"file_line": {"path": "player.conf", **params}}
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier(
+    "ci",
+    first={"file": {"dest": "{{ here }}/d/note", "content": "x"}},
+    later={"directory": {"path": "{{ here }}/d/", "ensure": "absent"}},
+)
+@pytest.mark.tier("ci", first={"file_line": {"path": "player.conf", "line": "mute=1"}})
+@pytest.mark.tier("ci", first={"directory": {"path": "{{ here }}/d"}})
 @pytest.mark.parametrize(
     ("first", "later", "is_undone"),
     [
@@ -320,6 +333,7 @@ def test_state_diff_sees_the_whole_task(site):
     assert site.state_diff()["Page"] == ("changed", ["(address)"])
 
 
+@pytest.mark.tier("full")
 async def test_the_console_gets_the_diffs_of_pending_tasks(site):
     site.playbook(CONFIG, vars=VARIABLES)
     site.write("config", "old")

@@ -75,6 +75,7 @@ def main_colour(card):
     return ("red", "green", "blue")[pixel.index(max(pixel))]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.xdist_group("screenshot")
 def test_the_picture_is_that_of_the_last_pass_or_is_marked(site):
     def after_a_pass(code):
@@ -127,6 +128,7 @@ def test_old_results_raise_a_notice_only_within_opening_hours(site):
     assert ">closed</b><p>last result: offline" in page_of(site, old)
 
 
+@pytest.mark.tier("full")
 def test_200_screens_of_noise_stay_under_5_mb(site):
     png, names = noise((480, 270)), [f"kiosk-{number}" for number in range(200)]
     for name in names:
@@ -151,6 +153,7 @@ def in_chromium(url, profile, *, after_s):
     return subprocess.run(command, capture_output=True, check=True, timeout=90).stdout.decode()
 
 
+@pytest.mark.tier("full")
 @needs_chromium
 def test_markup_stays_text_in_chromium(site, tmp_path):
     add_picture(site, MARKUP)
@@ -164,6 +167,7 @@ def test_markup_stays_text_in_chromium(site, tmp_path):
     assert 'hidden=""><b>This page is out of date' in document
 
 
+@pytest.mark.tier("full")
 @needs_chromium
 def test_it_reloads_and_says_that_it_is_old_once_the_server_fails(site, tmp_path):
     pages = [page_of(site, machine(site, name)) for name in ("first", "second")]

@@ -38,6 +38,7 @@ def assert_checks_agree(fleet, targets):
         copy.rename(records)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", 1))))
 def test_none_is_never_contradicted_by_a_check(tmp_path, seed):
     with closing(Fleet(tmp_path, seed)) as fleet:

@@ -23,6 +23,8 @@ from tests.support.releases import COMMITS, Release
 from tests.support.site import Site, sh
 from tests.support.waiting import wait_until
 
+pytestmark = pytest.mark.tier("full")
+
 TODAY = "today"
 VERSIONS = (*COMMITS, TODAY)
 PLUGIN = Path(__file__).with_name("roles_0c8820c") / "project/plugins"
@@ -411,6 +413,7 @@ def test_change_with_a_login_is_held(computer, player, version, ignore):
         assert (player / "b").read_text() == "good"
 
 
+@pytest.mark.tier("ci")
 def test_login_may_be_renewed_during_a_rollout(computer, player):
     laptop = computer(TODAY)
     health = [{"name": "Renew", **sh(f"echo renewed >> {laptop.folder}/token")}]
@@ -419,6 +422,7 @@ def test_login_may_be_renewed_during_a_rollout(computer, player):
     assert read_tree(player) == {"a": b"bad", "b": b"bad"}
 
 
+@pytest.mark.tier("ci")
 def test_login_is_bundled_with_a_warning(computer, player):
     laptop = with_login(computer(TODAY), player)
     other = {"name": "Other", "module": "trust", "params": {"dest": f"{player}/other"}}
@@ -443,6 +447,7 @@ def with_edit_after_the_first_wave(laptop, player):
     return laptop
 
 
+@pytest.mark.tier("quick", args=["site.yml"])
 @pytest.mark.parametrize(
     "args", [["site.yml"], ["site.yml", "--processes", "2"], ["--reviewed", "review.json"]]
 )
@@ -461,6 +466,7 @@ def test_config_file_edited_during_a_rollout_only_warns_by_default(computer, pla
     assert read_tree(player) == {"a": b"bad", "b": b"untested\n"}
 
 
+@pytest.mark.tier("quick")
 def test_config_file_edited_while_a_task_waits_goes_no_further(computer, player):
     """Only the second wave turns out to need the file, so one machine waits for the other."""
     laptop, name = computer(TODAY), "{{ target.name }}"
@@ -476,6 +482,7 @@ def test_config_file_edited_while_a_task_waits_goes_no_further(computer, player)
     assert list(read_tree(player).values()) == [b"bad", b"bad"]
 
 
+@pytest.mark.tier("quick", "True")
 @pytest.mark.parametrize("is_added", [True, False])
 def test_config_file_that_comes_or_goes_after_a_review(computer, player, is_added):
     laptop = with_config_file(computer(TODAY), player)
@@ -540,6 +547,7 @@ def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, met
     laptop.run("status", "--exit-code")
 
 
+@pytest.mark.tier("quick")
 def test_config_file_saved_during_the_change_itself_warns(computer, player):
     laptop = with_journal(computer(TODAY), player, "apply")
     assert "[plugin_config_changed]" in laptop.run("apply", "site.yml", "-t", "a")

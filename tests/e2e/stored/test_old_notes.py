@@ -98,6 +98,7 @@ def test_plain_apply_is_refused_the_held_change_but_not_its_fix(site, stored):
     assert site.read("c") == "good"
 
 
+@pytest.mark.tier("quick", "76811d0")
 def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site, stored):
     restore(site, stored, "notes")
     with socket.socket() as closed:

@@ -10,6 +10,8 @@ from preflight.engine.validation import all_errors, all_warnings
 from preflight.request import Request
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.tier("full")
+
 GUIDES = Path(__file__).parents[3] / "docs/guides"
 MENU = "https://example.org/menu"
 MARK = sh("touch {{ target.name }}.done")

@@ -102,6 +102,7 @@ def test_a_target_renders_each_file_before_its_first_change(site):
     assert site.read("first") is None
 
 
+@pytest.mark.tier("full")
 def test_state_status_reviews_and_bundles_cover_the_templates(site):
     site.write("b.j2", "{{ colour }} {{ ansible_system }}")
     site.playbook(loop(), vars={"colour": "red"})

@@ -25,6 +25,7 @@ def package(source, **fields):
     return {"package": {"packages": [{"product_id": "X", "source": source, **fields}]}}
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("system", ["linux", "windows"])
 @pytest.mark.parametrize(("build", "file"), [("out", "out/a"), ("out.zip", "out.zip")])
 def test_build_is_reported_at_the_users_task(tmp_path, system, build, file):

@@ -1,5 +1,6 @@
 """The app of docs/guides/desktop.md, from the first deploy to going back."""
 
+import pytest
 import yaml
 from PIL import Image
 
@@ -12,7 +13,7 @@ from tests.support.qemu import TIMEOUT_S, VirtualMachine
 from tests.support.vm import DESKTOP_VM, connection
 from tests.support.waiting import wait_until
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 NAVY = bytes((0, 0, 128))
 LOG = "/home/kiosk/.local/state/preflight/crystal.log"

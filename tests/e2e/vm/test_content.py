@@ -2,10 +2,12 @@
 
 import hashlib
 
+import pytest
+
 from tests.support.content import link, public_key, write_archive
 from tests.support.vm import SHARED_VM
 
-pytestmark = SHARED_VM
+pytestmark = [pytest.mark.tier("full"), *SHARED_VM]
 
 SERVER = r"""sed -n '/^\r$/q'; printf 'HTTP/1.0 200 OK\r\n\r\nfilm'"""
 RULE = "curator ALL=(root) /bin/true"

@@ -10,7 +10,7 @@ from tests.support.labs import require_lab
 from tests.support.qemu import TIMEOUT_S, VirtualMachine
 from tests.support.vm import DESKTOP_VM, VmProject
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 GREEN, BLUE, MARK = "117744", "2244aa", "ff0000"
 MARK_SIZE = 64

@@ -12,7 +12,7 @@ from tests.support.qemu import TIMEOUT_S
 from tests.support.vm import DESKTOP_VM, VmProject
 from tests.support.waiting import wait_until
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 CONSOLE = "cat /sys/class/tty/tty0/active"
 START_DESKTOP = """

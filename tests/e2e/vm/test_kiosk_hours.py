@@ -2,10 +2,12 @@
 
 import json
 
+import pytest
+
 from tests.support.kiosk_vm import KioskMachine
 from tests.support.vm import DESKTOP_VM, VmProject
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 HOURS = ["tue-sun 09:30-18:00"]
 POWER = "cat /sys/class/drm/card*-Virtual-1/dpms"

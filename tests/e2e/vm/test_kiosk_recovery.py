@@ -11,7 +11,7 @@ from tests.support.kiosk_vm import SCREEN_SIZE, KioskMachine
 from tests.support.vm import DESKTOP_VM, VmProject
 from tests.support.waiting import wait_until
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 LOG = "/home/kiosk/.local/state/preflight/browser.log"
 BOOT = "cat /proc/sys/kernel/random/boot_id"

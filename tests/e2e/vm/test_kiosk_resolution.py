@@ -1,12 +1,14 @@
 """The recipe for the resolution on a booted linux-kiosk, whose monitor has a list of modes."""
 
+import pytest
+
 from tests.e2e.vm.test_recipes import configure, recipe
 from tests.support.kiosk_vm import KioskMachine
 from tests.support.qemu import TIMEOUT_S
 from tests.support.vm import DESKTOP_VM, VmProject
 from tests.support.waiting import wait_until
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 
 def test_monitor_gets_a_resolution_from_its_list(tmp_path):

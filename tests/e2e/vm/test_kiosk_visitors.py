@@ -13,7 +13,7 @@ from tests.support.kiosk_vm import SCREEN_SIZE, KioskMachine
 from tests.support.vm import DESKTOP_VM, VmProject
 from tests.support.waiting import wait_until
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 WIDTH, HEIGHT = SCREEN_SIZE
 GREEN, BLUE = (0, 128, 0), (0, 0, 255)

@@ -7,7 +7,7 @@ import pytest
 from preflight.errors import ModuleError
 from tests.support.vm import SHARED_VM
 
-pytestmark = SHARED_VM
+pytestmark = [pytest.mark.tier("full"), *SHARED_VM]
 
 BOOTED = "systemctl is-system-running --wait | grep -qE 'running|degraded'"
 

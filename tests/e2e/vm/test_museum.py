@@ -13,7 +13,7 @@ from tests.support.labs import require_lab
 from tests.support.qemu import TIMEOUT_S, VirtualMachine
 from tests.support.vm import DESKTOP_VM, connection
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 GREEN, BLUE, WHITE, BLACK = (0, 160, 0), (0, 0, 200), (255, 255, 255), (0, 0, 0)
 # The emulated machine has no graphics processor and no sound card.

@@ -16,7 +16,7 @@ from tests.support.pages import blocks
 from tests.support.qemu import TIMEOUT_S, VirtualMachine
 from tests.support.vm import DESKTOP_VM, VmProject, connection
 
-pytestmark = DESKTOP_VM
+pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 GUIDE = "docs/guides/network-sound-display.md"
 DESKTOP_GUIDE = "docs/guides/desktop.md"

@@ -9,7 +9,11 @@ from tests.support.vm import SHARED_VM
 from tests.support.waiting import wait_until
 from tests.tui.terminal import PYTHON, record, tmux
 
-pytestmark = [*SHARED_VM, pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux")]
+pytestmark = [
+    pytest.mark.tier("full"),
+    *SHARED_VM,
+    pytest.mark.skipif(not shutil.which("tmux"), reason="needs tmux"),
+]
 
 # Like many, the package brings an account, a configuration file and a service, and starts that.
 BUILD_PACKAGE = r"""

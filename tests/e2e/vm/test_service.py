@@ -14,7 +14,7 @@ from preflight.project.inventory.hosts import Host
 from tests.support.doctor import steps
 from tests.support.vm import SHARED_VM
 
-pytestmark = SHARED_VM
+pytestmark = [pytest.mark.tier("full"), *SHARED_VM]
 
 ETC, LIB = "/etc/systemd/system", "/usr/lib/systemd/system"
 DAEMON = "[Install]\nWantedBy=multi-user.target\n[Service]\nType=exec\nExecStart=/bin/sleep 1d\n"
@@ -173,6 +173,7 @@ async def test_new_unit_files_are_loaded_without_a_restart(vm, bench):
     assert command_line(vm, f"'{name}'") == "/bin/sleep 1d"
 
 
+@pytest.mark.tier("ci", "exits--did not stay running and is now failed")
 @pytest.mark.parametrize(
     ("name", "settings", "message"),
     [

@@ -1,5 +1,7 @@
 """``sync`` on a real Debian system."""
 
+import pytest
+
 from tests.support.folders import write_tree
 from tests.support.vm import SHARED_VM
 
@@ -17,6 +19,7 @@ async def test_copies_and_repairs(vm, bench):
     )
 
 
+@pytest.mark.tier("full")
 def test_always_leaves_the_player_running_even_if_the_update_fails(vm, project):
     player = {"name": "films-player"}
     project.write(

@@ -8,6 +8,7 @@ from tests.support.vm import SHARED_VM
 pytestmark = SHARED_VM
 
 
+@pytest.mark.tier("full")
 async def test_group(vm, bench):
     await bench.converge("group", name="media", gid=4000)
     vm.run("groupmod -g 4001 media")
@@ -20,6 +21,7 @@ async def test_group(vm, bench):
     await bench.converge("group", name="media", ensure="absent")
 
 
+@pytest.mark.tier("full")
 async def test_hostname(vm, bench):
     show = "uname -n; cat /etc/hostname /etc/hosts"
     await bench.converge("hostname", name="foyer")
@@ -37,6 +39,7 @@ async def test_hostname_tells_cloud_init_to_keep_the_name(vm, bench):
     assert settings == 'preserve_hostname: true\nfqdn: "kiosk"'
 
 
+@pytest.mark.tier("full")
 def test_overlay_root_draws_a_warning(vm, project):
     project.write({"debug": {"msg": "hello"}})
     vm.run("mount --mkdir -t tmpfs tmpfs-root /media/root-rw")
@@ -45,6 +48,7 @@ def test_overlay_root_draws_a_warning(vm, project):
     assert "will discard changes to / on vm at the next boot" in output
 
 
+@pytest.mark.tier("full")
 async def test_timezone(vm, bench):
     for _ in ("set", "repair"):
         await bench.converge("timezone", name="Asia/Tokyo")
@@ -53,6 +57,7 @@ async def test_timezone(vm, bench):
         await bench.check("timezone", name="Asia")
 
 
+@pytest.mark.tier("full")
 async def test_each_change_flushes_the_disk(vm, bench):
     """One power cut can only prove the last flush, so this watches a file that nobody syncs."""
     vm.write("/usr/lib/systemd/system/flushed.service", "[Service]\nExecStart=/bin/true\n")
@@ -72,6 +77,7 @@ async def test_each_change_flushes_the_disk(vm, bench):
     vm.run("mv /etc/hosts.before /etc/hosts; echo kiosk >/etc/hostname; hostname kiosk")
 
 
+@pytest.mark.tier("full")
 async def test_user_unit_is_started_repaired_and_reloaded(vm, bench):
     unit = "[Service]\nExecStart=/bin/sleep 1d\nExecReload=/bin/touch %t/reloaded\n"
     vm.write("/etc/systemd/user/player.service", unit + "[Install]\nWantedBy=default.target\n")
@@ -85,6 +91,7 @@ async def test_user_unit_is_started_repaired_and_reloaded(vm, bench):
         await bench.check("service", name="player", user="nobody", state="running")
 
 
+@pytest.mark.tier("full")
 async def test_ufw_rule_is_repaired_and_never_locks_out(vm, bench, project):
     ssh = {"name": "Our $SSH", "ports": 22, "remote_addresses": "10.0.2.0/24"}
     assert "until ufw is enabled" in (await bench.apply("firewall_rule", **ssh)).message

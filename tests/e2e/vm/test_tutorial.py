@@ -7,7 +7,11 @@ from tests.support.qemu import TIMEOUT_S, VirtualMachine
 from tests.support.tutorial import Tutorial
 from tests.support.vm import VmProject
 
-pytestmark = [pytest.mark.xdist_group("vm"), pytest.mark.timeout(2 * TIMEOUT_S)]
+pytestmark = [
+    pytest.mark.tier("full"),
+    pytest.mark.xdist_group("vm"),
+    pytest.mark.timeout(2 * TIMEOUT_S),
+]
 
 
 def test_each_step_prints_what_the_page_shows(tmp_path):

@@ -42,6 +42,7 @@ async def release(target):
     await call(target, "$global:held.Close()")
 
 
+@pytest.mark.tier("full")
 async def test_reads_stdin_through_a_file_stream(wine):
     """Wine cannot reproduce the hang of the console stream under sshd, only show its avoidance."""
     agent = base64.b64encode(b"$PreflightIn.BaseStream.GetType().Name").decode()
@@ -62,6 +63,7 @@ async def test_a_timestamp_param_stays_text(target):
     assert await call(target, 'Send-PreflightResult @{ t = "$($Params.t)" }', t=text) == {"t": text}
 
 
+@pytest.mark.tier("full")
 async def test_upload_waits_for_a_file_in_use(target, wine, monkeypatch):
     await target.put_file("C:\\busy\\f", b"old")
     await hold_open(target, "C:\\busy\\f")
@@ -89,6 +91,7 @@ async def test_explains_a_read_only_destination(target, wine):
     assert [path.read_bytes() for path in (wine.drive_c / "protected").iterdir()] == [b"old"]
 
 
+@pytest.mark.tier("full")
 async def test_a_script_held_open_keeps_its_exit_code(target, wine):
     watch = LineCollector()
     script = r"$PSCommandPath; while (-not [IO.File]::Exists('C:\go')) { Start-Sleep -m 50 }"
@@ -100,6 +103,7 @@ async def test_a_script_held_open_keeps_its_exit_code(target, wine):
     await release(target)
 
 
+@pytest.mark.tier("full")
 async def test_a_script_that_never_started_is_not_a_success(target, wine):
     console_host = wine.drive_c / "windows/system32/conhost.exe"
     original = console_host.rename(console_host.with_suffix(".saved"))
@@ -112,6 +116,7 @@ async def test_a_script_that_never_started_is_not_a_success(target, wine):
     assert (await target.exec("exit 7")).exit_code == 7
 
 
+@pytest.mark.tier("full", 'Remove-Item "$PSScriptRoot/*.*" -ErrorAction Stop')
 @pytest.mark.parametrize(
     "script", ["[Environment]::Exit(0)", 'Remove-Item "$PSScriptRoot/*.*" -ErrorAction Stop']
 )
@@ -137,6 +142,7 @@ async def test_upload_fails_if_the_source_changes(target, wine, tmp_path):
     assert [path.read_bytes() for path in (wine.drive_c / "changing").iterdir()] == [b"old"]
 
 
+@pytest.mark.tier("full")
 async def test_next_session_removes_the_files_of_a_killed_agent_only(target, wine):
     resume, folder = threading.Event(), wine.drive_c / "cut"
 
@@ -180,6 +186,7 @@ async def test_sync_ignores_case_and_the_read_only_attribute(wine, target, tmp_p
     assert read_tree(dest) == {"EN": None, "EN/film": b"new", "de": None, "de/film": b"neu"}
 
 
+@pytest.mark.tier("full")
 async def test_update_reuses_a_file_that_the_exhibit_has_open(wine, target, tmp_path, monkeypatch):
     old, new = two_releases()
     sent, write = [], ProcessLink.write

@@ -55,6 +55,9 @@ async def start_error(machine, transport="local"):
     return caught.value
 
 
+@pytest.mark.tier(
+    "full", "echo 'Zugriff verweigert' >&2; exit 5-winrm", "exit 1-ssh", "exit 1-winrm"
+)
 @pytest.mark.parametrize("transport", TRANSPORTS)
 @pytest.mark.parametrize("start", ["exit 1", "echo 'Zugriff verweigert' >&2; exit 5"])
 async def test_ended_or_denied_start_is_named_from_the_log(tmp_path, transport, start):
@@ -87,6 +90,7 @@ async def test_refused_agent_is_named_without_defender(tmp_path, text):
     assert "antivirus software blocked a script" in (await start_error(machine)).message
 
 
+@pytest.mark.tier("full")
 async def test_blocks_during_a_run(server):
     queries = log_detection(server.machine, COMMAND_LINE)
     async with connect(server) as target:
@@ -115,6 +119,7 @@ def test_commands_name_the_detection(server, tmp_path, command):
     assert COMMAND_LINE in site.run(*command.split(), code=1)
 
 
+@pytest.mark.tier("full")
 def test_blocked_capture_is_unknown_and_repeated_only_on_request_or_after_a_day(server, tmp_path):
     machine, site = server.machine, Site(tmp_path)
     write_project(tmp_path, server)
@@ -141,6 +146,7 @@ def test_blocked_capture_is_unknown_and_repeated_only_on_request_or_after_a_day(
     assert attempts_after("health", "site.yml") == 3
 
 
+@pytest.mark.tier("full")
 async def test_capture_that_is_ended_on_the_desktop_is_named(server, monkeypatch):
     real_exec = WindowsTarget.exec
 

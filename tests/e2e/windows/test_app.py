@@ -21,7 +21,7 @@ from tests.support.windows.targets import write_project
 from tests.support.wine import ROOT, TIMEOUT_S, wine_prefix
 from tests.support.x11 import x_server
 
-pytestmark = pytest.mark.timeout(900)
+pytestmark = [pytest.mark.tier("full"), pytest.mark.timeout(900)]
 
 TEXT = 'größe & "it\'s" %PATH% \\'
 STUB = b"""
@@ -177,6 +177,7 @@ async def test_in_wine_a_build_without_the_command_is_refused(tmp_path):
             assert read_tree(show.dest) == {"Größe.exe": b"2"}
 
 
+@pytest.mark.tier("ci")
 def test_in_wine_start_takes_over_from_the_launcher_of_release_0_6(tmp_path):
     with wine_prefix(tmp_path / "prefix") as wine, ThreadPoolExecutor() as pool:
         program = "import time; print('serving'); time.sleep(900)"

@@ -52,6 +52,7 @@ def scheduler(wine, request):
     return Scheduler(wine.drive_c / "scheduler.json", f"it's $ecret {request.node.name}")
 
 
+@pytest.mark.tier("full")
 async def test_files_programs_and_cancel_go_through_the_second_agent(target, scheduler):
     become, content = scheduler.account, bytes(range(256)) * 1200
     await target.put_file("C:\\f", content, become=become)
@@ -72,6 +73,7 @@ async def test_files_programs_and_cancel_go_through_the_second_agent(target, sch
     assert scheduler["rights"].startswith(f"{RIGHTS},*S-1-5-21-")
 
 
+@pytest.mark.tier("full")
 async def test_plugin_operations_go_through_the_second_agent(target, scheduler, tmp_path):
     write(tmp_path, declarations="supports_become = True")
     harness = PluginHarness(target=target)
@@ -87,6 +89,7 @@ async def test_plugin_operations_go_through_the_second_agent(target, scheduler, 
     assert result.message == f"{target.info.hostname}\\{USER} NotFound"
 
 
+@pytest.mark.tier("full", "2147942405", "2147943785", "267011")
 @pytest.mark.parametrize("code", [0x41303, 0x41325, 0x80070005, 0x80070569])
 async def test_a_task_that_does_not_start_fails_with_its_code(target, scheduler, monkeypatch, code):
     monkeypatch.setattr("preflight.targets.windows.become.LOGON_S", 0.2)
@@ -119,6 +122,7 @@ async def test_removes_only_abandoned_become_tasks(target, scheduler):
     assert scheduler["tasks"] == kept
 
 
+@pytest.mark.tier("full")
 async def test_refuses_to_work_in_the_default_profile(target, scheduler, wine):
     scheduler.reset(profile="C:\\Users\\Default")
     with pytest.raises(TargetError, match="did not load the profile"):

@@ -11,6 +11,8 @@ from tests.support.folders import write_tree
 from tests.support.windows.apps import ACTIONS
 from tests.support.windows.targets import write_project
 
+pytestmark = pytest.mark.tier("full")
+
 EDGE = r"C:\Program Files (x86)\Microsoft\Edge\Application\msedge.exe"
 BROWSER = r"C:\Program Files\Preflight Browser"
 APPS = r"C:\Program Files\Preflight Apps"
@@ -69,6 +71,7 @@ def test_wrong_idle_minutes_fail_before_any_change(server, tmp_path, browser, mi
     assert message in str(failure["error"])
 
 
+@pytest.mark.tier("ci")
 def test_new_scripts_of_an_upgrade_do_not_restart_the_browser(server, tmp_path):
     scripts = dict.fromkeys((rf"{BROWSER}\browser.ps1", rf"{APPS}\preflight-app.ps1"), b"# old")
     for file, content in (SETTINGS_OF_0_9 | scripts).items():

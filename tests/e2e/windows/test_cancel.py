@@ -46,6 +46,8 @@ async def cancel_when_sleeping(target, script, seconds, count):
     return reports
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "ssh")
 async def test_ctrl_c_reaches_the_whole_tree(target, machine):
     machine["grace_seconds"] = 30  # on a busy machine PowerShell needs seconds to exit
     seconds = unique_duration()
@@ -60,6 +62,7 @@ async def test_ctrl_c_reaches_the_whole_tree(target, machine):
     await assert_responds(target)
 
 
+@pytest.mark.tier("full", "local", "ssh", "winrm")
 async def test_process_that_ignores_ctrl_c_is_killed_after_the_grace_period(target):
     seconds = unique_duration()
     stubborn = f"trap '' INT; sleep {seconds} & sleep {seconds}; sleep {seconds}"
@@ -102,6 +105,7 @@ async def test_child_started_just_before_the_program_exited_is_killed(target):
     assert await target.call(script, {}) == {"running": "11"}
 
 
+@pytest.mark.tier("full")
 async def test_kill_skips_the_grace_period(server):
     server.machine["grace_seconds"] = 600
     kill, watch, reports = asyncio.Event(), LineCollector(), []
@@ -121,6 +125,7 @@ async def test_kill_skips_the_grace_period(server):
     assert server.seen.count("Create") == 1, "the agent itself was killed"
 
 
+@pytest.mark.tier("full", "local", "ssh", "winrm")
 async def test_cancel_leaves_other_programs_running(target):
     seconds, other = unique_duration(), unique_duration()
     other_program = asyncio.ensure_future(target.exec(sh(f"{INTERRUPTIBLE_SLEEP} {other}")))
@@ -148,6 +153,7 @@ async def test_cancelled_call_keeps_the_session(target, machine):
     assert await target.call(SLEEP, {"seconds": 0}) == {"slept": 0}
 
 
+@pytest.mark.tier("full")
 async def test_frozen_agent_is_killed_with_taskkill(server, monkeypatch):
     monkeypatch.setattr("preflight.targets.windows.session.CANCEL_REPLY_S", 0.3)
     seconds = unique_duration()
@@ -167,6 +173,7 @@ async def test_frozen_agent_is_killed_with_taskkill(server, monkeypatch):
         await assert_responds(target)
 
 
+@pytest.mark.tier("full")
 async def test_cancel_on_a_silent_machine_is_unconfirmed(server, monkeypatch):
     monkeypatch.setattr("preflight.targets.windows.session.CANCEL_REPLY_S", 0.2)
     monkeypatch.setattr("preflight.targets.windows.session.CLOSE_S", 0.2)
@@ -195,5 +202,6 @@ async def test_frozen_agent_does_not_block_disconnecting(tmp_path, transport, mo
         kill_and_wait(*machine.processes())
 
 
+@pytest.mark.tier("full", "local", "ssh", "winrm")
 async def test_plugin_cleans_up_after_a_cancel(target, machine, tmp_path):
     await assert_cleans_up(target, tmp_path, f"{machine.drive}/ProgramData", sh)

@@ -15,7 +15,7 @@ from tests.support.windows.timeouts import SET_LONG_TIMEOUTS
 from tests.support.wine import HEADLESS_ARGS, TIMEOUT_S, terminal, windows_path
 from tests.support.wine import wine as wine
 
-pytestmark = pytest.mark.xdist_group("wine-controller")
+pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("wine-controller")]
 
 # Runs Python, and interrupts it at the first task output with the given text after a file appears.
 INTERRUPT = """
@@ -228,6 +228,7 @@ def test_fetch_takes_drives_variables_and_any_case(wine, tmp_path):
     assert (copies / "C/ProgramData/Fetch [1]/old/first.txt").read_text() == "old/first.txt"
 
 
+@pytest.mark.tier("ci")
 def test_contended_lock_is_refused(wine):
     script = (
         "import pathlib; from preflight.system.locks import lock_until_exit; "
@@ -262,6 +263,7 @@ print(json.dumps(calls))
 """
 
 
+@pytest.mark.tier("ci")
 def test_private_directory_never_shuts_out_its_own_account(wine):
     """Wine keeps no ACLs, so this observes the calls. Mode 0o700 would admit only the owner."""
     result = wine.python("-c", PRIVATE_DIRECTORIES)

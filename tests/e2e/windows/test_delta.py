@@ -1,5 +1,7 @@
 """An update sends a Windows target only what is new."""
 
+import pytest
+
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.small_updates import check_small_updates
@@ -11,6 +13,7 @@ from tests.support.windows.targets import connect, shares_powershell
 pytestmark = shares_powershell("powershell-agent")
 
 
+@pytest.mark.tier("full")
 async def test_few_bytes_cross_winrm(server, tmp_path, monkeypatch):
     (old, new), dest = two_releases(), server.machine.path(r"C:\Show")
     write_archive(tmp_path / "old.zip", old)

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from tests.support.command import preflight
 from tests.support.windows.targets import write_project
 
@@ -20,6 +22,7 @@ def run(folder, *command):
     return statuses - {"skipped"}, changes, warnings
 
 
+@pytest.mark.tier("full")
 def test_denied_news_feed_is_a_warning_and_no_change(server, tmp_path):
     server.machine["faults"] = {"denied": ["EnableFeeds"]}
     server.machine["services"] = {"WerSvc": {"status": "Stopped", "startup": "Manual"}}
@@ -41,6 +44,7 @@ def test_denied_news_feed_is_a_warning_and_no_change(server, tmp_path):
         assert "HKLM" not in changes
 
 
+@pytest.mark.tier("full")
 def test_reviewed_apply_passes_a_denial_that_the_review_could_not_know(server, tmp_path):
     server.machine["faults"] = {"denied": ["B"]}
     task = {"path": r"HKLM:\SOFTWARE\Show", "values": {"A": 1, "B": 1}, "if_denied": "warn"}

@@ -17,6 +17,7 @@ def host_of(server, **fields):
     return Host(**inventory_entry(server, **fields))
 
 
+@pytest.mark.tier("full")
 @pytest.mark.timeout(400)
 async def test_passes_with_modules_and_leaves_nothing(server):
     server.machine.install_powershell("$env:TEMP = 'C:/Temp'")

@@ -41,6 +41,7 @@ async def use_target(server, **fields):
         await assert_responds(target)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("verb", VERBS)
 async def test_transient_fault_is_retried(fake_server, verb):
     for fault in TRANSIENT:
@@ -50,6 +51,7 @@ async def test_transient_fault_is_retried(fake_server, verb):
     assert verb == "Delete" or fake_server.shells.open == {}
 
 
+@pytest.mark.tier("full", "Command", "Create", "Delete", "Receive", "Send")
 @pytest.mark.parametrize("verb", VERBS)
 async def test_persistent_fault_fails_the_target_with_its_address(fake_server, verb):
     for fault in FAULTS:
@@ -96,6 +98,7 @@ async def test_start_is_retried_until_the_host_timeout(fake_server):
         await use_target(fake_server, timeout=1)
 
 
+@pytest.mark.tier("full")
 def test_other_targets_finish(server, fake_server, tmp_path):
     with wsman(tmp_path / "third", fake_agent=True) as third:
         fake_server.inject("Create", TIMED_OUT, times=99)

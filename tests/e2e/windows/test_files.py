@@ -50,6 +50,7 @@ async def test_errors_name_the_path_and_the_cause(target, machine):
     assert await target.get_file("C:/f", limit_bytes=101) == b"x" * 101
 
 
+@pytest.mark.tier("full")
 async def test_large_files_are_streamed(target, tmp_path, machine):
     digest = write_large(tmp_path / "source", 5 * MIB + 1)
     with (tmp_path / "source").open("rb") as source:

@@ -3,6 +3,7 @@
 import json
 import re
 
+import pytest
 import yaml
 
 from tests.support.command import preflight
@@ -10,6 +11,7 @@ from tests.support.pages import ROOT
 from tests.support.windows.targets import write_project
 
 
+@pytest.mark.tier("full")
 def test_a_failed_capture_is_unknown_and_failed_commands_are_unhealthy(server, tmp_path):
     write_project(tmp_path, server)
     page = (

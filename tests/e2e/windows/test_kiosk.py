@@ -40,6 +40,8 @@ def show_desktop(machine, user, command_line):
     """)
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "--kiosk is not signed in")
 @pytest.mark.parametrize(
     ("user", "command_line", "message"),
     [
@@ -134,6 +136,7 @@ def prepare_new_pc(machine):
     machine.write(r"C:\Program Files (x86)\Microsoft\Edge\Application\msedge.exe")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.timeout(600)
 def test_new_pc_becomes_a_browser_kiosk_and_then_runs_an_app(server, tmp_path):
     machine = server.machine
@@ -171,12 +174,14 @@ def test_new_pc_becomes_a_browser_kiosk_and_then_runs_an_app(server, tmp_path):
         run(tmp_path, "health", "site.yml")
 
 
+@pytest.mark.tier("full")
 def test_check_still_names_an_account_that_no_task_creates(server, tmp_path):
     setting = {"path": r"HKCU:\Software\Show", "user": "kisok", "values": {"A": 1}}
     write_project(tmp_path, server, {"user": {"name": "visitor"}}, {"registry": setting})
     assert "account kisok not found" in run(tmp_path, "check", "site.yml")
 
 
+@pytest.mark.tier("full", "apply")
 @pytest.mark.parametrize("command", ["validate", "apply"])
 def test_warns_about_tasks_that_would_have_no_effect(server, tmp_path, command):
     write_project(

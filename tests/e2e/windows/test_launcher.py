@@ -20,7 +20,11 @@ from tests.support.windows.apps import WineApp
 from tests.support.wine import TIMEOUT_S, windows_path, wine_prefix
 from tests.support.x11 import x_server
 
-pytestmark = [pytest.mark.timeout(900), pytest.mark.xdist_group("launcher")]
+pytestmark = [
+    pytest.mark.tier("full"),
+    pytest.mark.timeout(900),
+    pytest.mark.xdist_group("launcher"),
+]
 
 # window.py NAME SIZE [KIND] opens a window without activating it. It ends abruptly, with the exit
 # code that appears in the file NAME.end.
@@ -327,6 +331,7 @@ def test_url_answers_with_a_status_below_400(app):
         app.close()
 
 
+@pytest.mark.tier("ci")
 def test_log_has_the_last_lines_of_a_program_that_buffers(app):
     """With -I, Python ignores PYTHONUNBUFFERED, as a PyInstaller build does."""
     crash = "ctypes.windll.kernel32.TerminateProcess(ctypes.c_void_p(-1), 9)"

@@ -31,6 +31,7 @@ def count_runs(server):
     return len(server.machine.path("C:/count").read_text())
 
 
+@pytest.mark.tier("full")
 async def test_an_hour_without_output_is_not_an_error(tmp_path, monkeypatch):
     clock, watch = time.monotonic, LineCollector()
     waits = script("waits", "'ready'; while (-not (Test-Path C:/go)) { Start-Sleep 0.05 }; 'late'")
@@ -46,6 +47,7 @@ async def test_an_hour_without_output_is_not_an_error(tmp_path, monkeypatch):
     assert watch.of("out") == ["ready", "late"]
 
 
+@pytest.mark.tier("full")
 async def test_reconnects_between_tasks(server):
     async with connect(server) as target:
         for number in (1, 2, 3):
@@ -53,6 +55,7 @@ async def test_reconnects_between_tasks(server):
             assert await target.call(COUNT, {}) == {"calls": number}
 
 
+@pytest.mark.tier("full", "Receive", "Send")
 @pytest.mark.parametrize("verb", ["Send", "Receive"])
 async def test_lost_requests_and_replies_are_recovered_exactly_once(server, verb):
     watch = LineCollector()
@@ -64,6 +67,7 @@ async def test_lost_requests_and_replies_are_recovered_exactly_once(server, verb
     assert count_runs(server) == 10
 
 
+@pytest.mark.tier("full")
 async def test_lost_final_frame_is_requested_again(server):
     """No later frame would reveal the gap."""
     async with connect(server) as target:
@@ -91,6 +95,7 @@ async def test_output_consumed_by_an_abandoned_receive_is_requested_again(fake_s
     assert answers
 
 
+@pytest.mark.tier("full")
 async def test_file_transfer_survives_repeated_disconnects(server):
     data = os.urandom(1_500_000)
     async with connect(server) as target:
@@ -124,6 +129,7 @@ async def test_busy_gateway_is_retried(fake_server):
         await assert_responds(target)
 
 
+@pytest.mark.tier("full")
 async def test_shell_lost_between_tasks_is_replaced(server):
     async with connect(server) as target:
         server.shells.close_all()
@@ -148,6 +154,7 @@ async def test_replaced_session_releases_its_shell_and_threads(fake_server, monk
         await eventually(lambda: not any(thread.is_alive() for thread in threads))
 
 
+@pytest.mark.tier("full")
 async def test_shell_lost_during_a_task_has_an_unknown_outcome(server):
     watch = LineCollector()
     async with connect(server) as target:
@@ -172,6 +179,7 @@ async def test_login_rejected_on_reconnect(fake_server):
             await assert_responds(target)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("kib", [150, 32])
 async def test_adapts_to_a_small_envelope_limit(tmp_path, kib):
     data = os.urandom(700_000)
@@ -192,6 +200,7 @@ async def test_silent_machine_does_not_block_disconnecting(fake_server, monkeypa
         fake_server.shells.close_all()
 
 
+@pytest.mark.tier("full")
 async def test_twenty_tasks_use_one_shell_and_one_request_each(server):
     async with connect(server) as target:
         for _ in range(18):
@@ -207,6 +216,7 @@ async def test_twenty_tasks_use_one_shell_and_one_request_each(server):
     assert server.shells.open == {}
 
 
+@pytest.mark.tier("full")
 async def test_command_line_contains_no_secret(server):
     """Every account on the machine can read command lines."""
     async with connect(server) as target:

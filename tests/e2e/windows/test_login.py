@@ -122,6 +122,7 @@ async def test_closed_port_is_reported(server):
         )
 
 
+@pytest.mark.tier("full")
 async def test_silent_host_times_out_without_blocking_others(server, monkeypatch):
     monkeypatch.setattr("preflight.targets.winrm.config.POLL_S", 1)
     monkeypatch.setattr("preflight.targets.winrm.client.READ_MARGIN_S", 1)
@@ -175,6 +176,7 @@ async def test_persistently_exhausted_quota_is_named(tmp_path, monkeypatch):
         assert "MaxShellsPerUser" in await login_error(server)
 
 
+@pytest.mark.tier("full")
 async def test_concurrent_logins(tmp_path):
     with wsman(tmp_path, fake_agent=True) as server:
         async with asyncio.TaskGroup() as group:

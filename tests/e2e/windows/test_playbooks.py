@@ -4,6 +4,8 @@ import asyncio
 import json
 from contextlib import ExitStack
 
+import pytest
+
 from preflight.modules.windows.reboot import WindowsReboot
 from tests.support.command import preflight
 from tests.support.processes import alive, kill_and_wait
@@ -78,6 +80,7 @@ def statuses(folder):
     return [event["status"] for event in events if event["type"] == "task_finished"]
 
 
+@pytest.mark.tier("full")
 def test_playbook_is_idempotent(server, tmp_path):
     write_site(tmp_path, server, SITE)
     assert statuses(tmp_path) == ["changed"] * 8 + ["ok"]
@@ -88,6 +91,7 @@ def test_playbook_is_idempotent(server, tmp_path):
     assert server.seen.count("Send") <= 9 + 2, "a satisfied task costs one round trip"
 
 
+@pytest.mark.tier("full")
 def test_the_playbook_of_init_works_on_a_machine_without_variables(server, tmp_path):
     assert preflight(tmp_path, "init").code == 0
     config = tmp_path / "preflight.yml"
@@ -104,6 +108,7 @@ def test_the_playbook_of_init_works_on_a_machine_without_variables(server, tmp_p
     assert preflight(tmp_path, "health", "site.yml").code == 1
 
 
+@pytest.mark.tier("full")
 def test_service_restarts_once_after_a_change(server, tmp_path):
     write_project(
         tmp_path,
@@ -118,6 +123,7 @@ def test_service_restarts_once_after_a_change(server, tmp_path):
     assert server.machine["services"] == {"Player": {**player, "restarts": 1}}
 
 
+@pytest.mark.tier("full")
 def test_actions_are_idempotent(server, tmp_path):
     server.machine["registry"] |= {TASKBAR_KEY: {"settings": ["Binary", "AAAAAAAAAAAAAAAA"]}}
     write_site(tmp_path, server, ACTIONS)
@@ -133,6 +139,7 @@ def test_actions_are_idempotent(server, tmp_path):
     assert set(statuses(tmp_path)) == {"ok", "skipped"}
 
 
+@pytest.mark.tier("full")
 def test_browser_restarts_for_a_new_url_only_on_request(server, tmp_path):
     machine, drive = server.machine, server.machine.drive
     machine["scheduler"] = {"detach": True}
@@ -157,6 +164,7 @@ def test_browser_restarts_for_a_new_url_only_on_request(server, tmp_path):
         kill_and_wait(*filter(alive, machine["task_pids"].values()))
 
 
+@pytest.mark.tier("full")
 async def test_reboot_waits_through_shutdown_and_startup(tmp_path):
     """The machine first answers from the old boot, then not at all, then from a new boot."""
     reboot = WindowsReboot(poll_s=0.01)
@@ -183,6 +191,7 @@ async def test_reboot_waits_through_shutdown_and_startup(tmp_path):
             assert (await running).message.startswith("rebooted in")
 
 
+@pytest.mark.tier("full")
 def test_concurrent_edits_of_one_object_all_arrive(server, tmp_path):
     key = r"HKEY_LOCAL_MACHINE\SOFTWARE\Exhibit"
     server.machine["registry"] = {key: {"Flags": ["Binary", "AAAAAA=="]}}

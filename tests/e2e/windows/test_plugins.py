@@ -14,6 +14,7 @@ from tests.support.windows.machine import count_sleeping, sh
 from tests.support.windows.targets import write_project
 
 
+@pytest.mark.tier("full")
 def test_marker_file_is_written_once(server, tmp_path):
     path = f"{server.machine.drive}/ProgramData/it's \u2018[here]\u2019.txt"
     params = {"path": path, "content": "é\n"}
@@ -36,6 +37,7 @@ def sync_task(folder: Path, files: dict[str, bytes]) -> dict[str, object]:
     return {"name": "S", "module": "signage_sync", "params": params}
 
 
+@pytest.mark.tier("full")
 def test_signage_sync_copies_a_folder_once(server, tmp_path):
     files = {"menu.txt": b"new", "a b/it's \u2019\u00fc [1].txt": b"odd", "film": b"f" * 300_000}
     dest = server.folder / "C/ProgramData/it's here"
@@ -51,6 +53,7 @@ def test_signage_sync_copies_a_folder_once(server, tmp_path):
     assert {path.relative_to(dest).as_posix(): path.read_bytes() for path in written} == files
 
 
+@pytest.mark.tier("full")
 def test_cancelled_signage_sync_keeps_the_folder(server, tmp_path):
     dest = server.folder / "C/ProgramData/it's here"
     dest.mkdir(parents=True)
@@ -64,6 +67,7 @@ def test_cancelled_signage_sync_keeps_the_folder(server, tmp_path):
     assert not any(path.is_file() for path in dest.glob(".signage_sync.staging/*"))
 
 
+@pytest.mark.tier("full", "polite", "stubborn")
 @pytest.mark.parametrize("mode", ["polite", "stubborn"])
 def test_cancelled_slow_probe_leaves_no_process(server, tmp_path, mode):
     task = {"name": "P", "module": "slow_probe", "params": {"mode": mode, "seconds": 600}}
@@ -78,6 +82,7 @@ def test_cancelled_slow_probe_leaves_no_process(server, tmp_path, mode):
         assert not cancelled.get("survivors")
 
 
+@pytest.mark.tier("full")
 def test_cancelled_script_leaves_no_process(server, tmp_path):
     seconds = unique_duration()
     params = {"script": sh(f"sleep {seconds}")}
@@ -102,6 +107,7 @@ def test_cancelled_marker_file_is_complete_or_absent(server, tmp_path):
     assert [(path.name, path.stat().st_size) for path in left] in ([], [("marker", 900_000)])
 
 
+@pytest.mark.tier("full")
 def test_copy_and_file_errors(server, tmp_path):
     drive, folder = server.machine.drive, server.folder / "C/ProgramData"
     folder.mkdir(parents=True, exist_ok=True)

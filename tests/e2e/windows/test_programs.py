@@ -41,6 +41,7 @@ async def test_returns_streams_and_exit_code(target):
     assert (result.text, result.stderr, result.exit_code) == ("grüße\n", b"bad\n", 255)
 
 
+@pytest.mark.tier("full")
 @one_transport
 async def test_only_errors_go_to_stderr(target):
     result = await target.exec("Write-Warning 'careful'; Write-Error ('b' + 'ad'); 'good'")
@@ -50,6 +51,12 @@ async def test_only_errors_go_to_stderr(target):
     assert "bad" in result.error_text
 
 
+@pytest.mark.tier(
+    "full",
+    "$ErrorActionPreference = 'Stop'; Read-Host Name-1-NonInteractive-local",
+    "'before'\\nwhile [ x-1-while-local",
+    "[Environment]::Exit(3)-3--local",
+)
 @one_transport
 @pytest.mark.parametrize(
     ("text", "exit_code", "error"),
@@ -69,6 +76,7 @@ async def test_failing_script_does_not_end_the_session(target, text, exit_code, 
     await assert_responds(target)
 
 
+@pytest.mark.tier("full")
 @one_transport
 async def test_scripts_do_not_share_process_state(target):
     text = """
@@ -79,6 +87,7 @@ async def test_scripts_do_not_share_process_state(target):
     assert await target.exec(text) == await target.exec(text)
 
 
+@pytest.mark.tier("full", "ssh", "winrm")
 async def test_large_output_is_complete(target):
     line = "x" * 1023
     script = f"i=0; while [ $i -lt 2048 ]; do echo {line}; echo {line} >&2; i=$((i+1)); done"
@@ -132,6 +141,7 @@ async def test_long_script_reads_utf8_from_stdin(target):
     assert (result.text, result.exit_code) == ("grüße\n", 7)
 
 
+@pytest.mark.tier("full")
 async def test_stdin_and_environment_arrive_unchanged(target):
     data = bytes(range(256)) * 500
     value = 'it\'s "$HOME" `id` \\ é 秘密 ‘’\nsecond line\t*'
@@ -142,6 +152,7 @@ async def test_stdin_and_environment_arrive_unchanged(target):
         await target.exec("'a\0b'")
 
 
+@pytest.mark.tier("full", "local", "ssh")
 async def test_output_cannot_forge_a_frame(target):
     forged = "~0123456789abcdef 9 1 exit e30=;\n"
     script = f"printf '{forged}'; i=0; while [ $i -lt 10000 ]; do echo '~'; i=$((i+1)); done"

@@ -213,6 +213,7 @@ def test_one_report_spans_the_restart(monkeypatch, tmp_path):
     assert names == ["kiosk", "screenshot", "disable-administrator", "list-detections"]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.timeout(1200)
 def test_steps_on_the_simulated_pc(monkeypatch, tmp_path, capsys):
     monkeypatch.setattr(restart, "SHUTDOWN_S", 0)
@@ -254,6 +255,7 @@ def test_steps_on_the_simulated_pc(monkeypatch, tmp_path, capsys):
         steps.apply_actions_again(trial)
 
 
+@pytest.mark.tier("full")
 def test_failed_actions_fail_their_step_although_the_playbook_goes_on(monkeypatch, tmp_path):
     trial = Trial(tmp_path / "project", tmp_path)
     tasks = [
@@ -267,6 +269,7 @@ def test_failed_actions_fail_their_step_although_the_playbook_goes_on(monkeypatc
     assert all(action["ignore_errors"] for action in actions)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.timeout(300)
 def test_steps_that_need_a_desktop_are_validated_and_planned(tmp_path, capsys):
     trial = PlanningTrial(tmp_path / "project", tmp_path)
@@ -290,6 +293,7 @@ def test_page_for_edge_serves_a_sound_and_collects_results():
     assert results == ["playing"]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.timeout(2 * TIMEOUT_S)
 def test_confirmation_become_and_bundle_in_wine(wine):
     env = {"PSModulePath": windows_path(ROOT / "tests/support/windows/wine_modules")}
@@ -302,6 +306,7 @@ def test_confirmation_become_and_bundle_in_wine(wine):
     assert list(logs.glob("bundle/runs/*/events.ndjson"))
 
 
+@pytest.mark.tier("full")
 @pytest.mark.timeout(2 * TIMEOUT_S)
 def test_new_path_in_wine(tmp_path):
     with wine_prefix(tmp_path / "prefix") as wine:

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from tests.support.command import preflight
 from tests.support.pages import blocks
 from tests.support.windows.targets import write_project
@@ -12,6 +14,7 @@ def recipe(page, value):
     return found
 
 
+@pytest.mark.tier("full")
 def test_recipes_settle_in_one_apply(server, tmp_path):
     machine = server.machine
     machine.add_default_profile()

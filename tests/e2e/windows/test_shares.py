@@ -15,6 +15,7 @@ SHARE, PASSWORD = r"\\nas\builds", "grün-$x-7"
 ACCOUNTS = {SHARE: {"user": r"nas\builds", "password": PASSWORD}}
 
 
+@pytest.mark.tier("full")
 def test_check_apply_and_retry_each_log_in_for_the_task_alone(server, tmp_path):
     machine, site = server.machine, Site(tmp_path)
     machine.write("C:/Server/player/a.exe", b"build")
@@ -33,6 +34,7 @@ def test_check_apply_and_retry_each_log_in_for_the_task_alone(server, tmp_path):
     assert len(machine["share_logins"]["attempts"]) == 3
 
 
+@pytest.mark.tier("full")
 async def test_logs_in_once_per_agent_and_tries_a_wrong_password_once(server):
     server.machine["shares"] = ACCOUNTS
     right = Become(share="//nas/builds/player", user="builds", password=PASSWORD)

@@ -23,6 +23,7 @@ from tests.support.windows.targets import connect, shares_powershell
 pytestmark = shares_powershell("powershell-agent")
 
 
+@pytest.mark.tier("full")
 async def test_copies_and_repairs(target, machine, tmp_path, monkeypatch):
     files = {"a.mp4": os.urandom(500_000), "[en]/it's $x é": b"2", "[en]/empty": b"", "void": None}
     src, dest = write_tree(tmp_path / "src", files), machine.path(r"C:\Kiosk\Films")
@@ -51,6 +52,7 @@ async def test_copies_and_repairs(target, machine, tmp_path, monkeypatch):
             await bench.check("sync", **task)
 
 
+@pytest.mark.tier("full")
 async def test_file_resumes_after_cuts_and_a_lost_agent(server, tmp_path):
     film, machine = os.urandom(2 * LARGE_BYTES), server.machine
     write_tree(tmp_path, {"film": film})
@@ -118,6 +120,7 @@ async def test_archive_is_unpacked_on_the_target_whatever_its_names(target, mach
     assert read_tree(machine.path(r"C:\App")) == {"Köln": b"1"}
 
 
+@pytest.mark.tier("full", "local-archive-src.zip", "ssh-sync-src", "winrm-sync-src")
 @pytest.mark.parametrize(("module", "src"), [("sync", "src"), ("archive", "src.zip")])
 async def test_locked_files_are_named_and_nothing_changes(target, machine, tmp_path, module, src):
     old = dict.fromkeys(["a.dll", "m.mp4", "sub/z.dll"], b"old")

@@ -62,6 +62,7 @@ def run(folder, *args, code=0):
     return result.out + result.err
 
 
+@pytest.mark.tier("full")
 def test_routine_ends_with_the_player_running(server, tmp_path):
     machine = server.machine
     machine["scheduler"] = {"detach": True}
@@ -97,6 +98,7 @@ def test_routine_ends_with_the_player_running(server, tmp_path):
     kill_and_wait(*machine.processes())
 
 
+@pytest.mark.tier("full")
 async def test_in_wine_a_running_player_blocks_the_update_until_it_is_stopped(tmp_path):
     """Sharing modes, the running program and taskkill are Wine's; the scheduler is a stand-in."""
     with wine_prefix(tmp_path / "prefix") as wine:

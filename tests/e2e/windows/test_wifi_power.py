@@ -1,9 +1,12 @@
 """``keep_network_awake`` on the simulated PC, whose scripts find no power setting for Wi-Fi."""
 
+import pytest
+
 from tests.support.command import preflight
 from tests.support.windows.targets import write_project
 
 
+@pytest.mark.tier("full")
 def test_missing_wifi_setting_is_left_out_and_the_rest_is_done(server, tmp_path):
     machine = server.machine
     machine["adapters"] = {"LAN|*EEE": "1"}

@@ -139,6 +139,7 @@ def late_secret(site):
     site.playbook(sh("cp draft late.j2"), {"file": file, "barrier": True}, sh(f"cat {dest}"))
 
 
+@pytest.mark.tier("quick")
 def test_passphrase_is_asked_once_during_the_run(site, late_secret):
     argv = [HEADLESS, "apply", "site.yml", "--processes", "2", "-v"]
     command = PtyCommand(site.folder, argv, environment(site.folder))
@@ -151,6 +152,7 @@ def test_passphrase_is_asked_once_during_the_run(site, late_secret):
     assert "hunter2" not in command.shown
 
 
+@pytest.mark.tier("full")
 def test_live_lines_make_way_for_a_passphrase(site, late_secret):
     site.edit("site.yml", "cp draft", "until test -e go; do sleep 0.1; done; cp draft")
     command = on_terminal.start(site.folder, "apply", "site.yml", "--processes", "2")

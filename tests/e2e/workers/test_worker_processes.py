@@ -76,6 +76,7 @@ def plugin_activity(events) -> Counter:
     return counts
 
 
+@pytest.mark.tier("full")
 def test_record_matches_a_single_process_run(tmp_path: Path) -> None:
     write_project(tmp_path, EVERYTHING)
     (tmp_path / "word").write_text("hunter2-long")

@@ -14,6 +14,8 @@ from tests.support.desktop_guide import FILES, NIGHT_SCRIPT, move_to_desktops
 from tests.support.example import ROOT, SECRETS, copy_example
 from tests.support.stub_programs import write_program
 
+pytestmark = pytest.mark.tier("ci")
+
 EXAMPLE = ROOT / "docs/example"
 XSET = """case $1 in
   q) if grep -q off "$0.last"; then echo '  Monitor is Off'; fi ;;

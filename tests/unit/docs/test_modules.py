@@ -23,6 +23,8 @@ from preflight_tui.command.shared.docs.module_reference import (
     summary,
 )
 
+pytestmark = pytest.mark.tier("ci")
+
 DOCS = Path(__file__).parents[3] / "docs"
 
 
@@ -55,6 +57,7 @@ def test_every_module_is_registered() -> None:
     assert declared == set(BUILTINS), f"add the new module to _FILES in {folder}/__init__.py"
 
 
+@pytest.mark.tier("quick")
 def test_generated_pages_are_current() -> None:
     stale = [
         path.name
@@ -87,6 +90,7 @@ def test_example_follows_the_purpose(name: str) -> None:
     )
 
 
+@pytest.mark.tier("quick", "scheduled_task")
 @pytest.mark.parametrize("name", BUILTINS)
 def test_examples_are_valid(tmp_path: Path, name: str) -> None:
     examples = re.findall(r"^```yaml\n(.*?)^```", reference_text(name), re.MULTILINE | re.DOTALL)
@@ -96,12 +100,14 @@ def test_examples_are_valid(tmp_path: Path, name: str) -> None:
     assert problems_of(tmp_path, "".join(examples)) == []
 
 
+@pytest.mark.tier("quick", "chocolatey_package")
 @pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].ansible])
 def test_ansible_hints_are_valid_tasks(tmp_path: Path, name: str) -> None:
     for params in BUILTINS[name].ansible.values():
         assert problems_of(tmp_path, f"- {name}: {params}\n") == []
 
 
+@pytest.mark.tier("quick", "environment", "wait")
 @pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].param_hints])
 def test_param_hints_lead_to_valid_tasks(tmp_path: Path, name: str) -> None:
     """Each piece of YAML in a hint is valid, alone or added to one of the module's examples."""
@@ -115,6 +121,7 @@ def test_param_hints_lead_to_valid_tasks(tmp_path: Path, name: str) -> None:
             assert any(problems_of(tmp_path, task) == [] for task in tasks), hint
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("name", [name for name in BUILTINS if BUILTINS[name].trial])
 def test_trial_is_described_and_has_valid_params(name: str) -> None:
     make_trial = BUILTINS[name].trial

@@ -13,6 +13,8 @@ from tests.support.command import preflight
 from tests.support.example import ROOT, copy_example
 from tests.support.pages import PAGES, blocks
 
+pytestmark = pytest.mark.tier("ci")
+
 MUSEUM = [path.name for path in sorted((ROOT / "docs/example").glob("*.yml"))]
 OF_THE_READER = ("missing_source", "params_not_validated")  # who provides files and plugins
 PLAYBOOKS = [
@@ -47,6 +49,13 @@ def _own_project(folder, text):
     return folder
 
 
+@pytest.mark.tier(
+    "quick",
+    "docs/guides/devices.md-1",
+    "docs/reference/windows-actions.md-0",
+    "docs/start/ansible.md-5",
+    "docs/start/ansible.md-7",
+)
 @pytest.mark.parametrize(("page", "text"), PLAYBOOKS)
 def test_playbook_gets_no_warning(museum, tmp_path, page, text):
     folder = museum if page.startswith("docs/guides/") else _own_project(tmp_path, text)

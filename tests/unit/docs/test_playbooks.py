@@ -16,6 +16,8 @@ from preflight.templating.dialect import Dialect
 from tests.support.command import preflight
 from tests.support.pages import PAGES
 
+pytestmark = pytest.mark.tier("ci")
+
 DOCS = Path(__file__).parents[3] / "docs"
 PAGE = "".join(
     (DOCS / f"reference/{name}.md").read_text(encoding="utf-8")
@@ -43,6 +45,7 @@ def test_every_key_of_the_project_is_explained() -> None:
     assert rows("Keys of preflight.yml") == set(RawProject.__struct_encode_fields__)
 
 
+@pytest.mark.tier("quick")
 def test_every_filter_is_listed() -> None:
     text = section("Filters").partition("There are")[2]
     known = {name for name in Dialect(blocks=False).filters if not name.startswith("_")}

@@ -14,6 +14,8 @@ from preflight.warnings import RETIRED, Warn
 from preflight_tui.command.parser import parse
 from preflight_tui.command.registry import COMMANDS, Command
 
+pytestmark = pytest.mark.tier("ci")
+
 DOCS = Path(__file__).parents[3] / "docs"
 
 

@@ -15,6 +15,8 @@ from preflight.system.cancellation import run_shielded, wait_unless
 from tests.support.loop import in_loop
 from tests.support.waiting import advance_clock, default_timeout, wait_forever, yield_to_loop
 
+pytestmark = pytest.mark.tier("ci")
+
 
 class Harness:
     """A run control and the events that it emitted."""
@@ -321,6 +323,7 @@ async def test_shielded_cleanup_times_out() -> None:
         await run_shielded(wait_forever(), within_s=0.01)
 
 
+@pytest.mark.tier("full")
 @in_loop
 async def test_event_loop_stall_does_not_use_up_the_cleanup_timeout() -> None:
     """The cleanup may have its own timeout, which then expires in the same loop iteration."""
@@ -427,6 +430,7 @@ def test_cancel_finishes_when_all_workers_have_reported() -> None:
     assert harness.finished == [("box", "killed")] * 2
 
 
+@pytest.mark.tier("quick")
 def test_lost_worker_loses_its_cancel_and_cancels_are_not_echoed() -> None:
     harness, worker_a, worker_b = Harness(), FakeWorker("box/first"), FakeWorker("box/first")
     harness.control.add_remote(worker_a)

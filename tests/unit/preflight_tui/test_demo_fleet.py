@@ -36,6 +36,7 @@ def test_every_screen_is_a_picture_of_its_own_and_never_a_real_display(tmp_path)
             assert (shot.status, captured.tobytes()) == ("ok", drawn[name].tobytes())
 
 
+@pytest.mark.tier("ci")
 async def test_a_kiosk_never_reaches_sudo_or_the_apps_of_this_machine(tmp_path, monkeypatch):
     folder, reached = tmp_path / "the démo's folder", tmp_path / "reached"
     for name in ("sudo", "preflight-app"):
@@ -73,6 +74,7 @@ def test_the_help_names_every_scenario_and_few_flags():
     assert parse(["demo", "--concurrency", "3"], "preflight").concurrency == 3
 
 
+@pytest.mark.tier("ci")
 def test_the_tour_takes_every_published_picture_and_its_recording_is_short():
     pictures = {path.name for path in FOLDER.iterdir() if path.suffix in (".svg", ".png")}
     of_stops = {stop.picture for stop in STOPS if stop.picture}

@@ -143,6 +143,7 @@ async def test_cancel_reaches_the_target_and_keeps_the_session(
     ]
 
 
+@pytest.mark.tier("full")
 @in_loop
 async def test_kills_a_stubborn_plugin_and_its_command_after_the_grace(
     tmp_path: Path,

@@ -115,6 +115,7 @@ async def test_children_in_the_plugins_group_end_with_it(tmp_path: Path) -> None
     assert warning.startswith("terminated processes that the plugin left running: ")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.usefixtures("real_exit_timeouts")
 @in_loop
 async def test_plugin_that_ignores_everything_is_killed_in_time(tmp_path: Path) -> None:
@@ -129,6 +130,7 @@ async def test_plugin_that_ignores_everything_is_killed_in_time(tmp_path: Path) 
     assert (stopped.how, stopped.signal) == ("killed", "SIGKILL")
 
 
+@pytest.mark.tier("full")
 @pytest.mark.usefixtures("real_exit_timeouts")
 @in_loop
 async def test_twenty_stubborn_plugins_are_ended_in_parallel(tmp_path: Path) -> None:
@@ -295,6 +297,7 @@ async def test_never_writes_to_a_closed_stdin_descriptor(tmp_path: Path) -> None
     os.close(watched)
 
 
+@pytest.mark.tier("full")
 @in_loop
 async def test_two_hundred_sessions_leave_no_fd_and_no_zombie(tmp_path: Path) -> None:
     # Leaks are checked both here and by in_loop.

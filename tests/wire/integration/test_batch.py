@@ -74,6 +74,7 @@ def apply(self, ctx, args, handle):
 KINDS = ("ok", "need", "raise", "fail", "op", "bad op", "exit")
 
 
+@pytest.mark.tier("full")
 @settings(
     max_examples=6,
     deadline=None,

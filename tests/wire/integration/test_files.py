@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.support.loop import in_loop
 from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.plugin_harness import PluginHarness
@@ -33,6 +35,7 @@ def apply(self, ctx, args, handle):
 """
 
 
+@pytest.mark.tier("full")
 @in_loop
 async def test_40_mib_round_trip_with_a_1_mib_limit(tmp_path: Path) -> None:
     size = 40 * 1024 * 1024 + 17

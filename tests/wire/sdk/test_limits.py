@@ -141,6 +141,7 @@ def test_tiny_stated_limit_leaves_room_for_an_error(spawn: Spawn) -> None:
     assert error_of(host.frame())[0] == -32020
 
 
+@pytest.mark.tier("full")
 def test_32_mib_both_ways_at_once(spawn: Spawn) -> None:
     text = "x" * MIB
     host = spawn(

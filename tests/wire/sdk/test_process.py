@@ -69,6 +69,7 @@ while True:
 }
 
 
+@pytest.mark.tier("full")
 @pytest.mark.xdist_group("slow_exits")
 def test_end_of_file_ends_the_process_after_2_s_whatever_the_handler_does(spawn: Spawn) -> None:
     # Run in parallel, because each takes 2 s.
@@ -154,6 +155,7 @@ def test_slow_host_blocks_the_handler_and_its_cancel_is_still_obeyed(spawn: Spaw
     assert host.rss_kib() - before < 4096
 
 
+@pytest.mark.tier("full")
 @pytest.mark.xdist_group("slow_exits")
 def test_handler_stuck_in_a_write_does_not_outlive_stdin(spawn: Spawn) -> None:
     host = spawn(

@@ -52,6 +52,18 @@ def test_correct_plugin_passes(variant: str, tmp_path: Path) -> None:
     assert ids_with(verdicts, "passed") == [id for id in verdicts if id != "V2-DV-01"]
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier(
+    "ci",
+    "a check that writes",
+    "answers twice",
+    "batch results differ",
+    "ignores a cancel at a later operation",
+    "never converges",
+    "output after the result",
+    "prints",
+    "wrong version",
+)
 @pytest.mark.parametrize("fault", FAULTS)
 def test_reports_only_the_injected_fault(fault: str, tmp_path: Path) -> None:
     verdicts = run_kit(write_faulty_plugin(tmp_path, fault))

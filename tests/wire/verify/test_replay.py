@@ -102,6 +102,7 @@ def test_own_files_may_be_in_another_folder(tmp_path: Path, name: str, is_same: 
     assert (difference is None) == is_same
 
 
+@pytest.mark.tier("full")
 def test_cancel_uses_the_current_operation_id(tmp_path: Path) -> None:
     def reported(first: int, cancelled: int) -> list[bytes]:
         requests = [request(first + each, "run_command", cmd="sleep") for each in range(2)]

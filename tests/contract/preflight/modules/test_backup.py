@@ -35,6 +35,8 @@ def task(tmp_path, player):
     return {"src": "films", "dest": str(player), "delete": True, "backup": True}
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "gnu-0")
 @pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("tools", ["gnu", pytest.param("busybox", marks=needs_busybox)])
 async def test_no_version_of_the_last_30_days_is_lost(bench, player, monkeypatch, tools, seed):
@@ -123,6 +125,7 @@ def test_mirror_of_the_outer_folder_spares_the_backups(tmp_path):
     assert contents(outer / "films.saved") == {b"old"}
 
 
+@pytest.mark.tier("quick")
 async def test_only_an_update_that_makes_a_backup_lets_others_expire(bench, player, saved):
     write_tree(saved, {"2020-01-01T000000Z/a.mp4": b"2020"})
     dest = replace(listing("a.mp4"), root=str(player), free_bytes=0)

@@ -65,6 +65,7 @@ async def app(tmp_path, monkeypatch):
         yield App(bench)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("seed", range(SEEDS))
 async def test_build_is_exact_and_nothing_else_is_changed_or_lost(app, seed):
     def restarts():
@@ -86,6 +87,7 @@ async def test_copy_made_by_hand_is_adopted_with_one_warning_and_no_restart(app)
     assert (set(files_in(app.dest)), app.warnings) == ({"start", "films/a", "notes"}, [])
 
 
+@pytest.mark.tier("quick")
 async def test_folder_of_release_0_5_is_taken_over_without_a_loss(app):
     def digest(text):
         return hashlib.sha256(ascii(text).encode()).hexdigest()[:16]
@@ -112,6 +114,7 @@ async def test_content_that_came_first_is_not_taken_for_an_old_build(app):
     assert (set(files_in(app.dest)), app.warnings) == ({"start", "film"}, [])
 
 
+@pytest.mark.tier("full")
 async def test_saved_keeps_the_first_and_the_last_three_copies_of_each_file(app):
     app.build({"data/log": b"", "calibration": b""})
     write_tree(app.saved, {f"2026120{day}-120000-ab12/data/log": b"0.5.0" for day in range(5)})
@@ -188,6 +191,7 @@ async def test_script_with_crlf_is_refused_before_the_swap(app):
     assert ((app.dest / "start").read_bytes(), app.calls()) == (b"go", ["hold", "renew"])
 
 
+@pytest.mark.tier("full", "archive")
 @pytest.mark.parametrize("module", ["sync", "archive"])
 async def test_links_arrive_change_and_go(app, module):
     async def deploy(build):
@@ -330,6 +334,7 @@ async def test_content_can_move_from_the_build_to_tasks_of_its_own(app):
         assert files_in(app.dest) == {"start": b"go", "films/a": b"1", "settings": b"2"}
 
 
+@pytest.mark.tier("quick")
 async def test_private_file_of_a_build_stays_private(app):
     build = app.build({".env": b"TOKEN=1"})
     modes = {".env": 0o600, "start": 0o644}
@@ -376,6 +381,7 @@ async def test_folder_goes_to_the_account_and_foreign_files_keep_their_owner(app
     }
 
 
+@pytest.mark.tier("full")
 @as_root
 async def test_setuid_helper_stays_so_but_the_app_cannot_pass_that_on(app):
     def setuid_root():
@@ -411,6 +417,7 @@ async def test_bad_input_changes_nothing(app, args, message):
     assert not app.dest.exists()
 
 
+@pytest.mark.tier("full")
 async def test_packed_build_sends_only_what_is_new(app, monkeypatch):
     monkeypatch.setattr(app.bench.target, "is_local", False)
     sent, put_parts = [], app.bench.target.put_parts
@@ -429,6 +436,7 @@ async def test_packed_build_sends_only_what_is_new(app, monkeypatch):
     assert 0 < sum(sent) < 1_000_000
 
 
+@pytest.mark.tier("quick")
 async def test_edit_of_the_same_size_and_a_redirected_link_are_saved_beside_a_backup(app):
     (app.build({"settings": b"1", "old.dll": b"1"}) / "media").symlink_to("start")
     task = {**app.task, "src": "build", "build": True, "backup": True}

@@ -39,6 +39,7 @@ async def test_listing_keeps_its_content_errors_and_bound(has_gzip, bench, tmp_p
         await folders.scan(str(dest), Excludes([]))
 
 
+@pytest.mark.tier("full", "busybox", "gnu", "no gzip")
 async def test_only_what_gains_is_compressed(has_gzip, bench, tmp_path):
     put_parts, compressed = bench.target.put_parts, set()
 
@@ -62,6 +63,7 @@ async def test_only_what_gains_is_compressed(has_gzip, bench, tmp_path):
     assert compressed == (expected if has_gzip else set())
 
 
+@pytest.mark.tier("full")
 async def test_no_process_starts_for_each_small_file(has_gzip, bench, tmp_path, monkeypatch):
     log, counting = tmp_path / "started", tmp_path / "counting"
     for tool in {*TOOLS, *REQUIRED_TOOLS.split(), "gzip", "cp", "openssl"} - {"sh"}:

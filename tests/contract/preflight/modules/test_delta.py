@@ -95,6 +95,7 @@ def record_calls(monkeypatch, module, name):
     return calls
 
 
+@pytest.mark.tier("full", "False", "True")
 @pytest.mark.parametrize("busybox", [False, pytest.param(True, marks=needs_busybox)])
 def test_the_result_is_exact(tmp_path, stores, monkeypatch, busybox):
     if busybox:
@@ -127,6 +128,7 @@ async def test_films_are_sent_once_and_not_processed(deploy, stores):
     assert not (stores / "delta").exists()
 
 
+@pytest.mark.tier("full")
 async def test_a_film_is_searched_once_and_only_if_it_resembles_the_old(
     deploy, tmp_path, monkeypatch
 ):
@@ -151,6 +153,7 @@ def _staged_from_one_mib(monkeypatch):
     monkeypatch.setattr("preflight.transfers.content.LARGE_BYTES", 2**20)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.usefixtures("_staged_from_one_mib")
 async def test_file_reuses_a_copy_or_another_version_in_its_folder(deploy):
     await deploy({"lib.so.1.9": OLD}, module="file")
@@ -158,6 +161,7 @@ async def test_file_reuses_a_copy_or_another_version_in_its_folder(deploy):
     assert await deploy({"lib.so.2": NEW}, module="file") < 50_000
 
 
+@pytest.mark.tier("full")
 async def test_files_are_compressed_unless_the_line_is_fast_and_has_no_limit(deploy, monkeypatch):
     files = {f"{n}.js": os.urandom(100_000).hex().encode() for n in range(10)}
     assert await deploy(files) < 1.3 * MB
@@ -169,6 +173,7 @@ async def test_files_are_compressed_unless_the_line_is_fast_and_has_no_limit(dep
     assert await deploy(files, "limited") < 1.3 * MB
 
 
+@pytest.mark.tier("full")
 async def test_small_and_unchanged_files_cost_no_further_script(deploy):
     await deploy({"a.pak": OLD}, "local", is_local=True)
     await deploy({"a.pak": OLD})
@@ -221,6 +226,7 @@ def check(bench, tmp_path, stores):
     return run
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("module", ["sync", "archive", "file"])
 @pytest.mark.usefixtures("_staged_from_one_mib")
 async def test_a_check_estimates_an_update_once(deploy, check, stores, monkeypatch, module):
@@ -255,6 +261,7 @@ async def test_a_check_estimates_only_large_updates(check, tmp_path):
             assert check.more_scripts == 0
 
 
+@pytest.mark.tier("full")
 async def test_files_of_medium_size_are_patched(deploy, stores):
     files = {f"{n}.bin": os.urandom(600_000) for n in range(2)}
     await deploy(files)
@@ -279,6 +286,7 @@ async def test_a_file_is_still_compressed_after_a_failed_patch(deploy, tmp_path,
     assert MB < await deploy({"a.pak": NEW}) < 1.7 * MB
 
 
+@pytest.mark.tier("full")
 async def test_a_change_is_worked_out_once(deploy, monkeypatch):
     await asyncio.gather(*(deploy({"a.pak": OLD}, to) for to in "abc"))
     work = [(chunks, "list_chunks"), (chunks, "compare_lists"), (patches, "gzipped")]
@@ -288,6 +296,7 @@ async def test_a_change_is_worked_out_once(deploy, monkeypatch):
     assert [len(each) for each in calls] == [1, 1, 1]
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("lost", ["chunks", "delta", "library"])
 async def test_one_update_makes_up_for_a_loss(deploy, stores, monkeypatch, lost):
     with monkeypatch.context() as patch:
@@ -326,6 +335,7 @@ async def test_without_gzip_or_the_flags_of_dd(deploy, tmp_path, monkeypatch, ha
     assert sent < 50_000 if has_flags else sent == len(NEW)
 
 
+@pytest.mark.tier("full")
 async def test_stores_are_private_and_bounded(deploy, stores, monkeypatch):
     monkeypatch.setattr(posix, "STORE_BYTES", 16_384)
     monkeypatch.setattr(cache, "CACHE_BYTES", 100_000)

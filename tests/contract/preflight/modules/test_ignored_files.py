@@ -122,6 +122,7 @@ def forbid(bench, *warnings):
     return events
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(("seed", "is_strict"), [(0, False), (1, False), (0, True), (2, True)])
 async def test_generated_histories(sync, bench, tmp_path, player, seed, is_strict):
     random, ignore = Random(seed), BY_NAME if seed == 0 else ALL_BUT_EXCEPTIONS
@@ -210,6 +211,7 @@ def upload(sync, copy, bench, tmp_path):
     return run
 
 
+@pytest.mark.tier("full", "sync")
 @pytest.mark.parametrize("module", ["sync", "file"])
 async def test_version_is_older_only_where_it_was_replaced(upload, tmp_path, module):
     anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
@@ -232,6 +234,7 @@ async def test_current_cut_replaces_the_one_that_a_stale_laptop_gave_a_new_playe
     assert await upload(module, anna, "current", "12") == ""
 
 
+@pytest.mark.tier("full", "sync")
 @pytest.mark.parametrize("module", ["sync", "file"])
 async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_path, module):
     anna, ben = clone(tmp_path / "anna"), clone(tmp_path / "ben")
@@ -243,6 +246,7 @@ async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_
     assert await upload(module, anna, "new", "123") == ""
 
 
+@pytest.mark.tier("quick")
 def test_checkout_may_take_back_its_own_version_after_losing_its_memory():
     history = History().then("first", "anna").then("second", "anna")
     assert not history.is_undone_by("first", "anna", None)
@@ -263,6 +267,7 @@ async def test_task_may_ignore_an_older_version_that_is_an_error(
     assert (player / "a.mp4").read_bytes() == kept
 
 
+@pytest.mark.tier("full", "13", "16")
 @pytest.mark.parametrize("seed", [13, 16])  # these reach players that never had the version
 async def test_generated_histories_of_a_fleet(upload, tmp_path, seed):
     """Each checkout applies its latest export to some players, and none gets one a second time."""
@@ -333,6 +338,7 @@ async def test_loop_of_files_shares_git_and_the_note(copy, bench, tmp_path, monk
     assert not calls
 
 
+@pytest.mark.tier("full", "*.mp4-True")
 @pytest.mark.parametrize("has_note", [False, True])
 @pytest.mark.parametrize("ignore", [b"*.mp4", b"films/"])
 async def test_delete_leaves_the_film_of_a_file_task_to_those_who_applied_it(
@@ -353,6 +359,7 @@ async def test_delete_leaves_the_film_of_a_file_task_to_those_who_applied_it(
     assert {event.code for event in events} == {"ignored_files_kept"}
 
 
+@pytest.mark.tier("quick")
 async def test_note_of_a_file_task_says_nothing_about_other_files(sync, copy, tmp_path, player):
     write_tree(player, {"from-0.6.0.mp4": b"", "old.html": b""})
     await copy(clone(tmp_path / "mine", "a.mp4"), "a.mp4")
@@ -381,6 +388,7 @@ async def test_dropping_an_old_copy_does_not_delete_it_when_it_returns(sync, tmp
     assert await sync(bob) == {"a.mp4"}
 
 
+@pytest.mark.tier("full", films=["a.mp4", "b.mp4"], tracked=[])
 @pytest.mark.parametrize("tracked", [[], ["de.html", "en.html"]])
 @pytest.mark.parametrize("films", [["a.mp4"], ["a.mp4", "b.mp4"]])
 def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player, films, tracked):
@@ -545,6 +553,7 @@ def note_exchanges(bench):
     return len([script for script in bench.target.scripts if "/notes" in script])
 
 
+@pytest.mark.tier("quick", "films/")
 @pytest.mark.parametrize("ignore", [b"*.mp4", b"films/"])
 async def test_unchanged_apply_only_lists_the_folder(sync, bench, tmp_path, ignore):
     mine = clone(tmp_path / "mine", "a.mp4", ignore=ignore)
@@ -622,6 +631,7 @@ async def test_strict_team_leaves_a_newer_build_whole(sync, bench, tmp_path, pla
     assert (player / "index.html").read_bytes() == b"built again"
 
 
+@pytest.mark.tier("full", "0", "1")
 @pytest.mark.parametrize("seed", range(2))
 async def test_generated_histories_of_a_wholly_ignored_folder(sync, bench, tmp_path, player, seed):
     random = Random(seed)
@@ -664,6 +674,7 @@ async def test_build_output_is_mirrored_by_fresh_clones(sync, bench, tmp_path):
         assert "another checkout" not in str(bench.lines)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("ignored", [[], ["others_files_deleted"]])
 async def test_build_that_was_not_rebuilt_is_older(sync, bench, tmp_path, player, ignored):
     anna, bob = (clone(tmp_path / name, ignore=b"films/") for name in ("anna", "bob"))
@@ -712,6 +723,7 @@ async def test_folder_that_git_has_only_in_one_checkout(sync, bench, tmp_path):
     assert "delete removes a.mp4 from" in str(bench.lines)
 
 
+@pytest.mark.tier("quick")
 async def test_note_of_a_large_build_is_small(bench, notes):
     source = Keys.of(name_key(f"{n}.js") for n in range(30_000))
     groups = after_apply(after_apply([], "anna", source, Keys(b"")), "bob", source, Keys(b""))
@@ -740,6 +752,7 @@ def apply_bundle(site, code=0):
     return site.run("apply", "--bundle", str(bundle), "-t", "here", code=code)
 
 
+@pytest.mark.tier("full")
 def test_bundles_and_reviews_follow_the_rule(tmp_path, player):
     mine, fresh = Site(clone(tmp_path / "mine", "a.mp4", "b.mp4")), Site(clone(tmp_path / "fresh"))
     share_notes(mine, fresh, home=tmp_path / "home")
@@ -761,6 +774,7 @@ def test_bundles_and_reviews_follow_the_rule(tmp_path, player):
         assert files(player) == left
 
 
+@pytest.mark.tier("quick")
 def test_review_names_the_films_that_a_clone_lacks_as_the_cause(tmp_path, player):
     mine = Site(clone(tmp_path / "mine", "a.mp4"))
     mine.playbook({"sync": {"src": "films", "dest": str(player)}})
@@ -770,6 +784,7 @@ def test_review_names_the_films_that_a_clone_lacks_as_the_cause(tmp_path, player
     assert "the source films lacks files that it had in the review" in refusal
 
 
+@pytest.mark.tier("quick")
 def test_bundle_of_a_build_does_not_name_its_checkout(tmp_path, player):
     ci = Site(clone(tmp_path / "ci", "app.js", ignore=b"films/"))
     task = {"src": "films", "dest": str(player), "delete": True}
@@ -796,6 +811,7 @@ def state_of(site):
     return target["state"]
 
 
+@pytest.mark.tier("full")
 def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "older_version")
     anna.run("apply", "site.yml")
@@ -823,6 +839,7 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
     assert state_of(anna) == "in_order"
 
 
+@pytest.mark.tier("full")
 def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
     anna, bob = strict_team(tmp_path, tmp_path, "older_version")
     for site in anna, bob:
@@ -862,6 +879,7 @@ def test_default_that_a_file_task_overwrites_is_no_older_version(tmp_path, playe
         assert "older_version" not in site.apply()
 
 
+@pytest.mark.tier("full")
 def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "older_version")
     both = "folder_emptied,others_files_deleted"
@@ -883,6 +901,7 @@ def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
     assert files(player) == {"list"}
 
 
+@pytest.mark.tier("full")
 def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "older_version")
     bob.write("films/b.mp4", "b")
@@ -906,6 +925,7 @@ def test_project_can_still_make_kept_files_an_error_or_hide_them(tmp_path, playe
     assert "delete leaves" not in anna.apply("--ignore-warning", "ignored_files_kept")
 
 
+@pytest.mark.tier("quick")
 def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "older_version")
     for site in (anna, bob):
@@ -922,6 +942,7 @@ def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
     assert files(player) == {"list", "a.mp4", "b.mp4"}
 
 
+@pytest.mark.tier("full")
 def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "others_files_deleted", ignore=b"films/")
     apply_bundle(anna)
@@ -938,6 +959,7 @@ def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     assert "delete leaves a.mp4" in anna.run("check", "site.yml")
 
 
+@pytest.mark.tier("quick")
 async def test_checkout_does_not_delete_a_colleagues_version_of_its_film(sync, tmp_path, player):
     anna, bob = clone(tmp_path / "anna", "a.mp4"), clone(tmp_path / "bob")
     await sync(anna)
@@ -947,6 +969,7 @@ async def test_checkout_does_not_delete_a_colleagues_version_of_its_film(sync, t
     assert read_tree(player) == {"list": b"", "a.mp4": b"new cut"}
 
 
+@pytest.mark.tier("quick")
 async def test_film_that_moved_to_lfs_is_set_aside_with_an_unknown_one(sync, tmp_path, player):
     await sync(clone(tmp_path / "anna", "a.mp4", "b.mp4"))
     job = clone(tmp_path / "job", ignore=BY_NAME + b"!b.mp4\n")
@@ -956,6 +979,7 @@ async def test_film_that_moved_to_lfs_is_set_aside_with_an_unknown_one(sync, tmp
     assert saved_files(player) == {"b.mp4": b"b.mp4", "by hand.mp4": b"the only copy"}
 
 
+@pytest.mark.tier("quick")
 async def test_wholly_ignored_source_spares_the_films_of_both_kinds_of_note(
     sync, bench, tmp_path, player
 ):

@@ -37,6 +37,10 @@ def owners(*paths):
     return {(path.lstat().st_uid, path.lstat().st_gid) for path in paths}
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", params={})
+@pytest.mark.tier("ci", params={"content": "x"})
+@pytest.mark.tier("ci", module="symlink")
 @needs_root
 @pytest.mark.parametrize(
     ("module", "key", "params"),

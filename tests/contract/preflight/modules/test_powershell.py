@@ -209,6 +209,7 @@ async def test_truncated_script_is_not_run(
     assert not log.exists()
 
 
+@pytest.mark.tier("full")
 async def test_works_with_real_pwsh(bench: Workbench, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(require_lab("pwsh") / "powershell"), prepend=":")
     monkeypatch.setenv("DOTNET_SYSTEM_GLOBALIZATION_INVARIANT", "1")

@@ -43,6 +43,7 @@ def task(src, dest):
     return {"src": "src", "dest": str(dest), "delete": True}
 
 
+@pytest.mark.tier("full", "False-remote_src")
 @pytest.mark.parametrize("param", ["src", "remote_src"])
 @pytest.mark.parametrize("busybox", [False, pytest.param(True, marks=needs_busybox)])
 async def test_copies_and_repairs(bench, src, dest, param, busybox, monkeypatch):
@@ -99,6 +100,7 @@ async def test_links_are_never_followed(bench, src, dest, task):
     assert read_tree(outside) == {"precious": b"1"}
 
 
+@pytest.mark.tier("quick")
 async def test_refuses_dangerous_tasks(bench, src, dest, task, monkeypatch):
     write_tree(dest, {"film": b"1"})
     write_tree(bench.folder, {"hollow/inner": None, "linked": None, "home": None})
@@ -216,6 +218,7 @@ async def test_small_and_nested_file_systems(bench, src, dest, task):
         subprocess.run(["umount", "--lazy", disk], check=True)
 
 
+@pytest.mark.tier("quick", naming="fat")
 @pytest.mark.parametrize(
     ("naming", "names", "message"),
     [
@@ -324,6 +327,7 @@ async def test_refuses_a_very_deep_source(bench, src, task):
         await bench.check("sync", **task)
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can mount")
 async def test_failed_transfer_does_not_leave_the_disk_full(bench, src, dest):
     disk = write_tree(dest, {"void": None}) / "void"
@@ -400,6 +404,7 @@ async def test_dangling_link_in_the_source_is_named_as_one(bench):
         await bench.check("sync", src="films", dest=str(bench.folder / "player"))
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("params", "shown"),
     [({"mode": "0644"}, [("0600", "0644")]), ({"mode": "0600"}, []), ({}, [])],

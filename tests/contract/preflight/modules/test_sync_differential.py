@@ -34,6 +34,8 @@ def for_rsync(pattern):
     return anchor + re.sub(r"(?<![*[])\*(?!\*)", "**", pattern)
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "0", "1", "2", "9")
 @pytest.mark.skipif(not shutil.which("rsync"), reason="needs rsync")
 @pytest.mark.parametrize("seed", range(INPUTS))
 async def test_content_is_what_rsync_leaves(bench, tmp_path, seed):
@@ -90,6 +92,8 @@ def permissions_in(root):
     return sorted(listing.split("\n\n"))
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "0", "13", "1", "2")
 @pytest.mark.skipif(os.getuid() != 0 or not shutil.which("setfacl"), reason="needs root and acl")
 @pytest.mark.parametrize("seed", range(INPUTS))
 async def test_permissions_are_what_file_sets(bench, tmp_path, seed):

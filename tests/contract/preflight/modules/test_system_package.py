@@ -62,6 +62,7 @@ async def test_check_leaves_the_index_alone_and_costs_one_exec_if_nothing_is_due
     assert not archive.log.exists()
 
 
+@pytest.mark.tier("full", "old timestamp")
 @pytest.mark.parametrize("mtime", [0, None], ids=["old timestamp", "new timestamp"])
 async def test_new_source_is_used(bench, archive, mtime):
     for name, version in (("pfone", "1.0"), ("pftwo", "2.0")):
@@ -85,6 +86,7 @@ async def test_unreadable_source_warns_but_does_not_stop_an_installation(bench, 
     assert any("/vendor ./ is ignored" in line for _, line in bench.lines)
 
 
+@pytest.mark.tier("full")
 async def test_purge_deletes_the_configuration_even_after_a_removal(bench, archive):
     archive.publish("pfone", "1.0")
     archive.publish("pftwo", "1.0")
@@ -107,6 +109,7 @@ async def test_dry_run_warns_if_it_cannot_plan(bench, archive):
     assert any("cannot plan it yet: E: Unable to locate" in line for _, line in bench.lines)
 
 
+@pytest.mark.tier("full")
 async def test_refreshes_the_index_only_when_needed(bench: Workbench, archive: DebArchive) -> None:
     archive.publish("pfone", "1.0")
     archive.publish("pftwo", "2.0")
@@ -118,6 +121,7 @@ async def test_refreshes_the_index_only_when_needed(bench: Workbench, archive: D
     assert archive.calls("update") == 2
 
 
+@pytest.mark.tier("full", args={"upgrade": True})
 @pytest.mark.parametrize(
     "args", [{"packages": packages("pfone", ensure="latest")}, {"upgrade": True}]
 )
@@ -136,6 +140,7 @@ async def test_check_finds_an_upgrade_without_changing_the_index(bench, archive,
     assert archive.states() == {"pfone": "ii 1.10"}
 
 
+@pytest.mark.tier("full")
 async def test_installs_a_file_from_either_machine(bench, archive, tmp_path, monkeypatch):
     monkeypatch.setattr("preflight.modules.system_package._UPLOADS", str(tmp_path / "uploads"))
     for param, version in (("src", "2.0"), ("remote_src", "1.0")):
@@ -151,6 +156,7 @@ async def test_installs_a_file_from_either_machine(bench, archive, tmp_path, mon
     assert not list((tmp_path / "uploads").iterdir())
 
 
+@pytest.mark.tier("full")
 async def test_refreshes_a_stale_index_once(bench: Workbench, archive: DebArchive) -> None:
     archive.publish("pfone", "1.0")
     archive.publish("pftwo", "1.0")
@@ -162,6 +168,7 @@ async def test_refreshes_a_stale_index_once(bench: Workbench, archive: DebArchiv
     assert archive.calls("update") == 2
 
 
+@pytest.mark.tier("full")
 async def test_downgrades_to_an_exact_version(bench: Workbench, archive: DebArchive) -> None:
     archive.publish("pfone", "1.0")
     archive.publish("pfone", "2.0")
@@ -172,6 +179,7 @@ async def test_downgrades_to_an_exact_version(bench: Workbench, archive: DebArch
     assert [(change.before, change.after) for change in older.changes] == [("2.0", "1.0")]
 
 
+@pytest.mark.tier("full")
 async def test_hold_outlasts_a_new_version_and_a_failure(bench, archive):
     for version in ("1.0", "2.0"):
         archive.publish("pfone", version, Recommends="pfextra | pfother")
@@ -186,6 +194,7 @@ async def test_hold_outlasts_a_new_version_and_a_failure(bench, archive):
     assert archive.states() == {"pfone": "ii 1.0"}
 
 
+@pytest.mark.tier("full")
 async def test_leftover_configuration_counts_as_absent(
     bench: Workbench, archive: DebArchive
 ) -> None:
@@ -197,6 +206,7 @@ async def test_leftover_configuration_counts_as_absent(
     assert archive.states() == {"pfone": "ii 1.0"}
 
 
+@pytest.mark.tier("full")
 async def test_removes_and_installs_in_one_task(bench: Workbench, archive: DebArchive) -> None:
     archive.publish("pfone", "1.0")
     archive.publish("pftwo", "1.0", Conflicts="pfone")
@@ -213,6 +223,7 @@ async def test_maintainer_scripts_get_empty_stdin(bench: Workbench, archive: Deb
     assert set(archive.states().values()) == {"ii 1.0"}
 
 
+@pytest.mark.tier("full")
 async def test_names_the_package_that_fails_to_configure(
     bench: Workbench, archive: DebArchive
 ) -> None:
@@ -239,6 +250,7 @@ async def test_streams_output_during_installation(bench: Workbench, archive: Deb
         go.touch()
 
 
+@pytest.mark.tier("full")
 async def test_waits_for_the_lock(bench: Workbench, archive: DebArchive) -> None:
     archive.publish("pfone", "1.0")
     lock = os.open(archive.admin / "lock-frontend", os.O_RDWR | os.O_CREAT, 0o640)
@@ -317,6 +329,8 @@ async def cancel_during(bench, archive, script):
         task.cancel()
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "pfnone-absent-postrm", "pfnone-absent-preinst", "pfone-present-preinst")
 @pytest.mark.parametrize("script", ["preinst", "postinst", "prerm", "postrm"])
 @pytest.mark.parametrize(
     ("name", "ensure"), [("pfone", "present"), ("pfone", "absent"), ("pfnone", "absent")]

@@ -41,6 +41,7 @@ async def apply_as_shown(bench, archive, **args):
     return [change.path for change in check.changes]
 
 
+@pytest.mark.tier("full", "dnf")
 async def test_dependencies_and_dependents(bench, archive):
     archive.publish("pflib", "1.0")
     archive.publish(APP, "1.0", Depends="pflib")
@@ -49,6 +50,7 @@ async def test_dependencies_and_dependents(bench, archive):
     assert any(f"this also removes {APP}:" in line for _, line in bench.lines)
 
 
+@pytest.mark.tier("full", "dnf")
 async def test_upgrade_that_adds_and_replaces_packages(bench, archive):
     archive.publish("pfold", "1.0")
     archive.publish("pfone", "1.0")
@@ -74,6 +76,7 @@ async def test_check_warns_of_a_held_package(bench, archive):
         await bench.apply("system_package", packages=[absent("pfone")])
 
 
+@pytest.mark.tier("full", "dnf")
 async def test_virtual_package_and_an_upgrade_that_respects_other_tasks(bench, archive):
     archive.publish("pfpin", "1.0")
     archive.publish("pflib", "1.0")
@@ -88,6 +91,7 @@ async def test_virtual_package_and_an_upgrade_that_respects_other_tasks(bench, a
     assert installed(archive) == {"pfpin": "ii 1.0", "pflib": "ii 1.0", "pfone": "ii 2.0"}
 
 
+@pytest.mark.tier("full", "dnf")
 async def test_autoremove_spares_listed_packages(bench, archive):
     archive.publish("pflib", "1.0")
     archive.publish("pftool", "1.0")
@@ -98,6 +102,8 @@ async def test_autoremove_spares_listed_packages(bench, archive):
     assert not (await bench.check("system_package", **args)).needs_change
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "apt-alone")
 @pytest.mark.parametrize("args", [{}, {"upgrade": True}], ids=["alone", "with upgrade"])
 async def test_autoremove(bench, archive, args):
     archive.publish("pflib", "1.0")
@@ -107,6 +113,7 @@ async def test_autoremove(bench, archive, args):
     assert await apply_as_shown(bench, archive, autoremove=True, **args) == ["pflib"]
 
 
+@pytest.mark.tier("full", "dnf")
 async def test_file_on_the_controller(bench, archive, tmp_path, monkeypatch):
     monkeypatch.setattr("preflight.modules.system_package._UPLOADS", str(tmp_path / "uploads"))
     archive.publish("pflib", "1.0")
@@ -115,6 +122,7 @@ async def test_file_on_the_controller(bench, archive, tmp_path, monkeypatch):
     assert await apply_as_shown(bench, archive, src=str(file)) == ["pfone"]
 
 
+@pytest.mark.tier("full", "dnf")
 async def test_never_removes_a_package_that_the_diff_did_not_list(bench, archive):
     archive.publish("pflib", "1.0")
     archive.publish("pfone", "1.0", Depends="pflib")

@@ -13,6 +13,8 @@ from preflight.project.actions import builtin_actions, find_action
 from tests.support.command import preflight
 from tests.support.folders import write_tree
 
+pytestmark = pytest.mark.tier("ci")
+
 # The inputs documented by Preflight 1.0, all of which must be accepted.
 INPUTS = {
     "autologin": "username password domain",

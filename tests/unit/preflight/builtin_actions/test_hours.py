@@ -11,7 +11,10 @@ from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.parsing.periods import timetable
 from preflight.project.watch import Hours
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs GNU date")
+pytestmark = [
+    pytest.mark.tier("ci"),
+    pytest.mark.skipif(sys.platform != "linux", reason="needs GNU date"),
+]
 
 SCRIPT = BUILTIN_FOLDERS[1] / "linux-hours/hours.sh"
 # With an unknown command, the script only defines its functions.

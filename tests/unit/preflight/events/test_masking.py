@@ -27,6 +27,8 @@ from preflight.events.masking import MASK, Secrets
 from preflight.templating.filters import FILTERS
 from preflight.text import escape_controls
 
+pytestmark = pytest.mark.tier("ci")
+
 CANARY = 'c4n\'ry "$HOME" \\ pä/ss+w=rd; 秘密'
 KEY = "-----BEGIN KEY-----\nAAAAbbbbCCCCdddd\n  EEEEffffGGGG+/hh\n-----END KEY-----\n"
 
@@ -227,6 +229,7 @@ def _repetitive(rng: random.Random, size: int) -> str:
     )
 
 
+@pytest.mark.tier("full")
 def test_every_long_fragment_of_a_repetitive_secret_is_masked() -> None:
     rng = random.Random(1)
     for _ in range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", 10))):

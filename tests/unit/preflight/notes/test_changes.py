@@ -12,6 +12,8 @@ from preflight.interfaces.target import Account
 from preflight.notes.changes import ChangeNote, ChangeSettings, ChangeTracker, last_change
 from preflight.project.checkout import Checkout, read_checkout
 
+pytestmark = pytest.mark.tier("ci")
+
 
 def git(folder, *args, day=1):
     date = f"2026-01-{day:02}T10:00:00"

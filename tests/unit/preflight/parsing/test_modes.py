@@ -13,6 +13,8 @@ import pytest
 from preflight.parsing.modes import RelativeMode, known_mode, parse_mode
 from tests.support.site import Site
 
+pytestmark = pytest.mark.tier("ci")
+
 STARTS = (0, 0o7777, 0o644, 0o755, 0o010, 0o6600)
 EVERYDAY = ["+x", "a+x", "u+x", "g+w", "go-w", "+w", "-w", "u=rwX,g=rX,o=", "u+rwx,g-w", "a-x+X"]
 
@@ -89,6 +91,7 @@ def test_a_mode_gives_what_chmod_gives_once_and_twice(tmp_path, is_folder, usual
             path.chmod(0o700)
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -103,6 +106,7 @@ def test_other_modes_are_refused(text, message):
     assert known_mode(text) is None
 
 
+@pytest.mark.tier("full")
 @pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX modes")
 def test_modules_take_symbolic_modes(tmp_path):
     site = Site(tmp_path)

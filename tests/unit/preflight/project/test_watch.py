@@ -8,6 +8,8 @@ from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project
 from preflight.project.watch import Hours, WatchConfig
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.mark.parametrize(
     ("period", "utc", "is_open"),

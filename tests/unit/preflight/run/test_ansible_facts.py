@@ -11,6 +11,8 @@ from preflight.run.target.ansible_facts.report import Report
 from preflight.templating.results import Unavailable
 from tests.support.platforms import needs_linux
 
+pytestmark = pytest.mark.tier("ci")
+
 
 def system(os_release, lsb="", **files):
     """Return a system's files below /etc, and what lsb_release prints."""
@@ -121,6 +123,7 @@ def facts_of_ansible(root, lsb, monkeypatch):
     return distribution.Distribution(module).get_distribution_facts() | collector.collect(module)
 
 
+@pytest.mark.tier("quick", "alpine", "centos")
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_distribution_is_named_as_in_ansible(name, tmp_path: Path, monkeypatch):
     files, lsb = SYSTEMS[name]
@@ -140,6 +143,7 @@ INTEL = (
 )
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("machine", "entry"),
     [
@@ -191,5 +195,6 @@ def test_fqdn_is_the_first_name_with_a_dot(names, fqdn):
     assert parsed(nodename="pi", names=names)["fqdn"] == fqdn
 
 
+@pytest.mark.tier("quick")
 def test_default_address_is_empty_without_a_route():
     assert parsed(system="Linux", route="", addresses="inet 127.0.0.1/8 lo")["default_ipv4"] == {}

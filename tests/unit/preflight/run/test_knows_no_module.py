@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 
 import msgspec
+import pytest
 
 import preflight
 from preflight.modules import BUILTINS
@@ -28,6 +29,7 @@ def texts_in(tree):
     return {node.value for node in ast.walk(tree) if isinstance(node, ast.Constant)}
 
 
+@pytest.mark.tier("ci")
 def test_the_code_names_no_module_and_no_param():
     names = set(BUILTINS)
     for builtin in BUILTINS.values():

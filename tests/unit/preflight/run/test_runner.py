@@ -30,6 +30,8 @@ from preflight.templating.inputs import Inputs
 from tests.support.runner_harness import FakeModule, RunnerHarness, SlowTarget, run, task
 from tests.support.waiting import advance_clock, wait_forever, yield_to_loop
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.fixture(autouse=True)
 def ordered_targets(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -71,6 +73,7 @@ def test_permission_error_suggests_become() -> None:
     assert ended.error == f"{denied['fail']}; the task has no 'become'"
 
 
+@pytest.mark.tier("quick")
 def test_skipped_task_has_a_rendered_name() -> None:
     tasks = [task("a", fail="x"), task("greet {{ vars.who }}"), task("greet {{ vars.nobody }}")]
     harness = RunnerHarness(tasks)
@@ -200,6 +203,7 @@ def test_a_false_condition_skips_before_the_params_are_rendered() -> None:
     assert harness.reason("a") == "when-condition-false"
 
 
+@pytest.mark.tier("quick")
 def test_template_error_names_file_and_line() -> None:
     spec = TaskSpec(key="a", name="a", module="fake", params={"n": "{{ vars.no }}"}, line=7)
     harness = RunnerHarness([spec])
@@ -270,6 +274,7 @@ def test_fail_fast_reports_unstarted_targets() -> None:
     assert statuses == {"one": "failed", "two": "not_started", "three": "not_started"}
 
 
+@pytest.mark.tier("quick")
 def test_unstarted_task_counts_match_the_console(tmp_path: Path) -> None:
     options = RunOptions(playbook="site", version="0", concurrency=1)
     waiting = blocked_task(tmp_path)
@@ -315,6 +320,7 @@ def test_slow_connection_delays_no_other_target(
     assert started == ended  # one after the other
 
 
+@pytest.mark.tier("quick")
 def test_target_cancelled_at_barrier_resumes_with_a_slot(
     tmp_path: Path,
 ) -> None:

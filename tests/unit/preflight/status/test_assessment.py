@@ -19,6 +19,8 @@ from preflight.status.targets import fleet_status
 from preflight_tui.views.status.fleet import reason_for
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.tier("ci")
+
 NOTE = {"name": "Note", "file": {"dest": "note", "content": "{{ vars.text }}"}}
 PAGE = {"name": "Page", "file": {"dest": "page", "src": "page.txt"}}
 RELOAD = {"name": "Reload", "on_change": ["Note"], **sh("true")}
@@ -113,6 +115,19 @@ async def test_a_task_that_another_overwrote_is_uncertain(site):
     assert await site.verdict() == ("unchecked", [], {"overwritten": ["note"]})
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier(
+    "quick",
+    later={"file": {"dest": "copy/sub/conf", "content": "b"}},
+    options={"delete": True, "exclude": ["*.own"]},
+)
+@pytest.mark.tier("ci", later={"file_line": {"path": "copy/sub/conf", "line": "b"}}, options={})
+@pytest.mark.tier(
+    "ci",
+    later={"file": {"dest": "copy/sub/conf", "ensure": "absent"}},
+    options={"delete": True, "exclude": ["*.own"]},
+)
+@pytest.mark.tier("ci", undoes=False, options={"delete": True, "exclude": ["*.own"]})
 @pytest.mark.parametrize("options", [{}, {"delete": True, "exclude": ["*.own"]}])
 @pytest.mark.parametrize(
     ("later", "undoes"),
@@ -274,6 +289,7 @@ async def test_a_builtin_action_is_one_change_that_one_apply_settles(site, monke
     assert await site.verdict() == IN_ORDER
 
 
+@pytest.mark.tier("quick")
 async def test_an_unnamed_app_goes_by_the_name_of_the_app(site):
     site.playbook({"uses": "preflight/linux-app", "with": {"name": "quiz"}}, targets="here")
     assert [each.action for each in (await site.status()).uncertainties] == ["linux-app quiz"]
@@ -287,6 +303,7 @@ async def test_checks_do_not_push_out_the_last_apply(site, monkeypatch):
     assert [result.mode for result in (await site.status()).history.results] == ["check", "apply"]
 
 
+@pytest.mark.tier("quick")
 async def test_a_handler_that_was_left_out_is_pending(site):
     site.playbook(NOTE | {"tags": ["note"]}, RELOAD)
     await site.apply(tags=["note"])
@@ -299,6 +316,7 @@ async def test_a_task_that_used_the_result_of_a_change_needs_a_check(site):
     assert await site.verdict() == ("unchecked", [], {"unverified": ["page"]})
 
 
+@pytest.mark.tier("quick")
 async def test_a_task_that_used_an_outdated_reading_needs_a_check(site):
     stat = {"register": "seen", "stat": {"path": "note"}}
     site.playbook(stat, PAGE | {"when": "seen.exists"}, NOTE)
@@ -351,6 +369,7 @@ async def test_a_due_restart_is_not_in_order(site):
     assert await site.verdict() == ("pending", [], {"restart": []})
 
 
+@pytest.mark.tier("quick")
 async def test_a_broken_playbook_concerns_those_it_names_or_ran_on(site):
     site.targets("here", "there")
     await site.apply(targets=["here"])
@@ -630,6 +649,7 @@ async def test_repaired_verdict_does_not_return_with_another_failure(site):
     assert [health.playbook for health in (await site.status()).verdicts] == ["site.yml"]
 
 
+@pytest.mark.tier("quick", "imported later")
 @pytest.mark.parametrize("cause", ["variable", "namesake", "tags", "removed", "imported later"])
 async def test_unhealthy_stays_if_its_check_did_not_run_again(site, cause):
     site.other(health=[FINE, RUNS | {"tags": ["slow"]}], vars={"flag": "up"})

@@ -12,6 +12,8 @@ from preflight.status.state_diff import diff_states
 from tests.support.site import sh
 from tests.unit.preflight.status.test_assessment import IN_ORDER, NOTE, PAGE, Project
 
+pytestmark = pytest.mark.tier("ci")
+
 NEEDS_A_CHECK = ("unchecked", [], {"sources": ["page"]})
 
 # Each task delivers the text in its source to out/page.
@@ -62,6 +64,8 @@ def site(tmp_path, monkeypatch):
     return site
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "archive-check", "background-apply", "file-apply")
 @pytest.mark.parametrize("dry_run", [False, True], ids=["apply", "check"])
 @pytest.mark.parametrize("kind", TASKS)
 async def test_a_source_that_was_replaced_and_put_back_needs_a_check(site, kind, dry_run):

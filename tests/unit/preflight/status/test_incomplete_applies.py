@@ -9,6 +9,8 @@ from preflight.events import Counts, TargetFinished
 from preflight.history.evidence import Ledger, Run
 from tests.unit.preflight.status.test_assessment import FINE, IN_ORDER, NOTE, Project
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.fixture
 def site(tmp_path, monkeypatch):
@@ -29,6 +31,7 @@ def test_an_apply_is_unfinished_until_it_ends_whatever_runs_meanwhile():
     assert ledger.unfinished_applies() == {}
 
 
+@pytest.mark.tier("quick")
 async def test_a_changed_item_does_not_hide_an_ignored_one(site):
     files = {"dest": "{{ item }}", "content": "a"}
     loop = {"name": "Loop", "for_each": ["note", "page.txt/x"], "ignore_errors": True}

@@ -9,6 +9,7 @@ import pytest
 from preflight.system.writers import OpenFiles
 
 
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("platform", sorted({sys.platform, "darwin"}))
 @pytest.mark.parametrize("mode", ["ab", "r+b", "rb"])
 def test_only_a_writer_counts(tmp_path, monkeypatch, platform, mode):

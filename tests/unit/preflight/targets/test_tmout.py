@@ -15,7 +15,7 @@ from preflight.targets.posix.kill import control_program
 from preflight.targets.posix.shell import new_token
 
 BASH = shutil.which("bash") or ""
-pytestmark = pytest.mark.skipif(not BASH, reason="bash is not installed")
+pytestmark = [pytest.mark.tier("ci"), pytest.mark.skipif(not BASH, reason="bash is not installed")]
 
 _LONG = """
 import asyncio
@@ -30,6 +30,7 @@ def environment(folder: Path) -> dict[str, str]:
     return {**os.environ, "TMOUT": "1", "PATH": f"{folder}:{os.environ['PATH']}"}
 
 
+@pytest.mark.tier("full")
 def test_script_outlasts_tmout(tmp_path: Path) -> None:
     result = subprocess.run(
         [sys.executable, "-c", _LONG], env=environment(tmp_path), capture_output=True, check=True

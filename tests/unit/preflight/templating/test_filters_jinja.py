@@ -6,6 +6,7 @@ import os
 import random
 
 import jinja2
+import pytest
 
 from preflight.errors import PreflightError
 from preflight.templating.parser import VALUES
@@ -76,6 +77,7 @@ def in_jinja(expression, value):
     return json.loads(json.dumps(result, default=list))
 
 
+@pytest.mark.tier("ci")
 def test_agrees_with_jinja():
     rng, compared = random.Random(1), 0
     while compared < INPUTS:

@@ -20,6 +20,8 @@ from preflight.templating.template import (
 )
 from tests.support import ansible_templates
 
+pytestmark = pytest.mark.tier("ci")
+
 INPUTS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "300")) // 4  # each has about ten parts
 GUIDE = Path(__file__).parents[4] / "docs/start/ansible.md"
 VARIABLES = {
@@ -349,12 +351,14 @@ def test_refusal_says_why(rendered, text, message):
         rendered(text)
 
 
+@pytest.mark.tier("quick")
 def test_macro_calls_count_against_the_loop_limit(monkeypatch):
     monkeypatch.setattr("preflight.templating.limits._MAX_LOOPS", 100)
     with pytest.raises(PreflightError, match="limit of 100"):
         here("{% macro f(n) %}{{ f(n - 1) ~ f(n - 1) if n }}{% endmacro %}{{ f(9) }}")
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     "call", ["films.append(1)", "facts.disks.pop()", "player.update(a=1)", "[item.a][0].pop()"]
 )
@@ -366,6 +370,7 @@ def test_a_template_never_changes_a_variable(call):
     assert (scope.vars, scope.facts, scope.item) == before
 
 
+@pytest.mark.tier("quick")
 def test_names_of_functions_and_methods_stay_free_for_variables_and_keys():
     text = "{{ namespace }} {{ namespace(a=dict).a }} {{ app.update | default('never') }}"
     scope = Scope(vars={"namespace": "kiosk", "dict": "de", "app": {}})

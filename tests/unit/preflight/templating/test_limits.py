@@ -7,6 +7,8 @@ import pytest
 from preflight.errors import PreflightError
 from preflight.templating.template import Scope, render, render_text
 
+pytestmark = pytest.mark.tier("ci")
+
 NESTED: object = list(range(20_000))
 for _ in range(100):
     NESTED = [NESTED]
@@ -22,6 +24,13 @@ SCOPE = Scope(
 FOREVER = "{% for _ in range(99999) %}"
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier(
+    "ci",
+    "{{ [1] | tojson(60000000) }}",
+    "{{ big | b64encode('punycode') }}",
+    "{{ range(99999) | map('replace', '1', big[:99999])",
+)
 @pytest.mark.parametrize(
     "template",
     [

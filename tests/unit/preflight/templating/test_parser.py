@@ -10,6 +10,8 @@ from preflight.errors import PreflightError
 from preflight.templating.dialect import Dialect
 from preflight.templating.parser import VALUES, check_template_file, parse
 
+pytestmark = pytest.mark.tier("ci")
+
 _PIECES = st.sampled_from(
     [
         *(

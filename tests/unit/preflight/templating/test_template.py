@@ -18,6 +18,8 @@ from preflight.templating.template import (
     required_vars,
 )
 
+pytestmark = pytest.mark.tier("ci")
+
 SCOPE = Scope(
     vars={
         "n": 5,
@@ -104,6 +106,7 @@ def test_facts_are_inserted_verbatim(fact: str) -> None:
     assert render(["{{ facts.x }}", "<{{ vars.v }}>"], scope) == [fact, f"<{fact}>"]
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
@@ -212,6 +215,7 @@ def test_exponential_variable_growth_is_limited() -> None:
         render("{{ vars.v0 }}", Scope(vars={**doubling, "v30": "x" * 1000}))
 
 
+@pytest.mark.tier("full")
 def test_lists_that_share_their_items_are_bounded() -> None:
     levels = range(12)
     shared: dict[str, object] = {f"v{n}": [f"{{{{ vars.v{n + 1} }}}}"] * 10 for n in levels}
@@ -313,6 +317,7 @@ def test_loop_variables_are_available_but_not_rendered() -> None:
         render("{{ item }}", SCOPE)
 
 
+@pytest.mark.tier("quick")
 def test_static_check_finds_syntax_errors_and_unknown_names() -> None:
     assert check_template("no braces && at all") == ""
     assert check_template("{{ vars.anything }}") == ""

@@ -8,6 +8,8 @@ from preflight_tui.command.parser import build_parser, parse
 from preflight_tui.command.registry import COMMANDS
 from preflight_tui.command.spelling import SAFEGUARD_FLAGS, SpellingError, spell_out
 
+pytestmark = pytest.mark.tier("ci")
+
 OTHER_TOOLS = {
     "ansible": """--check --chec --che --ch -C --diff -D --syntax-check --list-hosts --list-tasks
         --list-tags --step --start-at-task --limit -l --inventory -i --extra-vars --forks -f --user

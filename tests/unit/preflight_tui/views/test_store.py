@@ -33,6 +33,8 @@ from preflight_tui.views.text.parts import text_of
 from preflight_tui.views.wire import wire_text
 from preflight_tui.views.wire.frames import MAX_FRAMES, Wire
 
+pytestmark = pytest.mark.tier("ci")
+
 # The first 43 targets of "review" cover all its changes, and "fleet" adds nothing new.
 SCENES = {**ALL_SCENES, "review": lambda: review(43)}
 del SCENES["fleet"]
@@ -87,6 +89,7 @@ def render_all(store: Store) -> list[str]:
     return [*map(text_of, lines), *exit_summary(store, "somewhere", "7f3a")]
 
 
+@pytest.mark.tier("quick", "lost", "wire")
 @pytest.mark.parametrize("name", sorted(SCENES))
 def test_truncated_scene_renders(name: str) -> None:
     lines = SCENES[name]().lines
@@ -310,6 +313,7 @@ def test_exit_summary_aligns_failures_and_lists_cancelled_targets() -> None:
     assert lines[3] == f"  ⊘ cancelled before finishing: {names[1]}"
 
 
+@pytest.mark.tier("quick")
 def test_target_at_a_barrier_names_the_awaited_targets() -> None:
     tasks = [
         PlannedTask(key="one", name="one", module="shell"),

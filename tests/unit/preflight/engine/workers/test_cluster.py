@@ -59,6 +59,7 @@ async def test_incompatible_machine_reports_the_reason(
     assert await relay.receive("x") is None
 
 
+@pytest.mark.tier("ci")
 async def test_idle_relay_stops_its_worker(tmp_path: Path) -> None:
     before = set(psutil.Process().children())
     assert await relay.begin("x", __version__, str(tmp_path), 0.01) == ""

@@ -20,6 +20,8 @@ from preflight.project.actions.lock import pins
 from preflight.project.actions.remote import locate, parse
 from tests.support.git_server import PASSWORD, GitServer, git, git_server
 
+pytestmark = pytest.mark.tier("ci")
+
 ACTION = "tasks: []\n"
 FILES = {
     "kiosk/action.yml": ACTION,
@@ -52,6 +54,7 @@ def fetch_error(ref: str, project: Path, **options: bool) -> str:
     return str(caught.value)
 
 
+@pytest.mark.tier("quick", "refs/heads/main")
 @pytest.mark.parametrize("revision", ["v1", "main", "origin/main", "refs/heads/main", "20240101"])
 def test_a_name_is_pinned_to_its_commit(server: GitServer, project: Path, revision: str) -> None:
     commit = server.commit("org/repo", FILES, "v1")
@@ -232,6 +235,7 @@ def test_unusable_revision_is_reported_and_not_pinned(
     assert not (project / "preflight.lock").exists()
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("ref", "message"),
     [

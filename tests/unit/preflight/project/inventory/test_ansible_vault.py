@@ -12,6 +12,8 @@ from preflight.request import Request
 from preflight.templating.renderer import Renderer
 from preflight.templating.scope import Scope
 
+pytestmark = pytest.mark.tier("ci")
+
 VAULT = '!vault "$ANSIBLE_VAULT;1.1;AES256\\n3031"'
 PASSWORD = f"password: {VAULT}"
 MAP = f"a: {{host: h, {PASSWORD}}}"
@@ -101,6 +103,7 @@ def test_playbook_replaces_one_key_of_a_map(site):
     assert render(ready, "{{ a }}") == {"host": "h", "password": "new"}
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("place", [HOST, DEFAULTS])
 def test_only_the_encrypted_key_is_undefined(site, place):
     ready = site({place: MAP}, reads="{{ a.host }}{{ a.password }}")
@@ -134,6 +137,7 @@ def test_it_is_never_replaced_by_a_weaker_value_nor_left_out(site, files, text):
         render(site(files), text)
 
 
+@pytest.mark.tier("quick")
 def test_vars_of_the_project_still_stand_in_but_with_the_warning(site):
     config = f"{CONFIG}vars: {{password: '{SECRET}', a: {{password: '{SECRET}'}}}}"
     ready = site({"preflight.yml": config, HOST: f"{PASSWORD}\n{MAP}"})

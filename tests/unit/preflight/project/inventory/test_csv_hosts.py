@@ -11,6 +11,8 @@ from preflight.errors import ConfigError
 from preflight.project.inventory.hosts import Host, Platform
 from preflight.project.inventory.loader import find_project
 
+pytestmark = pytest.mark.tier("ci")
+
 HEADER = "Name,Address,Groups,Port,Raum Nr,size,https"
 ROWS = ['lobby,10.0.4.3,"upstairs, screens",22,0101,3,', "kiosk 7,10.0.4.7,,,Foyer,,TRUE"]
 CONFIG = """\
@@ -69,6 +71,7 @@ def test_commented_out_row_is_skipped(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("text", "expected"),
     [

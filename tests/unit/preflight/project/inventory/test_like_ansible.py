@@ -138,6 +138,7 @@ def members(listing: dict[str, Any], group: str) -> set[str]:
     return set(entry.get("hosts", ())).union(*nested)
 
 
+@pytest.mark.tier("ci")
 @pytest.mark.skipif(sys.platform == "win32", reason="Ansible does not run on Windows")
 def test_generated_inventories(tmp_path: Path) -> None:
     files = [generate(seed, tmp_path / str(seed)) for seed in range(INPUTS)]

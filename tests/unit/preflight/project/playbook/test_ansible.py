@@ -15,6 +15,8 @@ from preflight.project.playbook.ansible import KEYWORD_HINTS, MODULE_HINTS
 from preflight.templating.ansible_names import HINTS, NAMES
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.mark.parametrize("head", ["tasks:", "- hosts: all\n  tasks:"])
 def test_each_module_gets_one_hint(tmp_path, head):
@@ -73,6 +75,7 @@ def test_hint_for_with_subelements_gives_the_pairs(tmp_path):
     assert {path.name for path in tmp_path.glob("?-?")} == {"a-x", "a-y", "b-x", "b-Y"}
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     "name", ["ansible_processor", "ansible_processor_cores", "ansible_facts.user_uid"]
 )
@@ -224,6 +227,7 @@ def test_hint_for_the_date_keeps_a_template_working(tmp_path):
     assert (tmp_path / "motd").read_text().strip() == "2030-01-02"
 
 
+@pytest.mark.tier("quick")
 def test_32_bit_pi_is_staged_offline(tmp_path, monkeypatch):
     site = Site(tmp_path)
     site.write("preflight.yml", "inventory: {hosts_file: hosts, vars_dir: .}")
@@ -270,6 +274,7 @@ def test_hint_for_async_overlaps_tasks_and_limits_their_time(tmp_path):
     assert "timeout" in site.apply(code=1)
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("module", "text"),
     [
@@ -285,6 +290,7 @@ def test_hint_leads_to_its_recipe(tmp_path, module, text):
     assert text in Site(tmp_path).run("help", *topic.split())
 
 
+@pytest.mark.tier("quick")
 def test_advice_for_variables_and_blocks_works_in_a_role_from_galaxy(tmp_path):
     page = (Path(__file__).parents[5] / "docs/start/ansible.md").read_text(encoding="utf-8")
     (recipe,) = re.findall(r"# roles/kiosk/vars/main.yml\n(.*?)```", page, re.DOTALL)
@@ -463,6 +469,7 @@ def test_loop_var_in_a_name_is_refused_before_the_run(tmp_path, condition):
         assert "add it to vars" not in output
 
 
+@pytest.mark.tier("quick")
 def test_loop_var_in_a_name_is_not_refused_where_it_may_work(tmp_path):
     site = Site(tmp_path)
     site.playbook(NAMED_BY_ITEM, vars={"dirs": ["a"], "d": "all"})

@@ -7,6 +7,8 @@ import yaml
 
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.tier("ci")
+
 # A task, what its advice must say, and what would do harm.
 ADVICE = [
     ("file: {dest: /a, state: file}", "Ansible never creates", "by default"),
@@ -49,6 +51,7 @@ ADVICE = [
 ]
 
 
+@pytest.mark.tier("full")
 def test_advice_fits_the_value(tmp_path):
     site = Site(tmp_path)
     wrong = []
@@ -95,6 +98,7 @@ def test_first_remedy_for_an_ambiguous_line_keeps_the_other_match(tmp_path):
     assert site.read("a") == "port_range=1\nport=2\n"
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("play", ["{hosts: all, tasks: []}", "import_playbook: a.yml"])
 def test_plays_are_not_called_tasks(tmp_path, play):
     site = Site(tmp_path)

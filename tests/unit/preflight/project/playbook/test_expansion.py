@@ -21,6 +21,8 @@ from preflight.templating.template import render
 from tests.support.nested import nested
 from tests.support.playbooks import load_playbook
 
+pytestmark = pytest.mark.tier("ci")
+
 SHOW = """\
     name: show
     inputs:
@@ -254,6 +256,7 @@ def test_action_error_is_reported_once_in_its_own_file(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.tier("quick")
 def test_become_precedence_is_playbook_then_action_then_caller(tmp_path: Path) -> None:
     inner = """\
         defaults: {become: {user: action, load_profile: true}}

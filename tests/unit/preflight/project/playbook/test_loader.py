@@ -16,6 +16,8 @@ from preflight.project.playbook.model import Playbook
 from tests.support.nested import nested
 from tests.support.playbooks import load_playbook
 
+pytestmark = pytest.mark.tier("ci")
+
 
 class RunParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     cmd: str
@@ -212,6 +214,7 @@ def test_become_is_inherited_overridden_and_switched_off(tmp_path: Path) -> None
     ]
 
 
+@pytest.mark.tier("quick")
 def test_document_must_be_a_map(tmp_path: Path) -> None:
     assert problems(tmp_path, "- run: {cmd: x}\n") == [
         "play.yml:1:1: a playbook must be a map, got a list: indent the list under 'tasks:'"

@@ -12,6 +12,8 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.templating.template import Scope, evaluate_condition
 from tests.support.playbooks import load_playbook
 
+pytestmark = pytest.mark.tier("ci")
+
 
 def load(folder: Path, **keys: object) -> TaskSpec:
     tasks = [{"name": "a, b", "shell": {"cmd": "x"}}, {"shell": {"cmd": "x"}, **keys}]

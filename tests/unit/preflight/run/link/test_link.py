@@ -26,6 +26,8 @@ from tests.support.events import Recorder
 from tests.support.platforms import needs_linux
 from tests.support.waiting import TIMEOUT_S, default_timeout, eventually, yield_to_loop
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.fixture(params=["unix socket", "loopback port"])
 def socket_kind(request, tmp_path, monkeypatch):
@@ -83,6 +85,7 @@ async def read(client: LinkClient, count: int) -> list[bytes]:
     return lines
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.usefixtures("socket_kind")
 async def test_client_receives_past_and_then_live_events(tmp_path: Path) -> None:
     async with listening(tmp_path) as run:
@@ -153,6 +156,7 @@ async def test_cancelled_shutdown_does_not_wait_for_clients(tmp_path: Path, monk
     await client.close()
 
 
+@pytest.mark.tier("quick")
 @needs_linux("the full disk is /dev/full")
 async def test_events_reach_clients_when_the_disk_is_full(
     tmp_path: Path,
@@ -252,6 +256,7 @@ async def test_folder_longer_than_a_socket_address_works(tmp_path: Path) -> None
     assert not short.parent.exists()
 
 
+@pytest.mark.tier("quick")
 async def test_client_requests_plugin_inspection_and_wire_frames(tmp_path: Path) -> None:
     async with listening(tmp_path) as run:
         client = await LinkClient.connect(tmp_path)

@@ -20,6 +20,8 @@ from preflight_tui.command.shared.formats.review import markdown_sink
 from preflight_tui.views.review import review_text
 from tests.support.reviews import ReviewedSite, Run
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.fixture
 def site(tmp_path):
@@ -246,6 +248,7 @@ async def test_own_files_behind_a_link_may_be_deleted(site, clean, is_linked):
     assert ((await site.run(review=review)).code, site.read("winter/films/own")) == (0, None)
 
 
+@pytest.mark.tier("quick", keys={"for_each": [1, 2]}, module="powershell")
 @pytest.mark.parametrize("module", ["shell", "powershell"])
 @pytest.mark.parametrize("keys", [{}, {"for_each": [1, 2]}, {"when": "it.rc == 0"}])
 async def test_commands_and_urls_are_whole_but_for_credentials(site, module, keys):
@@ -377,6 +380,7 @@ async def test_pruning_keeps_a_file_that_appears_during_the_run(site):
     assert (applied.code, site.read("releases/1/added")) == (3, "mine")
 
 
+@pytest.mark.tier("quick")
 async def test_pruning_does_not_leave_its_folder(site):
     site.write("other/film", "mine")
     tasks = release_tasks(site) | {"look": {"register": "old", **run("echo ../other")}}
@@ -469,6 +473,7 @@ async def test_long_sync_names_every_file(site):
     assert f"2 more changes in {last.parent}\n" in text(check, verbose=True)
 
 
+@pytest.mark.tier("quick")
 async def test_reports_say_what_may_follow_a_command(site):
     site.write("films/new", "new")
     copy = {"file": {"dest": "{{ root }}/a", "remote_src": "{{ root }}/typo"}}
@@ -568,6 +573,7 @@ async def test_retry_is_not_refused_for_the_work_of_its_run(site, first, last, n
     assert (retried.refusals, retried.code, site.read(name)) == ({}, 0, content)
 
 
+@pytest.mark.tier("quick", name="conf")
 @pytest.mark.parametrize(
     ("first", "last", "name"),
     [
@@ -584,6 +590,7 @@ async def test_retry_keeps_a_file_that_someone_wrote_after_the_failure(site, fir
     assert (list(retried.refusals), site.read(name)) == (["last"], "me")
 
 
+@pytest.mark.tier("quick", "old-archive")
 @pytest.mark.parametrize("module", ["sync", "archive"])
 @pytest.mark.parametrize("name", ["new", "old"])
 async def test_edit_during_an_upload_is_kept(site, module, name):

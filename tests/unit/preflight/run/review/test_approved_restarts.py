@@ -10,6 +10,8 @@ import pytest
 
 from tests.support.reviews import ReviewedSite
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.fixture
 def site(tmp_path):
@@ -45,6 +47,7 @@ LOOP = {
 }
 
 
+@pytest.mark.tier("quick", "tasks1")
 @pytest.mark.parametrize(
     "tasks",
     [PLAIN, LOOP, {"stop": run("true"), **PLAIN}, PLAIN | {"restart": restart(when="it.changed")}],

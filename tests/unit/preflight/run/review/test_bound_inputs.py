@@ -9,6 +9,8 @@ from preflight.events import TaskStarted
 from preflight.plan.review import Fingerprint
 from tests.support.reviews import ReviewedSite
 
+pytestmark = pytest.mark.tier("ci")
+
 PLUGIN = """#!{python}
 from pathlib import Path
 from preflight_sdk import ApplyResult, CheckResult, serve
@@ -107,6 +109,7 @@ def install_copying_plugin(site, *, before_copy="pass"):
     return {"module": "copy"}
 
 
+@pytest.mark.tier("quick", moment="in the run")
 @pytest.mark.parametrize(
     ("moment", "waits", "expected"),
     [
@@ -276,6 +279,7 @@ async def test_plugin_may_copy_a_source_that_its_check_did_not_compare(site):
     assert (applied.code, site.read("out")) == (0, "reviewed")
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(("content", "code"), [("reviewed", 0), ("other", 3)])
 async def test_each_source_of_a_waiting_loop_is_bound_beside_a_shared_one(site, content, code):
     task = install_plugin(site)

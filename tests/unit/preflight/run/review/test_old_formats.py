@@ -9,6 +9,8 @@ from preflight.plan.review_formats import version_2_definition
 from preflight.request import Request
 from tests.support.reviews import ReviewedSite
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.mark.parametrize("version", [1, 3])
 @pytest.mark.parametrize(("name", "code", "left"), [("a", 0, "new\n"), ("other", 3, "old")])

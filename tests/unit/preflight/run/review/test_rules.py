@@ -13,6 +13,8 @@ from preflight_tui.views.review import review_text
 from preflight_tui.views.review.markdown import markdown
 from tests.support.reviews import ReviewedSite
 
+pytestmark = pytest.mark.tier("ci")
+
 REFUSED, UNTICKED = "not-as-reviewed", "not-approved"
 
 
@@ -196,6 +198,7 @@ async def test_removal_shows_what_is_in_the_folder(site):
     assert (await site.check()).tasks["clean"].outlook.deletes == [str(film.parent), str(film)]
 
 
+@pytest.mark.tier("quick")
 async def test_unticking_shows_and_has_its_consequences(site):
     tweak = {"file_line": {"path": at("conf"), "regex": "=1", "replace": "=2"}}
     restart = {"on_change": ["Install"], **run("touch restarted")}
@@ -266,6 +269,7 @@ async def test_edit_waits_if_a_command_may_have_changed_the_known_content(site):
     assert (await site.check()).tasks["volume"].outlook.waits_for == ["tweak"]
 
 
+@pytest.mark.tier("quick")
 async def test_task_in_order_passes_on_what_it_waits_for(site):
     site.write("conf", "volume=5\n")
     restart = {"on_change": ["volume"], **run("true")}
@@ -378,6 +382,7 @@ async def test_removal_of_a_folder_covers_what_is_written_into_it_later(site, fi
     assert ((await site.run(sink, review=review)).code, (site.root / "old").exists()) == (0, False)
 
 
+@pytest.mark.tier("quick")
 async def test_removal_of_a_folder_covers_what_appears_during_a_wait(site):
     tasks = {"stop": run("true"), "gate": GATE, "clean": remove("old")}
     applied = await add_file_during_wait(site, tasks, "old/added")

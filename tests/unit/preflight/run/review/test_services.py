@@ -8,6 +8,8 @@ from preflight.modules.windows import service as windows
 from tests.support.reviews import ReviewedSite
 from tests.support.stub_programs import first_on_path, write_program
 
+pytestmark = pytest.mark.tier("ci")
+
 # The player is in the state that the file "active" names. It fails when its film is deleted.
 SYSTEMCTL = """
 cd {root}
@@ -41,6 +43,7 @@ async def approved(site, **params):
     return (await site.check()).approve()
 
 
+@pytest.mark.tier("quick", "activating-running")
 @pytest.mark.parametrize(
     ("before", "state"),
     [("active", "restarted"), ("active", "reloaded"), ("activating", "running")],

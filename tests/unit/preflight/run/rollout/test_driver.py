@@ -48,6 +48,8 @@ from tests.support.events import Recorder
 from tests.support.runner_harness import RootTarget
 from tests.support.waiting import default_timeout, yield_to_loop
 
+pytestmark = pytest.mark.tier("ci")
+
 NAMES = [f"k{number}" for number in range(12)]
 LOBBY = ["k3", "k4"]
 FAILURES = ["fails", "crashes", "blank", "blank later", "cancelled"]
@@ -257,6 +259,7 @@ async def test_runs_the_planned_waves(project, waves, expected):
     assert fleet.rounds == first + [f"{n}: {names}" for n, names in enumerate(expected[1:], 2)]
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     "waves", ["", "0", "0%", "101%", "-1", "1.5", "1,,2", "rest,1", "lobby,lobby", "loby"]
 )
@@ -315,6 +318,7 @@ async def test_a_target_that_cannot_be_judged_counts_as_unhealthy(project, kind,
     assert (await fleet.run(), len(fleet.changed), fleet.states) == expected
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(("allowed", "code"), [(1, 1), (2, 0)])
 async def test_a_lost_connection_gets_the_retries_of_the_checks(
     project, monkeypatch, allowed, code
@@ -459,6 +463,7 @@ def test_warns_if_the_first_wave_is_empty(project):
     assert rollout_warnings(resumed) == []
 
 
+@pytest.mark.tier("quick", "condition-1")
 @pytest.mark.parametrize("concurrency", [1, 32])
 @pytest.mark.parametrize(
     "task",
@@ -533,6 +538,7 @@ async def test_a_target_that_is_off_at_the_end_spoils_the_exit_code(project):
     assert (await fleet.run(), len(fleet.changed), fleet.states) == (1, 6, [])
 
 
+@pytest.mark.tier("quick")
 async def test_changed_targets_are_checked_while_the_run_waits(project, monkeypatch):
     monkeypatch.setattr(watching, "WATCH_INTERVAL_S", 0.001)
     fleet = Fleet(project, "1,rest", {"k2": "offline"}, count=3, wait=600)
@@ -540,6 +546,7 @@ async def test_changed_targets_are_checked_while_the_run_waits(project, monkeypa
     assert (await fleet.run(), fleet.states) == (1, ["halted"])
 
 
+@pytest.mark.tier("quick")
 async def test_a_source_that_is_edited_while_a_wave_runs_is_not_sent_again(project, tmp_path):
     (tmp_path / "film").write_text("one")
     task = {"params": {"src": str(tmp_path / "film")}, "barrier": True, "throttle": 1}
@@ -556,6 +563,7 @@ async def test_a_soak_checks_its_targets_before_its_time_is_up(project, monkeypa
     assert (await fleet.run(), fleet.changed) == (1, ["k0"])
 
 
+@pytest.mark.tier("quick")
 async def test_a_pause_holds_a_target_that_is_already_connected(project):
     fleet = Fleet(project, "rest", count=1)
 
@@ -631,6 +639,7 @@ async def test_unhealthy_targets_go_last_whatever_their_group_and_own_values(pro
     assert fleet.rounds == ["1: k1", "1: k2 k5", "2: k0", "3: k3 k4"]
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("concurrency", [1, 32])
 @pytest.mark.parametrize(("kind", "code", "count"), [("blank later", 1, 1), ("", 0, 5)])
 async def test_an_unforeseen_change_goes_to_one_target_first(
@@ -658,6 +667,7 @@ async def test_a_target_that_is_off_in_its_turn_joins_a_later_wave(project):
     assert (await fleet.run(), fleet.changed) == (0, ["k0", "k2", "k1"])
 
 
+@pytest.mark.tier("quick")
 async def test_an_accepted_target_still_halts_if_it_turns_unhealthy(project):
     fleet = Fleet(project, "1,rest", {"k0": "no capture"})
     fleet.on(RolloutChanged, lambda: fleet.kinds.update(k0="blank"), state="asking")

@@ -12,6 +12,8 @@ from preflight.request import Request
 from preflight.run.state import files, other_playbooks
 from preflight.status.state_diff import diff_states
 
+pytestmark = pytest.mark.tier("ci")
+
 CONF = {"name": "conf", "file": {"dest": "conf", "content": "{{ volume }}"}}
 RESTART = {
     "name": "restart",
@@ -82,6 +84,7 @@ async def test_due_task_is_shown_and_run_once(museum, first, second):
     assert museum.log == "a"
 
 
+@pytest.mark.tier("quick", "loop-down")
 @both_ways
 @pytest.mark.parametrize("shape", [{}, {"for_each": ["a"]}], ids=["single", "loop"])
 async def test_half_made_path_is_made_again_once(museum, first, second, shape):
@@ -102,6 +105,7 @@ async def test_half_made_path_outlasts_a_playbook_that_skips_it_and_is_deleted(m
     assert await museum.apply("players") == {"setup": "failed"}
 
 
+@pytest.mark.tier("quick", log="a")
 @pytest.mark.parametrize(
     ("tasks", "keys", "log"),
     [
@@ -218,6 +222,7 @@ async def test_task_that_left_an_import_is_not_mistaken_for_one_of_the_importer(
     assert warning.startswith("no longer in site.yml: 'file'.")
 
 
+@pytest.mark.tier("quick")
 async def test_task_that_was_renamed_in_an_import_is_not_removed(museum):
     museum.write("players", CONF, vars=VARS)
     await museum.apply("players")

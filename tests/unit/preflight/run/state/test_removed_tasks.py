@@ -7,6 +7,8 @@ from preflight_tui.views.results.warnings import Warnings
 from preflight_tui.views.review.review_text import first_warnings
 from tests.support.reviews import ReviewedSite
 
+pytestmark = pytest.mark.tier("ci")
+
 
 def write(dest, name=None, content="x"):
     task = {"file": {"dest": "{{ root }}/" + dest, "content": content}}

@@ -12,6 +12,8 @@ from preflight.request import Request
 from preflight.run.state.files import StatePaths
 from preflight.status.state_diff import diff_states, load_states
 
+pytestmark = pytest.mark.tier("ci")
+
 PLAYBOOK = """
 vars: {{word: {word}}}
 tasks:
@@ -142,6 +144,7 @@ async def test_damaged_file_is_reported_and_preserved(project):
     assert path.read_text() == "{"
 
 
+@pytest.mark.tier("quick")
 async def test_state_of_preflight_1_is_read(project):
     site = playbook(project)
     summary = {"dest": f"{project}/one", "content": "hello"}

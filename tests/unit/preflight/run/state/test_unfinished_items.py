@@ -9,6 +9,8 @@ from preflight.run.state import progress
 from preflight.run.state.digests import Digests, read_key
 from tests.unit.preflight.run.state.test_other_playbooks import CONF, museum
 
+pytestmark = pytest.mark.tier("ci")
+
 __all__ = ["museum"]
 
 # Logs its path, and leaves it half made if PATH.fails exists.
@@ -84,6 +86,7 @@ async def test_oldest_of_too_many_paths_that_left_the_task_is_forgotten(museum, 
     assert await run(museum, make_each("abcd")) == "bcd"
 
 
+@pytest.mark.tier("quick")
 async def test_skipped_item_stays_due_alone_until_it_has_run(museum):
     assert await run(museum, CONF, restart_each("ab", skip="b")) == "a"
     for without_b in (restart_each("ab", skip="b"), restart_each("a")):
@@ -119,6 +122,7 @@ def some_of(rng, items):
     return "".join(item for item in items if rng.random() < 0.3)
 
 
+@pytest.mark.tier("full", "1")
 @pytest.mark.parametrize("seed", range(4))
 async def test_any_history_makes_exactly_the_paths_that_are_not_whole(museum, seed):
     rng, whole = random.Random(seed), set()
@@ -134,6 +138,7 @@ async def test_any_history_makes_exactly_the_paths_that_are_not_whole(museum, se
         whole.update(set(expected) - set(failing))
 
 
+@pytest.mark.tier("full", "1")
 @pytest.mark.parametrize("seed", range(4))
 async def test_any_history_restarts_exactly_the_items_that_are_due(museum, seed):
     rng, due, volume = random.Random(seed), set(), 0

@@ -11,6 +11,8 @@ from preflight.events import CancelFinished, TargetStarted, TaskFinished, TaskOu
 from preflight.project.playbook.model import Action, TaskSpec
 from tests.support.runner_harness import RunnerHarness, run, task
 
+pytestmark = pytest.mark.tier("ci")
+
 
 def background_task(key: str, **params: object) -> TaskSpec:
     return msgspec.structs.replace(task(key, **params), background=True)

@@ -12,6 +12,8 @@ from preflight.status.targets import fleet_status
 from tests.support.site import Site, sh
 from tests.support.waiting import default_timeout
 
+pytestmark = pytest.mark.tier("ci")
+
 # The gate opens only after the main line has reached "Open", so what depends on it starts late.
 GATE = {
     "name": "Gate",

@@ -17,6 +17,8 @@ from preflight.run.task import check_batching, task_run
 from tests.support.builtin_run import run_tasks
 from tests.support.modules import CountedTarget
 
+pytestmark = pytest.mark.tier("ci")
+
 
 async def run(
     folder: Path, *tasks: dict[str, object], dry_run: bool = False
@@ -61,6 +63,7 @@ async def test_idle_on_change_task_does_not_stop_prefetching(
     assert await run(tmp_path, first, handler, last) == (["ok", "skipped", "ok"], 1)
 
 
+@pytest.mark.tier("quick")
 async def test_change_discards_prefetched_results(tmp_path: Path) -> None:
     path, other = tmp_path / "a", tmp_path / "b"
     path.write_text("last")
@@ -209,6 +212,7 @@ async def test_batch_timeout_falls_back_to_individual_checks(
     assert (await run(tmp_path, *tasks))[0] == ["ok"] * 6
 
 
+@pytest.mark.tier("quick")
 async def test_no_check_crosses_a_skipped_barrier(tmp_path: Path) -> None:
     (tmp_path / "a").touch()
     task = file_task(tmp_path / "a", "")
@@ -261,6 +265,7 @@ async def test_slow_batch_of_items_is_repeated_one_by_one(
     assert finished.message == "2 changed, 1 ok"
 
 
+@pytest.mark.tier("full", "0", "2")
 @pytest.mark.parametrize("seed", range(4))
 async def test_batching_does_not_alter_item_events(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int
@@ -334,6 +339,7 @@ async def test_item_never_runs_once_an_earlier_one_has_made_its_path(tmp_path: P
     assert (finished.message, (tmp_path / "b").read_text()) == ("1 changed, 1 ok", "a\n")
 
 
+@pytest.mark.tier("quick")
 async def test_every_item_reports_the_failure_of_its_batch(tmp_path: Path) -> None:
     class BrokenTarget(CountedTarget):
         async def exec(self, script, **options):
@@ -347,11 +353,13 @@ async def test_every_item_reports_the_failure_of_its_batch(tmp_path: Path) -> No
     assert items == [("failed", "the shell is gone")] * 3
 
 
+@pytest.mark.tier("quick")
 async def test_command_that_ends_ok_discards_the_results(tmp_path: Path) -> None:
     first = guarded_touch(tmp_path / "a", tmp_path / "b") | {"changed_when": "false"}
     assert (await run(tmp_path, first, guarded_touch(tmp_path / "b")))[0] == ["ok", "ok"]
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("dry_run", [False, True])
 async def test_waiting_loop_discards_the_results(tmp_path: Path, dry_run: bool) -> None:
     """The new folder's footprint spares the result of the last task."""

@@ -5,6 +5,8 @@ import pytest
 from tests.support.command import preflight
 from tests.support.site import Site, sh
 
+pytestmark = pytest.mark.tier("ci")
+
 GATE = {"name": "Gate", **sh("test -e fixed")}
 INIT = {"name": "Init", "file": {"dest": "init", "content": "x"}}
 MARK = {"file": {"dest": "marker", "content": "x"}}
@@ -20,6 +22,7 @@ def failed_site(tmp_path, *tasks, **keys):
     return site
 
 
+@pytest.mark.tier("full", condition="not seen.stat.exists")
 @pytest.mark.parametrize(
     ("reading", "condition"),
     [
@@ -128,6 +131,8 @@ READ_INIT = sh("cat init >copy || true")
 ADD_LINE = {"file_line": {"path": "init", "line": "y"}}
 
 
+@pytest.mark.tier("full", "done1-remaining1")
+@pytest.mark.tier("full", remaining={"file_line": {"path": "init", "line": "y"}})
 @pytest.mark.parametrize(
     ("done", "remaining"),
     [

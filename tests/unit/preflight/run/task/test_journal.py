@@ -13,6 +13,8 @@ from preflight.records.run_folders import History, list_runs
 from preflight.request import Request, retry_request
 from preflight.run.task import retries
 
+pytestmark = pytest.mark.tier("ci")
+
 RESTART = {"name": "restart", "on_change": "cause", "file": {"dest": "restarted", "content": ""}}
 each_shape = pytest.mark.parametrize("shape", [{}, {"for_each": ["a"]}], ids=["single", "loop"])
 

@@ -51,6 +51,8 @@ from preflight.templating.template import Scope
 from tests.support.events import Recorder
 from tests.support.waiting import default_timeout, wait_forever, yield_to_loop
 
+pytestmark = pytest.mark.tier("ci")
+
 
 class PerItemModule:
     """A module that takes one item at a time, with the outcome set by its args."""
@@ -318,6 +320,7 @@ def test_plugin_loop_takes_few_calls(changes, calls) -> None:
     assert sum(line.startswith("check") for line in module.log) < 200
 
 
+@pytest.mark.tier("quick")
 def test_crashed_batch_keeps_reported_results() -> None:
     outcome = run(BatchModule(dies_after=1), spec(entries("change", "change", "change")))
     assert [outcome.items[n][0] for n in range(3)] == ["changed", "failed", "failed"]
@@ -333,6 +336,7 @@ async def test_a_cancel_keeps_finished_items_and_reports_the_rest(module: Module
     assert outcome.code == 130
 
 
+@pytest.mark.tier("quick")
 async def test_cancel_after_last_item_has_no_effect() -> None:
     class Lingering(BatchModule):
         async def run_batch(self, items: Sequence[Item], *args: Any, **kwargs: Any) -> None:
@@ -347,6 +351,7 @@ async def test_cancel_after_last_item_has_no_effect() -> None:
 KINDS = st.sampled_from(["ok", "change", "check fails", "apply fails"])
 
 
+@pytest.mark.tier("full")
 @settings(max_examples=40, deadline=None)
 @given(kinds=st.lists(KINDS, max_size=12), dry_run=st.booleans(), ignore=st.booleans())
 def test_batches_and_single_items_give_the_same_outcomes(

@@ -30,6 +30,8 @@ from tests.support.processes import (
 )
 from tests.support.waiting import yield_to_loop
 
+pytestmark = pytest.mark.tier("ci")
+
 needs_sudo = pytest.mark.skipif(
     os.getuid() != 0 or not shutil.which("sudo"), reason="needs root, and sudo"
 )
@@ -98,6 +100,7 @@ def test_shell_follows_the_engine_environment_and_directory(
     test()
 
 
+@pytest.mark.tier("quick", "obeys-nobody")
 @ACCOUNTS
 @pytest.mark.parametrize("trap", ["", "trap '' TERM; "], ids=["obeys", "ignores"])
 def test_cancel_kills_the_script_and_its_shell(request, trap: str, become: Become | None) -> None:
@@ -128,6 +131,7 @@ def test_cancel_kills_the_script_and_its_shell(request, trap: str, become: Becom
     test()
 
 
+@pytest.mark.tier("full", "own")
 @for_each_account
 async def test_cancel_at_any_moment_leaks_nothing(become: Become | None) -> None:
     for late in range(0, 30, 3):

@@ -26,6 +26,8 @@ from tests.support.ssh_fixtures import open_folder
 from tests.support.streams import MIB, DigestSink, digest_of, write_large
 from tests.support.waiting import default_timeout
 
+pytestmark = pytest.mark.tier("ci")
+
 NOBODY = Become(user="nobody")
 NOBODY_ID = 65534
 CANARY = "local-sudo-canary"
@@ -166,6 +168,7 @@ async def test_owner_and_special_bits_are_kept(folder: Path) -> None:
     assert (status.st_uid, stat.S_IMODE(status.st_mode)) == (47001, 0o4755)
 
 
+@pytest.mark.tier("quick")
 @needs_sudo
 @in_loop
 async def test_private_file_and_setuid_bit_never_pass_to_another_owner(folder: Path) -> None:

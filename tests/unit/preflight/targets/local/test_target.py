@@ -22,6 +22,8 @@ from tests.support.memory import peak_kib, reset_peak_kib
 from tests.support.processes import kill_and_wait, start_daemon, until_exists, wait_for_exit
 from tests.support.waiting import TIMEOUT_S, default_timeout, yield_to_loop
 
+pytestmark = pytest.mark.tier("ci")
+
 MIB = 1024 * 1024
 
 

@@ -15,7 +15,7 @@ from preflight.targets.posix.shell import boot_text, new_token, operation_text
 from tests.support.bare import BUSYBOX, bare_path, needs_busybox
 from tests.support.waiting import TIMEOUT_S
 
-pytestmark = needs_busybox
+pytestmark = [pytest.mark.tier("ci"), needs_busybox]
 OP = token_hex(8)  # unique, because other tests kill by operation id
 OLD_MAC = f"""[ "$1" = -D ] || {{ echo "base64: invalid option -- d" >&2; exit 64; }}
 exec {shutil.which("base64")} -d"""

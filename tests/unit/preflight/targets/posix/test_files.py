@@ -15,6 +15,8 @@ from tests.support.acl import acl_of, set_acl
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.waiting import wait_until
 
+pytestmark = pytest.mark.tier("ci")
+
 
 def test_temporary_file_is_private(tmp_path: Path) -> None:
     path, temporary = tmp_path / "key", tmp_path / "temporary"

@@ -11,6 +11,8 @@ from hypothesis import strategies as st
 
 from tests.support.proc_tree import SHELLS, Entry, run_on_proc, signalled, write_proc
 
+pytestmark = pytest.mark.tier("ci")
+
 OP = "0123456789abcdef"
 OTHER_OP = "fedcba9876543210"
 
@@ -191,6 +193,7 @@ def _expected(entries: list[Entry], leader: int, oldest: int, safe: set[int]) ->
         members |= more
 
 
+@pytest.mark.tier("full")
 @settings(max_examples=40, deadline=None)
 @given(
     forest=_forests(), leader=st.integers(0, 40), oldest=st.integers(1, 9), own=st.integers(2, 40)

@@ -26,6 +26,8 @@ from preflight.targets.posix.shell import (
 from tests.support.proc_tree import SHELLS
 from tests.support.waiting import TIMEOUT_S
 
+pytestmark = pytest.mark.tier("ci")
+
 OP = token_hex(8)  # unique, because other tests kill by operation id
 FAR_AHEAD = str(2**31 - 1)
 
@@ -124,6 +126,7 @@ def test_short_script_leaves_no_state(shell: list[str]) -> None:
     assert [code for code, _, _ in run(shell, "if", repeat=2, short=True)] == [2, 2]
 
 
+@pytest.mark.tier("full", "bash")
 @pytest.mark.parametrize("shell", SHELLS)
 def test_rest_of_the_group_is_killed(shell: list[str]) -> None:
     assert run(shell, "sleep 30 & sleep 30 & echo on", repeat=2) == [(0, b"on\n", b"")] * 2
@@ -207,6 +210,8 @@ def test_temporary_paths_are_removed_only_at_exit(
         assert [path.exists() for path in (*temporary, kept)] == [exists, exists, True]
 
 
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "bash --posix-0.1", "busybox-1.0", "dash-0.1")
 @pytest.mark.parametrize("part", [0.1, 0.9, 1.0])
 @pytest.mark.parametrize("shell", SHELLS)
 def test_temporary_paths_are_removed_after_a_disconnect_mid_operation(

@@ -15,6 +15,8 @@ from preflight.targets.ssh.config import Settings, read_settings
 from preflight.targets.ssh.hostkeys import DEFAULT_FILES
 from tests.support.openssh import resolved, ssh_skip_reason
 
+pytestmark = pytest.mark.tier("ci")
+
 needs_ssh = pytest.mark.skipif(bool(ssh_skip_reason()), reason=ssh_skip_reason() or "-")
 
 MAIN = """\
@@ -98,6 +100,7 @@ def format_jump(jump: Jump) -> str:
     return f"{user}{address}{f':{jump.port}' if jump.port else ''}"
 
 
+@pytest.mark.tier("quick", "web1-nobody")
 @needs_ssh
 @pytest.mark.parametrize("username", ["", "nobody"])
 @pytest.mark.parametrize(
@@ -195,6 +198,7 @@ def test_a_file_is_read_once_for_many_targets(home: Path, monkeypatch: pytest.Mo
     assert read_settings("second").username == "one"
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("text", "message"),
     [

@@ -19,6 +19,8 @@ from preflight.targets.ssh.route import AuthConfig, find_route, route_to
 from tests.support.processes import alive
 from tests.support.waiting import eventually
 
+pytestmark = pytest.mark.tier("ci")
+
 
 @pytest.fixture(autouse=True)
 def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
@@ -201,6 +203,7 @@ def test_only_the_first_hop_has_hops_of_its_own(home: Path) -> None:
     assert [endpoint.username for endpoint in route][:3] == [getpass.getuser(), "a", "b"]
 
 
+@pytest.mark.tier("quick")
 def test_proxy_command_applies_without_jumps(home: Path) -> None:
     config(home, "Host in gate\n  ProxyCommand nc %h %p  # and on\n")
     (endpoint,) = route_to(Host(name="in", address="in"))
@@ -307,6 +310,7 @@ async def test_match_exec_runs_again_once_it_is_renewed(home: Path) -> None:
     assert (await find_route(host))[0].port == 2222
 
 
+@pytest.mark.tier("quick")
 async def test_cancel_kills_match_exec(home: Path) -> None:
     config(home, f'Match exec "echo $$ >{home}/pid; sleep 60"\n  User found\n')
     task = asyncio.create_task(find_route(Host(name="a", address="a")))

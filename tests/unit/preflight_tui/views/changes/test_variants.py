@@ -21,6 +21,8 @@ from preflight_tui.views.review import review_text
 from preflight_tui.views.text.command_line import Invocation
 from tests.support.report_forms import FORMS, address_of, as_markdown, as_text, store_of, whole_run
 
+pytestmark = pytest.mark.tier("ci")
+
 # Names that are ordinary words of the files below, or parts of each other.
 AWKWARD = ["a", "k1", "k10", "k100", "lobby", "lobby-2", "5", "6", "url", "srv", "org", "café"]
 FLEET = [f"kiosk-{number:03}" for number in range(200)]
@@ -114,6 +116,7 @@ def said_to_differ(text):
     return set(re.findall(r"(\S+) differs?\b", text))
 
 
+@pytest.mark.tier("quick", "no change")
 @pytest.mark.parametrize("fault", FAULTS)
 def test_every_form_names_the_odd_machine_and_shows_how_it_differs(fault):
     for seed in range(5):
@@ -388,6 +391,7 @@ def test_a_command_that_waits_on_one_machine_is_the_same_command(form):
     assert not departures(text), text
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize("form", [as_text, as_markdown])
 def test_the_count_of_deletions_covers_the_machines_that_are_not_shown(form):
     events = [

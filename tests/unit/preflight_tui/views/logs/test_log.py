@@ -25,6 +25,8 @@ from preflight_tui.views.logs.search import Search
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
 
+pytestmark = pytest.mark.tier("ci")
+
 KEY = ("web", "t1")
 
 

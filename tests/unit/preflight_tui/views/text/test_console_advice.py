@@ -12,6 +12,8 @@ from preflight.advice import Advice
 from preflight.events import Line, PlanRefused, TaskOutput, Violation, encode
 from preflight_tui.views.text.console_advice import event_for_console, for_console
 
+pytestmark = pytest.mark.tier("ci")
+
 ROOT = Path(__file__).parents[5]
 
 # These answer a flag that was typed, or belong to commands that the console does not run.
@@ -41,6 +43,7 @@ def texts_in(path):
             yield str(node.value)
 
 
+@pytest.mark.tier("full")
 def test_no_message_that_reaches_the_console_spells_out_advice_about_a_flag():
     sources = (path.read_text("utf-8") for path in (ROOT / "preflight_tui/command").rglob("*.py"))
     flags = {flag for source in sources for flag in re.findall(r'"(--[a-z][a-z-]*)"', source)}

@@ -33,6 +33,8 @@ from preflight_tui.views.text.clock import EngineClock
 from preflight_tui.views.text.command_line import Invocation
 from preflight_tui.views.text.parts import text_of
 
+pytestmark = pytest.mark.tier("ci")
+
 FLEET = [f"kiosk-{number:03}" for number in range(200)]
 
 
@@ -166,6 +168,7 @@ def test_a_transferred_file_has_its_size_and_no_digest():
     ]
 
 
+@pytest.mark.tier("quick")
 def test_an_action_says_what_it_found_and_why_it_waits():
     actions = [PlannedAction(key=name, name=name, uses="preflight/x") for name in ("Git", "Screen")]
     step = {"target": "a", "name": "Sync /co", "module": "shell"}
@@ -191,6 +194,7 @@ def test_an_action_says_what_it_found_and_why_it_waits():
     ]
 
 
+@pytest.mark.tier("quick")
 def test_a_shortened_diff_still_shows_what_differs():
     def diff(before, after):
         changes = [Change(path="/page", before=before, after=after)]
@@ -202,6 +206,7 @@ def test_a_shortened_diff_still_shows_what_differs():
     assert diff("old\n" * 30, "new\n" * 30) == [*["-old"] * 4, more, *["+new"] * 4, more]
 
 
+@pytest.mark.tier("quick")
 def test_output_that_differs_is_shown_with_its_machines():
     failure = {"task": "t", "status": "failed", "error": "Aborted (exit code 1)"}
     failure["error_parts"] = ErrorParts(cause="Aborted", ending="exit code 1")
@@ -285,6 +290,7 @@ def test_a_task_that_waits_for_many_only_counts_them():
     assert report(collect(["a"], [event]))[1] == "    after 32 earlier tasks: would run x"
 
 
+@pytest.mark.tier("full")
 def test_markdown_fits_a_comment_with_many_machines_or_many_tasks():
     wide = [changed(name, f"{name[::-1]}" * 8000) for name in FLEET[:30]]
     long = [changed(FLEET[0], "new\n", f"task {number}") for number in range(2000)]
@@ -311,6 +317,7 @@ def test_an_estimate_is_close_only_if_little_is_unknown(uncertain, other, text):
     assert f"{text} to send (" in report(collect(["a", "b"], events, mode="check"))[-1]
 
 
+@pytest.mark.tier("quick")
 @pytest.mark.parametrize(
     ("mode", "status", "to_update", "text"),
     [
