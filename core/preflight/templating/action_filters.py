@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
-from typing import cast
 
 from jinja2 import pass_context
 from jinja2.runtime import Context
 
 from preflight.parsing.addresses import parse_address
-from preflight.parsing.periods import PERIOD, PERIOD_HINT, timetable
+from preflight.parsing.nested import as_dict, as_list
+from preflight.parsing.periods import timetable
 from preflight.templating.derived import TakenApart
 from preflight.templating.filters import ON_DERIVED
-from preflight.templating.values import Missing, as_text
+from preflight.templating.kiosk_inputs import NO_EXTENSION, hours_problem, kiosk_problems
+from preflight.templating.values import as_text, plain
 
 _KIOSK_SITE = "http://127.0.0.1:28417/"  # as in linux-kiosk/server.conf
-_NO_EXTENSION = re.compile(r"--incognito$|--disable-extensions($|-except)")
 
 
 @pass_context
@@ -41,7 +40,7 @@ def _kiosk_pages(
     """
     pages = [as_text(url) or _KIOSK_SITE, *next_urls]
     logins: list[object] = []
-    if not any(_NO_EXTENSION.match(str(arg)) for arg in args):
+    if not any(NO_EXTENSION.match(str(arg)) for arg in args):
         for index, page in enumerate(pages):
             if (address := _address(context, page))["login"]:
                 logins.append(address["url"])
@@ -51,20 +50,20 @@ def _kiosk_pages(
 
 def _hours(value: object) -> dict[str, object]:
     """Return the ``timetable`` of a list of periods, or else the ``problem`` with it."""
-    if isinstance(value, Missing):
-        value.fail()
-    if not isinstance(value, list):
-        return {"timetable": [], "problem": "write a list, such as ['tue-sun 09:30-18:00']"}
-    periods = [str(as_text(period)) for period in cast("list[object]", value)]
-    for period in periods:
-        if not re.match(PERIOD, period):
-            problem = f"{period!r} is not a period: write {PERIOD_HINT}, in quotes"
-            return {"timetable": [], "problem": problem}
-    return {"timetable": timetable(periods), "problem": ""}
+    problem = hours_problem(hours := plain(value))
+    periods = [str(period) for period in as_list(hours)]
+    return {"timetable": [] if problem else timetable(periods), "problem": problem}
+
+
+def _kiosk_checks(inputs: object) -> list[dict[str, object]]:
+    """Return the items of the kiosk's first step: one for each problem, or else a valid one."""
+    problems = [message for _, message in kiosk_problems(as_dict(plain(inputs)))]
+    return [{"name": name, "valid": not problems} for name in problems or ["all inputs"]]
 
 
 ACTION_FILTERS: Mapping[str, object] = {
     "_address": _address,
     "_hours": _hours,
+    "_kiosk_checks": _kiosk_checks,
     "_kiosk_pages": _kiosk_pages,
 }

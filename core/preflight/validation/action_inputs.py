@@ -8,19 +8,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from itertools import takewhile
 from typing import NamedTuple
 
 from preflight.errors import Problem
-from preflight.parsing.nested import as_dict, as_list
 from preflight.plan.action_calls import Call, calls_of_each
 from preflight.plan.kiosk_mistakes import Mistake, is_present, kiosk_mistakes
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import KIOSK, Action, TaskSpec
 from preflight.system.listing import first_few
-from preflight.templating.scope import Scope, has_template
-from preflight.templating.template import mentioned_vars
+from preflight.templating.kiosk_inputs import kiosk_problems
+from preflight.templating.scope import has_template
 from preflight.validation.places import Places
 from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
@@ -38,16 +36,6 @@ class _Fault(NamedTuple):
     inputs: tuple[str, ...]
     text: str
     is_certain: bool  # to fail the machine
-
-
-class _Rule(NamedTuple):
-    """A condition that ``linux-kiosk`` asserts about ``inputs``, and its verdicts by value."""
-
-    task: TaskSpec
-    condition: str
-    message: str
-    inputs: tuple[str, ...]
-    verdicts: dict[str, str]
 
 
 def kiosk_warnings(project: Project, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
@@ -89,7 +77,6 @@ class _Checker:
 
     def __init__(self, files: TemplateFiles) -> None:
         self._files = files
-        self._rules: dict[str, list[_Rule]] = {}
         self._readers: dict[tuple[str, str], list[TaskSpec]] = {}
 
     def faults(self, call: Call) -> Iterator[_Fault]:
@@ -105,7 +92,7 @@ class _Checker:
                 if has_template(inputs.given[name]):  # the loader reports the others
                     yield _Fault((name,), str(exc), self._is_read(call, name, str(exc)))
         if call.action.ref == KIOSK and is_present(call):
-            yield from self._broken_rules(call, values)
+            yield from _kiosk_faults(call, values)
 
     def _is_read(self, call: Call, name: str, error: str) -> bool:
         """An input is converted when a task reads it, so look for a task that gets the error."""
@@ -129,36 +116,21 @@ class _Checker:
                     outcomes += [renderer.file(file.text, scope) for file in files]
             yield from (each.error.message for each in outcomes if each.error and each.is_exact)
 
-    def _broken_rules(self, call: Call, values: dict[str, object]) -> Iterator[_Fault]:
-        if call.action.key not in self._rules:
-            self._rules[call.action.key] = list(_rules_of(call))
-        scope = Scope(item=values)  # as plain data, since they are rendered already
-        for rule in self._rules[call.action.key]:
-            if not all(name in values for name in rule.inputs):
-                continue
-            key = repr([values[name] for name in rule.inputs])
-            if key not in rule.verdicts:
-                holds = call.renderer.condition(rule.condition, scope)
-                is_broken = holds.is_known and not holds.value
-                message = call.renderer.value(rule.message, scope).value if is_broken else ""
-                rule.verdicts[key] = str(message)
-            if verdict := rule.verdicts[key]:
-                names = tuple(name for name in rule.inputs if name in call.given)
-                shown = (f"{name} is {_LOGIN.sub('…@', repr(values[name]))}" for name in names)
-                text = f"{' and '.join(shown)}, but {verdict}"
-                yield _Fault(names, text, _counts(call, rule.task))
-
 
 def _counts(call: Call, task: TaskSpec) -> bool:
     return bool(call.runs) and not (task.tolerates_failure or task.on_change)
 
 
-def _rules_of(kiosk: Call) -> Iterator[_Rule]:
-    """Read the rules from the tasks that begin the kiosk's action, so that they exist only once."""
-    for task in takewhile(lambda task: "that" in task.params, kiosk.tasks):
-        rules = [(item["valid"], item["name"]) for item in map(as_dict, as_list(task.for_each))]
-        for condition, message in rules or [
-            (that, task.params["fail_msg"]) for that in as_dict(task.params["that"])
-        ]:
-            names = {path[0] for path in mentioned_vars(str(condition), condition=True)}
-            yield _Rule(task, str(condition), str(message), tuple(sorted(names)), {})
+def _kiosk_faults(call: Call, known: dict[str, object]) -> Iterator[_Fault]:
+    """Yield the kiosk's problems that the ``known`` inputs decide."""
+    if call.tasks[0].module != "assert":  # the tags leave out the step that would refuse them
+        return
+    stand_ins = {name: each.default for name, each in call.action.inputs.known.items()}
+    if (url := call.given.get("url")) and not url.depends_on_target:
+        stand_ins["url"] = url.value  # an address with a secret is unknown, but needs the browser
+    for inputs, message in kiosk_problems(stand_ins | known):
+        if all(name in known for name in inputs):
+            names = tuple(name for name in inputs if name in call.given)
+            shown = (f"{name} is {_LOGIN.sub('…@', repr(known[name]))}" for name in names)
+            rule = re.sub(f"^{names[0]} ", "it ", message) if len(names) == 1 else message
+            yield _Fault(names, f"{' and '.join(shown)}, but {rule}", _counts(call, call.tasks[0]))

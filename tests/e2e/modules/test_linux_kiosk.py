@@ -21,15 +21,16 @@ PAGE = {"url": "http://127.0.0.1/"}
     ("inputs", "message"),
     [
         ({"username": "a b"}, "username takes only"),
-        ({"url": "htps://127.0.0.1/"}, "url is a web address"),
+        ({"url": "htps://127.0.0.1/"}, "url must be a web address"),
         ({"url": "http://staff:mu#seum@127.0.0.1/"}, "encode that with urlencode"),
-        ({**PAGE, "allowed_urls": "example.org"}, "are lists"),
-        ({"allowed_urls": ["example.org"]}, "need url"),
+        ({**PAGE, "allowed_urls": "example.org"}, "allowed_urls must be a list"),
+        ({"allowed_urls": ["example.org"]}, "needs url"),
         ({**PAGE, "forget_visitors": True, "idle_minutes": 0}, "needs idle_minutes"),
         ({**PAGE, "media_folder": "srv"}, "set only one of"),
-        ({"media_folder": "."}, "a folder of their own"),
-        ({"media_folder": "srv", "refresh_seconds": 9}, "need url or site_folder"),
-        ({"args": ["--mute"]}, "args need url"),
+        ({"media_folder": "."}, "a folder of its own"),
+        ({"media_folder": "srv", "refresh_seconds": 9}, "needs url or site_folder"),
+        ({"args": ["--mute"]}, "args needs url"),
+        ({**PAGE, "args": ["--incognito"]}, "remove it from args"),
     ],
 )
 def test_bad_input_is_refused(tmp_path, inputs, message):
@@ -113,7 +114,7 @@ def test_desktop_that_nothing_starts_draws_a_warning(tmp_path, starter):
     ],
 )
 def test_only_a_secret_that_stays_in_the_address_gets_a_warning(tmp_path, url, args, is_readable):
-    write_project(tmp_path, {"url": url, "args": args})
+    write_project(tmp_path, {"url": url, "args": args, "idle_minutes": 0})
     project = json.loads((tmp_path / "preflight.yml").read_text())
     project["secrets"] = {"entries": {"key": {"file": "key.age"}}}
     (tmp_path / "preflight.yml").write_text(json.dumps(project))

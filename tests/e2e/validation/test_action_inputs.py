@@ -140,3 +140,32 @@ def test_only_its_machine_fails(site, inputs, flags):
     (site.folder / "bad.checked").unlink(missing_ok=True)
     site.run("watch", "site.yml", code=1)
     assert site.read("bad.checked") == ""
+
+
+@pytest.mark.parametrize(
+    ("inputs", "message"),
+    [
+        ({"url": MENU, "next_urls": [MENU]}, "but it needs refresh_seconds"),
+        ({"url": MENU, "args": ["--incognito"]}, "remove it from args, or set idle_minutes to 0"),
+        ({"url": "http://a:{{ secret('b') }}@c", "refresh_seconds": 1}, "at least 5"),
+        ({"media_folder": "films", "args": "--mute"}, "it must be a list, such as [--mute=yes]"),
+        ({"url": MENU, "screen_hours": "9-17"}, "is '9-17', but it is not valid: write a list"),
+    ],
+)
+def test_kiosks_rule_names_the_input_to_change(site, inputs, message):
+    site.playbook(kiosk(**inputs))
+    assert message in validate(site, code=2)
+
+
+@pytest.mark.parametrize(
+    "inputs",
+    [
+        {"url": MENU, "args": ["--incognito"], "idle_minutes": 0},
+        {"url": MENU, "args": ["--incognito"], "idle_minutes": "{{ facts.hostname }}"},
+        {"url": "{{ facts.hostname }}", "refresh_seconds": 5},
+    ],
+)
+def test_kiosk_that_may_apply_is_valid(site, inputs):
+    site.write("screens.csv", "name,address\ncafe,127.0.0.1\n")
+    site.playbook(kiosk(**inputs), become=True)
+    assert validate(site) == ""

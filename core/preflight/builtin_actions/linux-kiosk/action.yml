@@ -27,31 +27,11 @@ tasks:
   - name: Check the inputs
     when: &present state == 'present'
     assert: {that: item.valid, fail_msg: "{{ item.name }}"}
-    for_each:
-      - name: username takes only letters, digits and . _ -
-        valid: '{{ username is match("[A-Za-z_][A-Za-z0-9._-]*\\Z") }}'
-      - name: allowed_urls, next_urls and args are lists, such as [example.org]
-        valid: "{{ [allowed_urls, next_urls, args] | select('sequence') | reject('string') | reject('mapping') | length == 3 }}"
-      - name: a kiosk shows one thing, so set only one of url, site_folder and media_folder
-        valid: "{{ [url, site_folder, media_folder] | select | length <= 1 }}"
-      - name: site_folder and media_folder take a folder of their own, such as dist or films, and not the whole project
-        valid: "{{ (site_folder ~ media_folder) is not match('[./]+$') }}"
-      - name: allowed_urls, forget_visitors, refresh_seconds and next_urls need url or site_folder
-        valid: "{{ url ~ site_folder != '' or not (allowed_urls or forget_visitors or refresh_seconds or next_urls) }}"
-      - name: args need url, site_folder or media_folder
-        valid: "{{ url ~ site_folder ~ media_folder != '' or not args }}"
-      - name: url is a web address or a full path, such as https://example.org or /srv/kiosk/index.html
-        valid: "{{ url is match('(?i)https?://|file:/') or url is not match('[A-Za-z]+:/') }}"
-      - name: url needs a valid host and port; if it has a password, encode that with urlencode, and write a / in it as %2F
-        valid: "{{ (url | _address).scheme not in ['http', 'https'] or (url | _address).host != '' }}"
-      - name: forget_visitors needs idle_minutes
-        valid: "{{ idle_minutes != 0 or not forget_visitors }}"
-
-  - name: Check the hours
-    when: *present
-    assert:
-      that: (screen_hours | _hours).problem == ''
-      fail_msg: "screen_hours: {{ (screen_hours | _hours).problem }}"
+    # The rules are in templating/kiosk_inputs.py.
+    for_each: >-
+      {{ {'url': url, 'site_folder': site_folder, 'media_folder': media_folder, 'screen_hours': screen_hours,
+      'username': username, 'allowed_urls': allowed_urls, 'forget_visitors': forget_visitors, 'idle_minutes': idle_minutes,
+      'refresh_seconds': refresh_seconds, 'next_urls': next_urls, 'args': args} | _kiosk_checks }}
 
   # This is no file, because a check must be able to run it on a bare machine.
   - name: Look at the machine

@@ -1,0 +1,84 @@
+"""The rules for the inputs of ``linux-kiosk``, which ``validate`` and its first step share."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+
+from preflight.parsing.addresses import parse_address
+from preflight.parsing.nested import as_list, as_str
+from preflight.parsing.periods import PERIOD, PERIOD_HINT
+from preflight.templating.values import as_text
+
+NO_EXTENSION = re.compile(r"--incognito$|--disable-extensions($|-except)")
+_CONTENT = ("url", "site_folder", "media_folder")
+_MAX_IDLE_MINUTES, _MIN_REFRESH_S = 1440, 5
+
+_Problems = Iterator[tuple[tuple[str, ...], str]]
+
+
+def kiosk_problems(inputs: Mapping[str, object]) -> _Problems:
+    """For each broken rule, yield the inputs that decide it, and what to write instead."""
+    if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9._-]*", as_str(inputs["username"])):
+        yield ("username",), "username takes only letters, digits and . _ -"
+    examples = {
+        "allowed_urls": "example.org",
+        "next_urls": "https://example.org/menu",
+        "args": "--mute=yes" if inputs["media_folder"] else "--lang=de",
+    }
+    for name, example in examples.items():
+        if not isinstance(inputs[name], list):
+            yield (name,), f"{name} must be a list, such as [{example}]"
+    if problem := hours_problem(inputs["screen_hours"]):
+        yield ("screen_hours",), f"screen_hours is not valid: {problem}"
+    yield from _content_problems(inputs)
+    yield from _browser_problems(inputs)
+
+
+def hours_problem(hours: object) -> str:
+    """Return why ``hours`` is no list of periods, or an empty string."""
+    for period in (str(as_text(each)) for each in as_list(hours)):
+        if not re.match(PERIOD, period):
+            return f"{period!r} is not a period: write {PERIOD_HINT}, in quotes"
+    return "" if isinstance(hours, list) else "write a list, such as ['tue-sun 09:30-18:00']"
+
+
+def _content_problems(inputs: Mapping[str, object]) -> _Problems:
+    url, chosen = as_str(inputs["url"]), tuple(name for name in _CONTENT if inputs[name])
+    if len(chosen) > 1:
+        yield chosen, f"a kiosk shows one thing, so set only one of {' and '.join(chosen)}"
+    for name in ("site_folder", "media_folder"):
+        if re.match(r"[./]+$", as_str(inputs[name])):
+            yield (name,), f"{name} takes a folder of its own, and not the whole project"
+    for name in ("allowed_urls", "forget_visitors", "refresh_seconds", "next_urls"):
+        if inputs[name] and not (url or inputs["site_folder"]):
+            yield (name, "url", "site_folder"), f"{name} needs url or site_folder"
+    if inputs["args"] and not chosen:
+        yield ("args", *_CONTENT), "args needs url, site_folder or media_folder"
+    if re.match(r"[A-Za-z]+:/", url) and not re.match(r"(?i)https?://|file:/", url):
+        examples = "https://example.org or /srv/kiosk/index.html"
+        yield ("url",), f"url must be a web address or a full path, such as {examples}"
+    elif (address := parse_address(url)).scheme in ("http", "https") and not address.host:
+        fix = "if it has a password, encode that with urlencode, and write a / in it as %2F"
+        yield ("url",), f"url needs a valid host and port; {fix}"
+
+
+def _browser_problems(inputs: Mapping[str, object]) -> _Problems:
+    """Include all that ``linux-browser`` refuses, since it runs after the kiosk's first changes."""
+    idle, refresh = inputs["idle_minutes"], inputs["refresh_seconds"]
+    if inputs["forget_visitors"] and idle == 0:
+        yield ("forget_visitors", "idle_minutes"), "forget_visitors needs idle_minutes"
+    if not (inputs["url"] or inputs["site_folder"]):
+        return
+    if idle not in range(_MAX_IDLE_MINUTES + 1):
+        yield ("idle_minutes",), f"idle_minutes must be from 0 to {_MAX_IDLE_MINUTES}"
+    if not isinstance(refresh, int) or (refresh != 0 and refresh < _MIN_REFRESH_S):
+        yield ("refresh_seconds",), f"refresh_seconds must be 0, or at least {_MIN_REFRESH_S}"
+    if not all(map(as_str, as_list(inputs["next_urls"]))):
+        yield ("next_urls",), "next_urls takes only addresses"
+    if inputs["next_urls"] and refresh == 0:
+        yield ("next_urls", "refresh_seconds"), "next_urls needs refresh_seconds"
+    for flag in filter(NO_EXTENSION.match, map(str, as_list(inputs["args"]))):
+        if needing := tuple(name for name in ("idle_minutes", "refresh_seconds") if inputs[name]):
+            fix = f"remove it from args, or set {' and '.join(needing)} to 0"
+            yield ("args", *needing), f"{flag} turns off the kiosk's browser extension: {fix}"

@@ -1,0 +1,51 @@
+"""The kiosk refuses exactly what its browser's step would refuse later."""
+
+from itertools import product, takewhile
+
+import yaml
+
+from preflight.builtin_actions import BUILTIN_FOLDERS
+from preflight.errors import PreflightError
+from preflight.parsing.nested import texts_in
+from preflight.templating.kiosk_inputs import kiosk_problems
+from preflight.templating.scope import Scope
+from preflight.templating.template import evaluate_condition
+
+KIOSK, BROWSER = (
+    yaml.safe_load((BUILTIN_FOLDERS[0] / name / "action.yml").read_text())
+    for name in ("linux-kiosk", "linux-browser")
+)
+VALUES = {
+    "idle_minutes": [None, -1, 0, 1, 1440, 1441],
+    "refresh_seconds": [None, -1, 0, 4, 5],
+    "next_urls": [[], ["a.test"], [""], [1], "a.test"],
+    "args": [[1], ["--incognito"], ["--disable-extensions-except=a"], ["--incognito2"], "--a"],
+}
+
+
+def defaults(action):
+    return {name: each.get("default") for name, each in action["inputs"].items()}
+
+
+def browser_accepts(inputs):
+    scope = Scope(item=defaults(BROWSER) | inputs)
+    try:
+        return all(
+            evaluate_condition(condition, scope)
+            for task in takewhile(lambda task: "assert" in task, BROWSER["tasks"])
+            if evaluate_condition(task.get("when"), scope)
+            for condition in texts_in(task["assert"]["that"])
+        )
+    except PreflightError:
+        return False
+
+
+def test_rules_agree_with_those_of_the_browser():
+    for values in product(*VALUES.values()):
+        inputs = dict(zip(VALUES, values, strict=True), url="a.test")
+        assert any(kiosk_problems(defaults(KIOSK) | inputs)) != browser_accepts(inputs), inputs
+
+
+def test_player_is_free_of_the_browsers_rules():
+    inputs = {"media_folder": "films", "idle_minutes": -1, "args": ["--incognito"]}
+    assert not any(kiosk_problems(defaults(KIOSK) | inputs))
