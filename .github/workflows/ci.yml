@@ -14,33 +14,38 @@ permissions:
 
 jobs:
   linux:
-    runs-on: ubuntu-latest
-    timeout-minutes: 150
-    container:
-      image: python:3.11-bookworm
-      # The tests create namespaces, and Chromium needs more shared memory than Docker's 64 MB.
-      options: --privileged --init --shm-size 2g
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0 # some tests run earlier releases
-      # The runner's account owns the clone. This is not --global, because tests change HOME.
-      - run: git config --system --add safe.directory '*'
-      # Debian 12 has Node 18, and a plugin that is an ES module needs 20.10.
-      - uses: actions/setup-node@v7
-        with:
-          node-version: 24
-      - name: Offer Node to the tests that use the default PATH
-        run: install "$(command -v node)" /usr/bin/node
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
-      - if: ${{ github.event_name == 'push' || github.event_name == 'pull_request' }}
-        timeout-minutes: 60
-        run: bash .ci/run
-      - if: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
-        run: bash .ci/full
+    if: ${{ github.event_name == 'push' || github.event_name == 'pull_request' }}
+    uses: ./.github/workflows/linux.yml
+    with:
+      command: .ci/run
+
+  full:
+    if: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: # as .ci/full --list prints them
+          - static
+          - kiosk
+          - kiosk-folders
+          - kiosk-recipes
+          - desktops
+          - debian13
+          - pages
+          - apps
+          - vm
+          - windows
+          - powershell
+          - modules
+          - ssh
+          - rollouts
+          - console
+          - rest
+          - latest
+          - oldest
+    uses: ./.github/workflows/linux.yml
+    with:
+      command: .ci/full ${{ matrix.part }}
 
   macos:
     runs-on: macos-latest
@@ -74,6 +79,26 @@ jobs:
       - name: Diagnose the local machine
         if: ${{ !cancelled() }}
         run: uv run preflight doctor -t local --modules --yes
+      # This image disables Windows Update, from which prepare-windows.ps1 would get a missing server.
+      - name: Install OpenSSH from its own release
+        if: ${{ !cancelled() && matrix.runner == 'windows-11-arm' }}
+        timeout-minutes: 10
+        run: |
+          $release = 'https://github.com/PowerShell/Win32-OpenSSH/releases/download/10.0.0.0p2-Preview'
+          $installer = Join-Path $env:RUNNER_TEMP 'openssh.msi'
+          Invoke-WebRequest "$release/OpenSSH-ARM64-v10.0.0.0.msi" -OutFile $installer
+          $setup = Start-Process msiexec.exe "/i `"$installer`" /qn /norestart" -Wait -PassThru
+          # 3010 is a success that asks for a restart.
+          if ($setup.ExitCode -notin 0, 3010) { throw "msiexec ended with $($setup.ExitCode)" }
+          Get-Service sshd
+      # It would keep the focus, which the next step checks. So would the prompt to update WSL behind it.
+      # The policy alone does not close a screen that is already open.
+      - name: Close the privacy screen
+        if: ${{ !cancelled() && matrix.runner == 'windows-11-arm' }}
+        run: |
+          reg.exe add HKLM\SOFTWARE\Policies\Microsoft\Windows\OOBE /v DisablePrivacyExperience /t REG_DWORD /d 1 /f
+          Get-Process | Where-Object Name -In WWAHost, UserOOBEBroker, wsl |
+            Stop-Process -Force -PassThru -ErrorAction Continue
       # A hosted runner cannot restart, so the report lists the steps that need it as NOT RUN.
       - name: Make the machine a kiosk, and try it over WinRM and OpenSSH
         if: ${{ !cancelled() }}

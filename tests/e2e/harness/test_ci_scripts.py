@@ -1,0 +1,77 @@
+"""The scripts in .ci/ leave out no test and no shell script. They run in a small copy."""
+
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+
+import pytest
+import yaml
+
+from tests.support.folders import write_tree
+from tests.support.preloaded import ROOT
+from tests.support.stub_programs import write_program
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the scripts need Linux")
+
+
+@pytest.fixture
+def run(tmp_path):
+    """Run a script without the installation, and with a pytest that only collects."""
+    shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
+    for name in ("install", "static", "latest", "oldest"):
+        write_program(tmp_path / ".ci" / name, f"echo ran {name}")
+    options = "-p tests.support.tiers --import-mode=importlib --assert=plain --collect-only -qq"
+    write_program(tmp_path / "uv", f'shift; {shlex.quote(sys.executable)} -Pm "$@" {options}')
+    env = os.environ | {
+        "PATH": f"{tmp_path}:{os.environ['PATH']}",
+        "PYTHONPATH": str(ROOT),
+        "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+    }
+
+    def run(*command):
+        return subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
+
+    return run
+
+
+def test_parts_cover_each_test_file_once(run, tmp_path):
+    files = [file.relative_to(ROOT).as_posix() for file in ROOT.glob("tests/**/test_*.py")]
+    files.append("tests/new/test_new.py")
+    test = b'import pytest\n@pytest.mark.tier("full")\ndef test(): pass'
+    write_tree(tmp_path, dict.fromkeys(files, test) | {"pytest.ini": b""})
+    done = run(".ci/full")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert sorted(re.findall(r"(?m)^(tests/\S+): 1$", done.stdout)) == sorted(files)
+    assert re.findall(r"(?m)^ran (\w+)", done.stdout) == ["install", "static", "latest", "oldest"]
+
+
+def test_failed_part_fails_the_run_but_does_not_stop_it(run, tmp_path):
+    write_program(tmp_path / "uv", "exit 1")
+    done = run(".ci/full", "kiosk", "oldest")
+    assert (done.returncode, done.stderr) == (1, "failed: kiosk\n")
+    assert "ran oldest" in done.stdout
+
+
+def test_unknown_part_is_refused_before_anything_runs(run):
+    done = run(".ci/full", "static", "kisok")
+    assert (done.returncode, done.stdout) == (2, "")
+    assert "unknown part 'kisok'" in done.stderr
+
+
+def test_workflow_runs_every_part(run):
+    jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text("utf-8"))["jobs"]
+    assert jobs["full"]["strategy"]["matrix"]["part"] == run(".ci/full", "--list").stdout.split()
+
+
+@pytest.mark.skipif(not shutil.which("shellcheck"), reason="shellcheck is not installed")
+def test_shellcheck_finds_new_scripts_by_name_or_first_line(run, tmp_path):
+    scripts = {"a b/new.sh": b"rm $1\n", "tool": b"#!/usr/bin/env bash\nrm $1\n"}
+    write_tree(tmp_path, scripts | {"notes": b"Try:\n#!/bin/sh\nrm $1\n"})
+    run("git", "init")
+    run("git", "add", "tool")
+    done = run(".ci/lint-shell")
+    assert done.returncode != 0
+    assert set(re.findall(r"(?m)^In (.+) line", done.stdout)) == set(scripts)
