@@ -15,7 +15,7 @@ PAGE = {"url": "http://127.0.0.1/"}
 
 @pytest.mark.tier("full")
 @pytest.mark.tier("ci", inputs={"username": "a b"})
-@pytest.mark.tier("ci", message="need url")
+@pytest.mark.tier("ci", message="needs url")
 @pytest.mark.tier("ci", inputs={"media_folder": "."})
 @pytest.mark.parametrize(
     ("inputs", "message"),
