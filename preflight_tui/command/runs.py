@@ -25,7 +25,7 @@ from preflight_tui.command.shared.terminal.printing import (
     terminal_width,
 )
 from preflight_tui.views.status.fleet import format_age
-from preflight_tui.views.status.recent_runs import run_result
+from preflight_tui.views.status.recent_runs import change_note, run_result
 from preflight_tui.views.text.cells import fit_width
 from preflight_tui.views.text.commits import short_commit
 from preflight_tui.views.text.parts import text_of
@@ -133,8 +133,7 @@ def _brief(run: PastRun) -> _Row:
     else:
         mode = "retry" if started.retry_of else started.mode
     result = text_of(run_result(finished)) if finished else _unfinished_status(run)
-    if finished and finished.tasks.changed and mode != "exec":
-        result += "; found changes" if started.mode == "check" else "; made changes"
+    result += change_note(run)
     commit = short_commit(started.commit, has_edits=_has_edits(run))
     return _Row(run.run_id, started.ts, mode, started.playbook, commit, _user(started), result)
 

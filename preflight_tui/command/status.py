@@ -192,7 +192,7 @@ def _fields(status: TargetStatus) -> dict[str, object]:
         "contacted_at": sighting.checked_at or None,
         "seen_at": sighting.seen_at or None,
         "active_run": status.active_run or None,
-        "last_result": _without(status.last_result, "reason"),
+        "last_result": _without(status.last_result, "reason", "changed_steps"),
         "last_change": status.last_change,
         "pending": status.pending,
         "playbooks": _playbooks(assessment),

@@ -130,6 +130,8 @@ class Store:
         """The output of all targets, in arrival order."""
         self.errors = Warnings("error")
         self.warnings = Warnings()
+        self.warned: set[Key] = set()
+        """The tasks with a warning in their output."""
         self.last_ts = ""
         self.events = 0
         self.unknown = 0
@@ -212,6 +214,10 @@ class Store:
         if self.script is not None and self.script.is_left_out(event):
             return
         key = event.target, event.task
+        if isinstance(event, TaskFinished):
+            self.log(key).result = self.log(key).events
+        elif isinstance(event, Diagnostic) and event.level != "info":
+            self.warned.add(key)
         lines = count_rows(event)
         if lines:
             self.log(key).append(offset, length, lines)

@@ -1,6 +1,7 @@
 from msgspec.structs import replace
 
 from preflight.events import (
+    CheckOutcome,
     Counts,
     HealthChecked,
     HealthStarted,
@@ -53,3 +54,11 @@ def test_an_unhealthy_target_is_a_problem_that_can_be_retried():
     (problem,) = find_problems(store)
     assert text_of(problem.parts) == "✗ lobby  Unhealthy  Screen: blank"
     assert (matching_rows(store, "failed"), by_row(store)) == ([0], {0: []})
+
+
+async def test_a_machines_own_output_gives_the_cause_once(console):
+    check = CheckOutcome(key=CHECK.key, name="Screen", verdict="unhealthy", message="blank")
+    ending = replace(EVENTS[5], checks=[check]), replace(EVENTS[6], message="Screen: blank")
+    async with console([*map(encode, [*EVENTS[:5], *ending])], keys=("n",)) as ui:
+        await ui.sees("Screen: unhealthy: blank")
+        assert ui.text.count("blank") == 1

@@ -197,3 +197,14 @@ async def test_the_wall_follows_the_same_rule_and_h_leaves_it():
         assert checked() == ["alpha", "beta"]
         await ui.press("enter", "H")
         await ui.until(lambda: ui.app.home.is_visible)
+
+
+@pytest.mark.tier("full")
+async def test_a_refresh_notices_new_content():
+    await run("apply", "site.yml")
+    async with open_app(ConsoleApp(), (120, 30)) as ui:
+        await ui.sees("2 up to date")
+        ui.app.home.live.refresh = lambda names: None  # what a contact finds could also assess
+        edit("film", "winter", "midsummer")
+        await ui.press("r")
+        await ui.sees("2 to check")

@@ -97,8 +97,9 @@ async def test_narrow_header_prefers_eta_to_run_id(
 async def test_output_gets_the_unused_height(console: Opener) -> None:
     async with console(scene_lines("no-plugins"), size=(80, 24)) as ui:
         above = panes(ui.app)
-        assert (above["matrix"].height, above["tasks"].height) == (4, 3)  # with their frames
-        assert above["output"].height == 24 - 4 - 4 - 3
+        assert above["matrix"].height == 4  # with its frame
+        assert "tasks" not in above  # there is only one
+        assert above["output"].height == 24 - 4 - 4
 
 
 async def test_toast_replaces_the_previous_one_but_not_a_warning(

@@ -175,3 +175,9 @@ async def test_each_failed_start_shows_and_only_then_does_the_tour_name_one(
         await ui.push(scene.lines[before:])
         await ui.sees("✗ no cable", "1 machine  hall", "✗ no licence", "1 machine  lobby")
         assert "cannot start" in tour._downloading("plugins")
+
+
+async def test_search_path_is_hidden_if_the_plugins_were_found(console: Opener) -> None:
+    async with console(scene_lines("running"), keys=("3",)) as ui:
+        await ui.sees("version  state")
+        assert "Search path" not in ui.text

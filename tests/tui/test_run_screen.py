@@ -535,7 +535,7 @@ async def test_a_builtin_action_is_one_task_with_steps_on_request(console: Opene
         await ui.sees("01 02 03  status", "2 changed", "✗ 02 Kiosk of b", "disk full", "03 last")
         assert ui.app.store.outline.counts().total() == 6
         await ui.press("left", "right", "up")
-        await ui.sees("+ shows its steps", "copy a  ran a built-in script")
+        await ui.sees("+ shows its steps", "copy a: ran a built-in script")
         assert "start a" not in ui.text
         assert "sh -c" not in ui.text
         await ui.press("plus")

@@ -119,3 +119,16 @@ def test_a_target_that_differed_from_its_review_is_not_counted_as_ok(tmp_path: P
     (tmp_path / RECORD_NAME).write_bytes(b"".join(map(encode, events)))
     _, line = runs.run_table([with_liveness(read_run(tmp_path))], 80, None)
     assert "1 ok, 1 failed, 1 not as reviewed" in text_of(line)
+
+
+@pytest.mark.parametrize(
+    ("mode", "changed", "note"),
+    [("apply", 19, "; made changes"), ("check", 19, "; found changes"), ("apply", 0, "")],
+)
+def test_a_change_drift_and_no_change_differ(tmp_path, mode, changed, note) -> None:
+    start = RunStarted(mode=mode, playbook="site", path="", targets=["a"], version="")
+    tasks = Counts(changed=changed)
+    end = RunFinished(status="ok", tasks=tasks, targets=TargetCounts(ok=1), exit_code=0)
+    (tmp_path / RECORD_NAME).write_bytes(encode(start) + encode(end))
+    _, line = runs.run_table([with_liveness(read_run(tmp_path))], 80, None)
+    assert f"1 ok{note}  " in text_of(line)

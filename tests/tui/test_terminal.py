@@ -393,7 +393,7 @@ def test_a_plugin_that_no_task_has_used_is_started_by_a_key(tmp_path: Path) -> N
         terminal.start(command)
         terminal.sees("probing: ", "2 running")
         terminal.keys("3")
-        terminal.sees("Search path", "marker_file", "not started")
+        terminal.sees("version  state", "marker_file", "not started")
         terminal.keys("End", "Up", "Up", "i")
         terminal.sees("◦ stopped", "ready in")
         terminal.keys("q")

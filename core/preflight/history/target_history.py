@@ -59,7 +59,7 @@ _RELEVANT = {
     b'{"type":"task_started"': b'"phase":"apply"',
     b'{"type":"item_finished"': b"restart",
     b'{"type":"health_checked"': b"",
-    b'{"type":"target_started"': b'"health":[{',
+    b'{"type":"target_started"': b"",
     b'{"type":"target_finished"': b"",
     b'{"type":"rollout_planned"': b"",
     b'{"type":"run_started"': b"",
@@ -71,6 +71,7 @@ class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     ``reason`` is the target's, or else says that a review withheld a change. For a target that
     was left alone, it is the name of the warning. An unreachable one has its ``no_contact``.
+    ``changed_steps`` says how many of ``changed`` belong to each built-in action, by its key.
     """
 
     at: str
@@ -81,6 +82,12 @@ class Result(msgspec.Struct, frozen=True, array_like=True, gc=False):
     changed: int = 0
     message: str = ""
     reason: str = ""
+    changed_steps: dict[str, int] = {}
+
+    @property
+    def changed_tasks(self) -> int:
+        """Like ``changed``, but a built-in action counts once."""
+        return self.changed - sum(count - 1 for count in self.changed_steps.values() if count)
 
     @property
     def was_left_alone(self) -> bool:
@@ -326,7 +333,12 @@ class _Summary:
         elif isinstance(event, HealthChecked):
             self._set_health(run, event)
         elif isinstance(event, TargetStarted):
-            self._begin_health(run, event)
+            if event.health:
+                self._begin_health(run, event)
+            steps = {each.key: 0 for each in event.actions if each.uses.startswith("preflight/")}
+            if steps and examines_tasks:
+                result = replace(self._result(event, run), changed_steps=steps)
+                self._set_result(event.target, run, result)
         elif isinstance(event, RolloutPlanned):
             for wave in event.waves:
                 for target in set(wave.targets).difference(wave.passed, event.offline):
@@ -414,6 +426,10 @@ class _Summary:
             changed, message = result.changed, result.message
             if task.status == "changed":
                 changed += 1
+                if actions := [
+                    key for key in result.changed_steps if task.task.startswith(f"{key}/")
+                ]:
+                    result.changed_steps[min(actions, key=len)] += 1  # the outermost
             elif not message:
                 message = _first_line(f"{task.name}: {summarize_error(task)}")
             result = replace(result, at=task.ts, changed=changed, message=message)
@@ -457,7 +473,7 @@ class _Summary:
         self._set_result(event.target, run, None if event.status == "not_started" else result)
 
     def _result(self, event: Event, run: Run) -> Result:
-        for result in self._targets[event.target].results:
+        for result in self._history(event.target).results:
             if result.run_id == run.run_id:
                 return result
         return Result(event.ts, run.run_id, run.mode, run.playbook, "unfinished")

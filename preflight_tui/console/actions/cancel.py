@@ -33,24 +33,45 @@ def ask(app: Console) -> None:
         column = most_relevant_column(store, row)  # the cursor may be on a finished task
     if not cancel_text.can_cancel(store, row, column):
         column = -1  # no task is running on this target
-    grid = store.grid
-    path = target = grid.rows[row].target
-    answers: list[Answer] = []
-    if column >= 0:
-        path = f"{target}/{grid.columns[column].key}"
-        if grid.state(row, column) is State.CANCELLING:
-            label = "Show progress, with the option to kill it"
-            answers.append(Answer("cancel.progress", label, lambda: show(app)))
-        else:
-            answers.append(_answer(app, "cancel.task", "Cancel this task", path))
-        if actions := enclosing_actions(grid.columns[column].key, grid.actions):
-            builtin = store.outline.builtin_at(column)
-            action = builtin.action if builtin else actions[-1]
-            label = f"Cancel all of {grid.action_on(row, action)} on this machine"
-            answers.append(_answer(app, "cancel.action", label, f"{target}/{action}"))
-    answers.append(_answer(app, "cancel.target", f"Cancel all of {grid.rows[row].name}", target))
-    answers.append(_answer(app, "cancel.run", "Cancel the whole run", ""))
-    _confirm(app, lambda: cancel_text.confirmation_lines(store, path), *answers)
+    grid, outline = store.grid, store.outline
+    target, name = grid.rows[row].target, grid.rows[row].name
+    answers = _task_answers(app, row, column) if column >= 0 else []
+    # Of the answers that stop the same tasks, only the first is listed.
+    has_more_tasks = column < 0 or len(outline.cells) > 1
+    answers.append(
+        _answer(app, "cancel.target", f"Cancel all of {name}", target, is_listed=has_more_tasks)
+    )
+    answers.append(
+        _answer(app, "cancel.run", "Cancel the whole run", "", is_listed=len(grid.rows) > 1)
+    )
+    task = grid.columns[column].key if column >= 0 else ""
+
+    def question() -> list[Parts]:
+        action = outline.folded_builtin_at(grid.find_column(task))  # its steps go on meanwhile
+        key = grid.columns[outline.column_in(row, action.columns)].key if action else task
+        return cancel_text.confirmation_lines(store, f"{target}/{key}" if key else target)
+
+    _confirm(app, question, *answers)
+
+
+def _task_answers(app: Console, row: int, column: int) -> list[Answer]:
+    """Return the answers for a task and its action. A folded built-in action is the task."""
+    grid, outline = app.store.grid, app.store.outline
+    target, key = grid.rows[row].target, grid.columns[column].key
+    folded = outline.folded_builtin_at(column)
+    if grid.state(row, column) is State.CANCELLING:
+        label = "Show progress, with the option to kill it"
+        answers = [Answer("cancel.progress", label, lambda: show(app))]
+    else:
+        path = f"{target}/{folded.action if folded else key}"
+        answers = [_answer(app, "cancel.task", "Cancel this task", path)]
+    if actions := enclosing_actions(key, grid.actions):
+        builtin = outline.builtin_at(column)
+        action = builtin.action if builtin else actions[-1]
+        label = f"Cancel all of {grid.action_on(row, action)} on this machine"
+        path = f"{target}/{action}"
+        answers.append(_answer(app, "cancel.action", label, path, is_listed=not folded))
+    return answers
 
 
 def _ask_marked(app: Console) -> None:
@@ -152,7 +173,7 @@ def _confirm(app: Console, lines: Callable[[], list[Parts]], *answers: Answer) -
     ChoiceDialog("Cancel", lines, *answers, decline="Keep running", live=True).open(app)
 
 
-def _answer(app: Console, key: str, label: str, path: str) -> Answer:
+def _answer(app: Console, key: str, label: str, path: str, *, is_listed: bool = True) -> Answer:
     """Return the answer that cancels ``path``. Ctrl-C also confirms cancelling the whole run."""
 
     def confirmed() -> None:
@@ -162,4 +183,4 @@ def _answer(app: Console, key: str, label: str, path: str) -> Answer:
         else:
             cancel(app, path)
 
-    return Answer(key, label, confirmed, on_interrupt=not path)
+    return Answer(key, label, confirmed, on_interrupt=not path, is_listed=is_listed)

@@ -9,8 +9,10 @@ from collections import deque
 from collections.abc import Callable
 
 from preflight_tui.console.feed.feeds import Feed
+from preflight_tui.views.logs.action_log import ActionLog
 from preflight_tui.views.logs.log import LogReader, Record, StreamReader
 from preflight_tui.views.store import Key, Store
+from preflight_tui.views.tasks.outline import Branch
 
 DRAIN_S = 0.05
 """Seconds between two drains."""
@@ -58,15 +60,28 @@ class Bridge:
     def reader(self, key: Key) -> LogReader:
         """Return the output reader for a (target, task) pair."""
         if key not in self._readers:
-            if len(self._readers) > _MAX_CACHED_READERS:
-                self._readers = {
-                    pair: reader for pair, reader in self._readers.items() if reader.marks
-                }
+            self._evict_readers()
             index = self.store.log(key)
             self._readers[key] = LogReader(
                 self.record, index, dry_run=self.store.is_check, scripts=self.store.scripts
             )
         return self._readers[key]
+
+    def action_log(self, row: int, action: Branch, *, keep_lines: bool) -> ActionLog:
+        """Return the current output of a built-in action. Marks keep its lines in place too."""
+        key = self.store.grid.rows[row].target, action.action
+        if isinstance(log := self._readers.get(key), ActionLog):
+            log.catch_up(row, action.columns)
+            if keep_lines or log.marks or not log.can_shrink:
+                return log
+        self._evict_readers()
+        log = self._readers[key] = ActionLog(self.record, self.store)
+        log.catch_up(row, action.columns)
+        return log
+
+    def _evict_readers(self) -> None:
+        if len(self._readers) > _MAX_CACHED_READERS:
+            self._readers = {key: reader for key, reader in self._readers.items() if reader.marks}
 
     def stream(self) -> StreamReader:
         """Return the reader for the combined output of all targets."""

@@ -250,6 +250,7 @@ class TargetsScreen(HomeScreen):
         """Refresh the reachability, facts, apps and health of the chosen targets, and go live."""
         if names := self.home.chosen_names():
             self.home.live.refresh(names)
+            self.home.assess()  # home watches the playbooks, but not the files that they send
 
     def action_screens(self) -> None:
         """Open the thumbnail wall for the chosen targets."""

@@ -343,18 +343,27 @@ class WallScreen(Dialog[None]):
             if not page:
                 return
             width = max(1, self.size.width // columns)
-            layout = columns, rows, len(page), self.size
+            height = max(1, self._grid_height // rows)
+            if not (self._enlarged or self._part):
+                height = min(height, max(self._tile_height(name, width) for name in page))
+            layout = columns, rows, height, len(page), self.size
             if layout != self._laid_out:
                 self._laid_out = layout
                 async with grid.batch():
                     await grid.remove_children()
                     grid.styles.grid_columns = str(width)  # a wider tile has a taller picture
-                    grid.styles.grid_rows = str(max(1, self._grid_height // rows))
+                    grid.styles.grid_rows = str(height)
                     grid.styles.grid_size_columns, grid.styles.grid_size_rows = columns, rows
                     await grid.mount_all(Tile() for _ in page)
             self._show_bars()
             tiles = zip(grid.query(Tile), page, strict=False)
             await asyncio.gather(*(self._show_tile(tile, name, width) for tile, name in tiles))
+
+    def _tile_height(self, name: str, width: int) -> int:
+        """Return the lines that a tile needs for a picture as wide as itself, with the frame."""
+        shot, cell = self._home.shots.get(name), pixels_per_cell(self._home.app)
+        ratio = shot.height / shot.width if shot and shot.width else 9 / 16
+        return max(_MIN_TILE_HEIGHT, math.ceil((width - 2) * ratio * cell.width / cell.height) + 2)
 
     async def _show_tile(self, tile: Tile, name: str, width: int) -> None:
         shot, age = self._home.shots.get(name), ""

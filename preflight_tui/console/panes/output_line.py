@@ -40,6 +40,7 @@ _KIND_STYLES = {
     "result": "bold",
     "cancel": "stopping",
     "plugin": "in",
+    "step": "muted",
     "target": "muted",
     "missing": "muted",
 }

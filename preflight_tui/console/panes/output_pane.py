@@ -25,6 +25,7 @@ from preflight_tui.console.panes.output_line import (
     with_marked_text,
 )
 from preflight_tui.console.panes.viewport import Viewport
+from preflight_tui.views.logs.action_log import ActionLog
 from preflight_tui.views.logs.log import Lines, LogReader
 from preflight_tui.views.logs.search import Filter, Search
 from preflight_tui.views.text.parts import Part, Parts, clickable
@@ -156,7 +157,8 @@ class OutputPane(Pane, can_focus=True):
         if (below := self._length - self.viewport.last - 1) > 0 and not follow:
             parts.append(f"{below} below")
         paused = clickable(f"paused, {self.key('log.follow')} follows", "", "log.follow")
-        self.frame(self.subject, " · ".join(parts), [("FOLLOW", "") if follow else paused])
+        hints = [self.hint("run.unfold", "steps")] if isinstance(self.reader, ActionLog) else []
+        self.frame(self.subject, " · ".join(parts), [*hints, ("FOLLOW", "") if follow else paused])
 
     def action_vertical(self, direction: int) -> None:
         """Go a line up or down."""

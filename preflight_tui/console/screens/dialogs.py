@@ -78,6 +78,7 @@ class Answer(NamedTuple):
     action: Callable[[], None] = lambda: None
     on_interrupt: bool = False
     needs_own_key: bool = False  # it does more than was asked for, so yes does not select it
+    is_listed: bool = True  # if not, only its key selects it
 
 
 class _Buttons(ListPane):
@@ -120,6 +121,7 @@ class ChoiceDialog(Dialog[Answer]):
         self._default = 1 if recommended else 0
         self._lines = lines
         self._answers = [Answer("dialog.close", decline), *answers]
+        self._answers.sort(key=lambda answer: not answer.is_listed)  # a line's number is its index
 
     def _answer_keys(self) -> list[list[str]]:
         """Return the keys of each answer. The first real answer also gets the key for yes."""
@@ -154,7 +156,7 @@ class ChoiceDialog(Dialog[Answer]):
     def on_mount(self) -> None:
         """Show the question and select the default answer."""
         self._show_question()
-        hints = self.hints()
+        hints = self.hints()[: sum(answer.is_listed for answer in self._answers)]
         keys = [" or ".join(names(hint.keys)) for hint in hints]
         width = max(_KEY_WIDTH, *map(len, keys))
         lines: list[Parts] = [

@@ -103,7 +103,12 @@ class ScreenWithOutput(ConsoleScreen):
         if not details or not details.first().display:  # nothing else names the cell
             now = f" · {text}" if (text := state_label(store, row, column)) else ""
             subject = cell_title(store, row, column, view.title_width - len(now)) + now
-        view.open(self.console_app.bridge.reader((grid.rows[row].target, task)), subject)
+        bridge = self.console_app.bridge
+        if action := store.outline.folded_builtin_at(column):
+            is_reading = self.holds_cursor or view.find is not None
+            view.open(bridge.action_log(row, action, keep_lines=is_reading), subject)
+        else:
+            view.open(bridge.reader((grid.rows[row].target, task)), subject)
         view.update_lines()
 
     def undo_step(self) -> Callable[[], object] | None:

@@ -89,7 +89,8 @@ class RunScreen(ScreenWithOutput):
             inner = width - 3  # the border and the padding
             return sum(len(wrap(line, inner, _DETAIL_INDENT)) for line in details) + 2
 
-        tasks = max(1, len(self.store.outline.lines)) + 2
+        count = len(self.store.outline.lines)
+        tasks = count + 2 if count > 1 else 0  # the other panes name a lone task
         return Needs(self.query_one(Matrix).wanted_height, detail_height, tasks)
 
     def _place_panes(self, details: list[Parts]) -> None:

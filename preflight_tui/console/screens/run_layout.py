@@ -45,7 +45,7 @@ def arrange(size: Size, needs: Needs, *, is_reading: bool = False) -> dict[str, 
 
 
 def _stacked(area: Region, needs: Needs, spare: int) -> dict[str, Region]:
-    if spare < min(_MIN_TASKS_HEIGHT, needs.tasks):
+    if not needs.tasks or spare < min(_MIN_TASKS_HEIGHT, needs.tasks):
         return {"output": area}
     tasks, output = area.split_horizontal(min(spare, needs.tasks))
     return {"tasks": tasks, "output": output}
@@ -54,6 +54,10 @@ def _stacked(area: Region, needs: Needs, spare: int) -> dict[str, Region]:
 def _side_by_side(area: Region, needs: Needs) -> dict[str, Region]:
     if area.height < _DETAIL_HEIGHT + _OUTPUT_HEIGHT:
         detail, output = area.split_vertical(area.width * 9 // 20)
+        return {"detail": detail, "output": output}
+    if not needs.tasks:
+        height = max(_DETAIL_HEIGHT, min(needs.detail(area.width), area.height // 2))
+        detail, output = area.split_horizontal(height)
         return {"detail": detail, "output": output}
     left, half = min(_TASKS_WIDTH, area.width // 2), area.height // 2
     height = max(_DETAIL_HEIGHT, min(needs.detail(area.width - left), half))

@@ -47,6 +47,9 @@ class RunSearch:
                 self._line = pane.reader.line_in(self._stream, pane.hit)
             elif not pane.is_busy:
                 self.step(-1)
+        if self.has_match and self.matches.done and not self.matches.number(self._line):
+            # The one line of a folded step stands for several lines of the stream.
+            self._line = self.matches.next_match(self._line, newer=True) or self._line
         pane.update_lines()
 
     def step(self, direction: int) -> None:

@@ -17,7 +17,7 @@ from preflight_tui.console.feed.history import (
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.views.status.recent_runs import is_follow_up, run_name, run_result
+from preflight_tui.views.status.recent_runs import change_note, is_follow_up, run_name, run_result
 from preflight_tui.views.store import Changes
 from preflight_tui.views.text.cells import cell_width, fit_width
 from preflight_tui.views.text.clock import format_stopwatch, parse_timestamp
@@ -167,7 +167,8 @@ def run_table(
 def _result(known: KnownRun) -> Parts:
     if (finished := known.run.finished) is None:
         return [("running", "applying") if known.is_live else ("incomplete", "warning")]
-    return run_result(finished, not_as_reviewed=not_as_reviewed_count(known.run.folder, finished))
+    result = run_result(finished, not_as_reviewed=not_as_reviewed_count(known.run.folder, finished))
+    return [*result, (change_note(known.run), "would")]
 
 
 def without_follow_ups(runs: Sequence[KnownRun]) -> list[KnownRun]:

@@ -136,8 +136,12 @@ def _message_rows(event: AnyEvent, dry_run: bool) -> list[LogRow]:
             return [LogRow(ts, "health", f"checking ({event.phase})")]
         case HealthChecked():
             lines = [f"{check.name}: {check.verdict}: {check.message}" for check in event.checks]
-            verdict = ": ".join(filter(None, (event.verdict or "no verdict", event.reason)))
+            is_told = event.reason in (f"{check.name}: {check.message}" for check in event.checks)
+            reason = "" if is_told else event.reason
+            verdict = ": ".join(filter(None, (event.verdict or "no verdict", reason)))
             return [LogRow(ts, "health", line) for line in (*lines, verdict)]
+        case TargetFinished(reason=Reason.UNHEALTHY):  # the verdict has the cause
+            return [LogRow(ts, "result", event.status)]
         case TargetFinished():
             text = " ".join(field for field in (event.status, event.message) if field)
             return [LogRow(ts, "result", text)]
@@ -207,6 +211,8 @@ class LineIndex:
         self._lengths = array("I")
         self._ends = array("I")
         self._count = 0
+        self.result = -1
+        """In a task's index, the number of the event with its result."""
 
     def __len__(self) -> int:
         return self._count

@@ -1,15 +1,14 @@
-"""The details of a built-in action that is shown as one task: its state and what it changes."""
+"""The details of a built-in action that is shown as one task. Its output has the changes."""
 
 from __future__ import annotations
 
-from preflight_tui.views.run_screens.detail import glyph, state_reason
+from preflight_tui.views.run_screens.detail import action_state_line, state_reason
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.outline import Branch
-from preflight_tui.views.tasks.states import APPEARANCES, State
+from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.parts import Parts, clickable, label
 from preflight_tui.views.text.sanitize import plain
 
-_MAX_STEPS = 6
 _UNREMARKABLE = (State.ABSENT, State.PENDING, State.OK, State.SKIPPED)
 _CHANGES = (State.CHANGED, State.WOULD_CHANGE)
 SUMMED_UP = frozenset({*_UNREMARKABLE, *_CHANGES, State.IGNORED})
@@ -19,10 +18,9 @@ SUMMED_UP = frozenset({*_UNREMARKABLE, *_CHANGES, State.IGNORED})
 def action_lines(store: Store, row: int, action: Branch, unfold_key: str) -> list[Parts]:
     """Sum up an action on one target."""
     grid, state = store.grid, store.outline.state(row, action.columns)
-    symbol, style = glyph(state)
     hint = f"  {unfold_key} shows its steps"
     lines = [
-        label("state", [(f"{symbol} {APPEARANCES[state].label}", style)]),
+        action_state_line(store, row, action),
         label(
             "action",
             [(plain(grid.actions[action.action].uses), ""), clickable(hint, "muted", "run.unfold")],
@@ -35,13 +33,6 @@ def action_lines(store: Store, row: int, action: Branch, unfold_key: str) -> lis
     ignored = [step for step in action.columns if grid.state(row, step) is State.IGNORED]
     if state is not State.WOULD_CHANGE:  # or they may only be waiting for those changes
         lines += [label("ignored", [(state_reason(store, row, step), "error")]) for step in ignored]
-    steps = changing_steps(store, row, action)
-    for step in steps[:_MAX_STEPS]:
-        cell = grid.detail(row, step)
-        what = plain(cell.changes[0].path) if cell.changes else cell.message
-        lines.append(label("change", [(grid.name_on(row, step), ""), (f"  {what}", "muted")]))
-    if len(steps) > _MAX_STEPS:
-        lines.append(label("", [(f"and {len(steps) - _MAX_STEPS} more", "muted")]))
     return lines
 
 

@@ -14,6 +14,7 @@ from preflight_tui.views.results.outcomes import NOT_APPROVED, UNCHANGED
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.cancels import CancelRow, outcome_text
 from preflight_tui.views.tasks.grid import Cell, Row
+from preflight_tui.views.tasks.outline import Branch
 from preflight_tui.views.tasks.states import APPEARANCES, FAILURES, OPEN, RUNNING, State
 from preflight_tui.views.tasks.task_keys import enclosing_actions
 from preflight_tui.views.text.cells import abbreviate, cell_width, fit_width
@@ -119,6 +120,8 @@ def status_without_cause(store: Store, number: int, column: int) -> Part | None:
     if row.status == "unreachable":
         outcome = store.outcome_of(number, is_over=True)
         return f"! {outcome.word}", "unreachable"
+    if column < 0 and row.health_problem and not store.grid.needing_attention(number):
+        return f"✗ {row.health_problem.partition(':')[0]}", "error"
     is_failed = store.grid.has_cell(number, column) and (
         store.grid.state(number, column) is State.FAILED
     )
@@ -142,6 +145,9 @@ def _running_status(store: Store, number: int, column: int, available: int) -> P
     name, style = _short_name(store, number, column), APPEARANCES[grid.state(number, column)].style
     done = f" {cell.done}/{cell.total}" if cell.total else ""
     activity = cell.transfer or plain_output(cell.last_line).strip() or cell.command
+    if store.outline.folded_builtin_at(column):
+        news = activity if cell.phase == "apply" else cell.transfer  # a check prints raw readings
+        activity, done = ": ".join(filter(None, (grid.name_on(number, column) + done, news))), ""
     if not activity:
         return f"{name}{done}", style
     if store.script is not None:  # every target has the same task
@@ -266,7 +272,8 @@ def cell_lines(store: Store, number: int, column: int) -> list[Parts]:
         names = ": ".join(grid.action_on(number, key) for key in actions)
         uses = plain(grid.actions[actions[-1]].uses)
         lines.append(label("action", [(names, ""), (f"  {uses}", "muted")]))
-    if store.outline.folded_builtin_at(column):
+    if action := store.outline.folded_builtin_at(column):
+        lines[0] = action_state_line(store, number, action)
         lines.append(label("step", [(grid.name_on(number, column), "")]))
     lines.append(label("machine", _target_parts(row)))
     if row.health_problem and row.status != "unreachable":
@@ -316,8 +323,10 @@ def _target_lines(store: Store, number: int) -> list[Parts]:
     for check in checks:
         verdict = f"{check.verdict} (ignored)" if check.ignored else check.verdict
         style = "ok" if check.verdict == "healthy" else "error"
-        details = one_line(f"  {check.name}: {check.message}")
-        lines.append(label("health", [(verdict, style), (f" {details.strip()}", "")]))
+        message = f": {check.message}" if check.verdict == "healthy" else ""
+        lines.append(
+            label("health", [(verdict, style), (f" {one_line(check.name + message)}", "")])
+        )
     if row.message and row.message != row.reason:
         lines.append(label("message", [(row.message, "")]))
     return lines
@@ -406,8 +415,31 @@ def _is_behind_barrier(store: Store, number: int, column: int) -> bool:
     return status in ACTIVE_STATUSES and not arrived
 
 
+def action_state_line(store: Store, row: int, action: Branch) -> Parts:
+    """Return the first line of a built-in action's details."""
+    symbol, style = glyph(store.outline.state(row, action.columns))
+    return label("state", [(f"{symbol} {_action_label(store, row, action)}", style)])
+
+
+def _action_label(store: Store, row: int, action: Branch) -> str:
+    """Return an action's state, and the time from the start of its first step."""
+    state = store.outline.state(row, action.columns)
+    cells = (store.grid.details.get((row, step)) for step in action.columns)
+    started, text = [cell for cell in cells if cell and cell.started_at], APPEARANCES[state].label
+    if not started:
+        return text
+    start = min(cell.started_at for cell in started)
+    if state in OPEN:  # its steps alternate between checking, applying and waiting
+        text = text if state is State.CANCELLING else "running"
+        return f"{text} {notable_duration(store.clock.now() - start)}".rstrip()
+    duration = notable_duration(max(cell.ended_at or store.clock.now() for cell in started) - start)
+    return f"{text} after {duration}" if duration else text
+
+
 def state_label(store: Store, row: int, column: int) -> str:
     """Return a task's state and duration or its running command, or "" if it never started."""
+    if action := store.outline.folded_builtin_at(column):
+        return _action_label(store, row, action)
     grid = store.grid
     cell = grid.details.get((row, column))
     if not grid.has_cell(row, column) or cell is None:
@@ -433,6 +465,11 @@ def no_output_message(store: Store, row: int, column: int) -> str:
             return _queued_message(store)
         return target.reason if target.status == "unreachable" else "No output."
     state = grid.state(row, column)
+    if action := store.outline.folded_builtin_at(column):
+        if state is State.OK:
+            return "No step needed a change."
+        if state is State.PENDING and target.latest in action.columns:
+            return "No change so far."
     if state is State.PENDING:
         return "Not started yet."
     cell = grid.details.get((row, column))

@@ -80,6 +80,16 @@ def run_result(finished: RunFinished, *, not_as_reviewed: int = 0) -> Parts:
     return [(f"{plain(finished.status)}: ", style), *parts]
 
 
+def change_note(run: PastRun) -> str:
+    """Return what follows a run's result if it has made or found changes. A command cannot tell."""
+    started, finished = run.started, run.finished
+    if not (started and finished and finished.tasks.changed):
+        return ""
+    if started.playbook.startswith("!") and run.is_script:
+        return ""
+    return "; found changes" if started.mode == "check" else "; made changes"
+
+
 def is_follow_up(run: PastRun, cause: PastRun) -> bool:
     """Return whether a run only confirmed the health of an app that ``cause`` had just moved."""
     started, earlier = run.started, cause.started
@@ -136,7 +146,7 @@ def _outcome(finished: RunFinished | None) -> Parts:
 
 
 def _run_line(status: TargetStatus, result: Result, now: float) -> Parts:
-    changed = f"{result.changed} {status_word('changed', dry_run=result.mode == 'check')}"
+    changed = f"{result.changed_tasks} {status_word('changed', dry_run=result.mode == 'check')}"
     outcome = (changed, "would") if result.changed else ("no changes", "ok")
     if result.run_id == status.active_run:
         outcome = ("running", "applying")

@@ -134,7 +134,7 @@ def _pending_lines(status: TargetStatus, now: float) -> Iterator[Parts]:
 
 
 def _result_line(status: TargetStatus, result: Result, now: float) -> Parts:
-    changed = f"{result.changed} {status_word('changed', dry_run=result.mode == 'check')}"
+    changed = f"{result.changed_tasks} {status_word('changed', dry_run=result.mode == 'check')}"
     is_running = result.run_id == status.active_run
     return [
         ("running", "applying") if is_running else fleet.shown_outcome(result),

@@ -100,6 +100,7 @@ class Cell(msgspec.Struct):
     phase: str = ""
     started_at: float = 0.0
     phase_at: float = 0.0
+    ended_at: float = 0.0
     done: int = 0
     total: int = 0
     transfer: str = ""  # the progress of a running upload or plugin
@@ -424,6 +425,7 @@ class Grid:
         cell.error_parts = event.error_parts
         cell.stopped_by = event.message_facts.stopped_by
         cell.elapsed_ms, cell.changes = event.elapsed_ms, event.changes
+        cell.ended_at = parse_timestamp(event.ts)
         state = _FINAL_STATES[event.status]
         if state is State.CHANGED and self.run is not None and self.run.mode == "check":
             state = State.WOULD_CHANGE

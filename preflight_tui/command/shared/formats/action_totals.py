@@ -7,8 +7,9 @@ from collections import Counter
 import msgspec
 
 from preflight.errors import Reason
-from preflight.events import TargetStarted, TaskFinished
-from preflight_tui.views.tasks.task_keys import enclosing_actions
+from preflight.events import Event, TargetStarted, TaskFinished
+from preflight_tui.views.changes.outlook import is_waiting
+from preflight_tui.views.tasks.task_keys import builtin_action_of, enclosing_actions
 
 
 class ActionTotal(msgspec.Struct):
@@ -26,23 +27,31 @@ class ActionTotal(msgspec.Struct):
 
 
 class ActionTotals:
-    """Follows the actions of each target until their last task has finished."""
+    """Follows the actions of each target until their last task has finished.
 
-    def __init__(self) -> None:
+    With ``folds_steps``, it follows only built-in actions, and sums up their changes too.
+    """
+
+    def __init__(self, *, folds_steps: bool = False) -> None:
+        self.folds_steps = folds_steps
         self._actions: dict[str, dict[str, ActionTotal]] = {}  # by target, then by a task's key
 
     def plan(self, event: TargetStarted) -> None:
         """Note which action each of a target's tasks belongs to."""
-        names = {action.key: action.name for action in event.actions}
+        actions = {action.key: action for action in event.actions}
         totals: dict[str, ActionTotal] = {}
         by_task = self._actions[event.target] = {}
         for position, task in enumerate(event.tasks, 1):
-            if actions := enclosing_actions(task.key, names):
-                key = actions[0]
-                total = totals.setdefault(key, ActionTotal(names[key], position, position))
+            outermost = next(iter(enclosing_actions(task.key, actions)), "")
+            if key := builtin_action_of(task.key, actions) if self.folds_steps else outermost:
+                total = totals.setdefault(key, ActionTotal(actions[key].name, position, position))
                 total.last = position
                 total.remaining += 1
                 by_task[task.key] = total
+
+    def is_folded(self, event: Event) -> bool:
+        """Return whether an event belongs to a running step whose details are left out."""
+        return self.folds_steps and event.task in self._actions.get(event.target, ())
 
     def add(self, event: TaskFinished) -> tuple[bool, ActionTotal | None]:
         """Return whether a task is summed up, and its action if that is now complete."""
@@ -50,8 +59,8 @@ class ActionTotals:
         if total is None:
             return False, None
         total.remaining -= 1
-        if is_quiet := _is_quiet(event):
-            total.quiet[event.status] += 1
+        if is_quiet := _is_quiet(event, self.folds_steps):
+            total.quiet["waiting" if event.status == "ignored" else event.status] += 1
             total.elapsed_ms += event.elapsed_ms
         return is_quiet, None if total.remaining else total
 
@@ -61,7 +70,9 @@ class ActionTotals:
         return list(totals.values())
 
 
-def _is_quiet(event: TaskFinished) -> bool:
+def _is_quiet(event: TaskFinished, folds_steps: bool) -> bool:
     if event.needs_restart or event.reason == Reason.NOT_AS_REVIEWED:
         return False
+    if folds_steps and event.status in ("changed", "ignored"):  # the report describes the changes
+        return is_waiting(event) or (event.status == "changed" and not event.error)
     return event.status in ("ok", "skipped")

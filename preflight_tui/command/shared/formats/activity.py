@@ -41,6 +41,7 @@ class Work(msgspec.Struct):
     name: str
     since: str
     news: str = ""
+    started: TaskStarted | None = None
 
 
 class Activity:
@@ -60,6 +61,7 @@ class Activity:
                 self._concurrency = event.concurrency
             case TaskStarted():
                 self._begin(event, self._name_of(event))
+                self._work[event.target][event.task].started = event
             case TaskOutput():
                 texts = (line.text for line in reversed(event.lines) if line.text.strip())
                 self._note(event, next(texts, ""))

@@ -47,6 +47,7 @@ def text_sink(
     quiet: bool = False,
     fail_lines: int | None = None,
     full_report: bool = False,
+    folds_steps: bool = False,
     invocation: Invocation | None = None,
 ) -> Sink:
     """Return a sink that writes events as text, with a heartbeat during long silences."""
@@ -62,6 +63,7 @@ def text_sink(
         fail_lines=fail_lines,
         zone=None,
         full_report=full_report,
+        folds_steps=folds_steps,
         invocation=invocation,
     )
     heartbeat = _Heartbeat(out, view.activity.describe)
@@ -101,6 +103,7 @@ def sink_for(
         quiet=quiet,
         fail_lines=lines,
         full_report=args.verbose and not quiet,
+        folds_steps=is_replay and not args.verbose and _is_watched(),
         invocation=invocation,
     )
 

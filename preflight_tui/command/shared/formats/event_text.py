@@ -105,6 +105,7 @@ class TextView:
         fail_lines: int | None = None,
         zone: tzinfo | None = UTC,
         full_report: bool = False,
+        folds_steps: bool = False,
         invocation: Invocation | None = None,
     ) -> None:
         self._results = Results(in_full=full_report)
@@ -136,7 +137,7 @@ class TextView:
         self._partly_failed_tasks = 0
         self._ok_targets: set[str] = set()
         self._script: OneTask | None = None
-        self._actions = ActionTotals()
+        self._actions = ActionTotals(folds_steps=folds_steps)
         self._waves = self._results.waves
         self._warnings = Warnings()
         self._shown_warnings: set[int] = set()  # by identity
@@ -173,12 +174,18 @@ class TextView:
                 self._run_started(event)
             case TargetStarted():
                 self._totals[event.target] = 0 if self._script else len(event.tasks)
-                if not self._verbose:
+                if self._actions.folds_steps or not self._verbose:
                     self._actions.plan(event)
                 background = [task for task in event.tasks if task.background]
                 self._background_names |= {
                     (event.target, task.key): task.name for task in background
                 }
+            case TaskOutput() | TransferProgress() if self._actions.is_folded(event):
+                pass
+            case ItemFinished() if self._actions.is_folded(event) and (
+                is_waiting(event) or not event.error
+            ):
+                pass
             case TaskOutput() if self._verbose:
                 self._task_output(event)
             case Diagnostic(level="warning") | PluginWarning():
@@ -207,11 +214,13 @@ class TextView:
                 self._show_preview(event.changes, Outlook(), str)
             case TaskFinished():
                 self._partly_failed_tasks += event.status == "changed" and bool(event.error)
+                self._waiting_tasks += event.status == "ignored" and is_waiting(event)
+                has_shown_output = self._verbose and not self._actions.is_folded(event)
                 is_summed_up, complete = self._actions.add(event)
                 if is_summed_up:
                     self._forget_output(event)
                 else:
-                    self._task_finished(event)
+                    self._task_finished(event, has_shown_output)
                 if complete is not None:
                     self._action_finished(event, complete)
             case TargetWaiting():
@@ -366,7 +375,7 @@ class TextView:
         if event.rollout is not None:
             self._write_event(event, self._waves.describe())
 
-    def _task_finished(self, event: TaskFinished) -> None:
+    def _task_finished(self, event: TaskFinished, has_shown_output: bool) -> None:
         total = self._totals.get(event.target, 0)
         position = f"[{event.index + 1}/{total}] " if event.index >= 0 and total else ""
         message = event.error or event.message
@@ -375,7 +384,6 @@ class TextView:
         name, status = self._names.of(event, event.name), self._status_piece(event.status)
         if event.status == "ignored" and is_waiting(event):
             status, reason = ("waits", "changed"), ""
-            self._waiting_tasks += 1
         restart = "; needs a restart" if event.needs_restart else ""
         outlook = event.outlook or Outlook()
         name_of = partial(self._name_of, event)
@@ -401,7 +409,7 @@ class TextView:
         elif event.status == "ignored" or outlook.deletes or outlook.behind_links or self._verbose:
             self._show_preview([], outlook, name_of)
         buffer = self._tails.pop((event.target, event.task), ())
-        if failed and not self._verbose:
+        if failed and not has_shown_output:
             for line in event.output_tail if self._fail_lines is None else buffer:
                 self._write(f"    | {plain_output(line)}")
         if event.status == "failed":
@@ -421,9 +429,10 @@ class TextView:
     def _action_finished(self, event: Event, action: ActionTotal) -> None:
         """Write one line for those of an action's tasks that got none."""
         counts: list[Piece] = []
-        for status in ("ok", "skipped"):
+        for status in ("changed", "waiting", "ok", "skipped"):
             if action.quiet[status]:
-                counts += [", ", (f"{action.quiet[status]} {status}", status)]
+                word = status_word(status, dry_run=self._results.is_check)
+                counts += [", ", (f"{action.quiet[status]} {word}", status)]
         if not counts:
             return
         span = str(action.first) if action.first == action.last else f"{action.first}-{action.last}"

@@ -166,13 +166,21 @@ class TerminalView:
             [
                 (f"{format_stopwatch(now - parse_timestamp(work.since))}   ", "muted"),
                 (f"{fit_width(title, room)}  {place}", ""),
-                (f"  {plain_output(work.news[-1000:]).strip()}".rstrip(), "muted"),
+                (f"  {self._news(work)}".rstrip(), "muted"),
             ]
             for (work, *_), title, place in zip(shown, titles, aligned(places, 20), strict=True)
         ]
         if more := len(groups) - len(shown):
             lines.append([(f"        and {pluralize(more, 'more task')}", "muted")])
         return lines
+
+    def _news(self, work: Work) -> str:
+        """Return the latest output or progress, after the step of a built-in action."""
+        news, step = plain_output(work.news[-1000:]).strip(), work.started
+        if step is None or self._results.differences.user_task(work.task)[0] == work.task:
+            return news
+        is_telling = news and step.phase == "apply"  # a check prints raw readings
+        return f"{plain(step.name)}: {news}" if is_telling else plain(step.name)
 
     def _title(self, work: Work) -> str:
         """Return the name of some work, after its place among the user's tasks."""

@@ -13,9 +13,11 @@ from preflight.events import (
     encode,
 )
 from preflight.history import target_history
+from preflight.history.target_history import summarize_runs
 from preflight.project.inventory.hosts import Host
-from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
+from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs, read_run
 from preflight.status.targets import fleet_status
+from tests.support.tree import tree
 
 OK, CHANGED, FAILED = ({"status": name} for name in ("ok", "changed", "failed"))
 FILTERED = {"status": "skipped", "reason": "tag-filtered"}
@@ -143,3 +145,14 @@ def test_restart_note_in_an_older_record_is_recognized(tmp_path):
     item = ItemFinished(target="a", task="0", index=0, status="changed", message=message)
     installed = record(tmp_path, "apply", {**CHANGED, "name": "Install"}, extra=[item], format=1)
     assert installed.history.restart_cause == "Install"
+
+
+def test_a_builtin_action_counts_as_one_change_across_readings(tmp_path):
+    scene = tree("a", uses="preflight/linux-app")
+    folder = tmp_path / ".preflight/runs/7f3a"
+    folder.mkdir(parents=True)
+    for task, count in enumerate([1, 2, 2, 2, 3]):
+        scene.run("a", task, "changed")
+        (folder / "events.ndjson").write_bytes(b"\n".join([*scene.lines, b""]))
+        (result,) = summarize_runs(tmp_path, [read_run(folder)])["a"].results
+        assert (result.changed, result.changed_tasks) == (task + 1, count)
