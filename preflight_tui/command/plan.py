@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
-from argparse import ArgumentParser, Namespace
+import shlex
+import sys
+from argparse import SUPPRESS, ArgumentParser, Namespace
 from collections.abc import Iterator, Sequence
 
 from preflight.engine.validation import param_errors
+from preflight.events.masking import MASK
+from preflight.parsing.addresses import hide_login
+from preflight.parsing.nested import as_list
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
+from preflight.run.inputs.displayed_params import display_params
 from preflight_tui.command.shared.flags import (
     add_output_flags,
     add_playbook_flags,
@@ -25,6 +31,8 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_playbook_flags(parser)
     add_warning_flag(parser)
     add_output_flags(parser)
+    parser.add_argument("-v", "--verbose", action="store_true", help="show all steps of actions")
+    parser.add_argument("--max-fail-lines", type=int, default=SUPPRESS, help=SUPPRESS)  # from 1.0
 
 
 def run(args: Namespace) -> int:
@@ -37,36 +45,61 @@ def run(args: Namespace) -> int:
         show_warning(warning)
     for line in prepared.playbook.description.splitlines():
         print(plain(line))
+    folds = sys.stdout.isatty() and not args.verbose
     targets_by_lines: dict[tuple[str, ...], list[str]] = {}
     for plan in prepared.plans:
-        targets_by_lines.setdefault(tuple(_lines(plan)), []).append(
+        targets_by_lines.setdefault(tuple(_lines(plan, folds=folds)), []).append(
             f"{plan.host.name} ({plan.host.transport})"
         )
     for lines, targets in targets_by_lines.items():
         for line in (*targets, *lines):
             print(plain(line))
+    if folds and any(task.builtin_action for plan in prepared.plans for task in plan.all_tasks):
+        print("-v shows the steps of built-in actions.")
     return 0
 
 
-def _lines(plan: TargetPlan) -> Iterator[str]:
-    """Yield a line for each task, and a heading for each action."""
-    listed_actions: set[str] = set()
-    kinds = [
-        *(task.module for task in plan.all_tasks),
-        *(action.ref for action in actions_of(plan.all_tasks)),
-    ]
+def _lines(plan: TargetPlan, *, folds: bool) -> Iterator[str]:
+    """Yield each task, and a heading for each action. If it ``folds``, a built-in one is a task."""
+    rows: dict[str, tuple[TaskSpec | Action, list[TaskSpec]]] = {}
+    for task in plan.all_tasks:
+        row = (task.builtin_action if folds else None) or task
+        rows.setdefault(row.key, (row, []))[1].append(task)
+    kinds = [_kind(each) for row, _ in rows.values() for each in (row, *row.actions)]
     width = max((len(kind) for kind in kinds if len(kind) <= _MAX_MODULE_WIDTH), default=0)
-    for number, task in enumerate(plan.all_tasks, 1):
-        if number == len(plan.tasks) + 1:
+    listed_actions: set[str] = set()
+    for number, (row, steps) in enumerate(rows.values(), 1):
+        if plan.health and steps[0] is plan.health[0]:
             yield "  health:"
-        for action in reversed(list(task.actions)):
+        for action in reversed(list(row.actions)):
             if action.key not in listed_actions:
                 listed_actions.add(action.key)
                 notes = _notes(action, action.outer)
                 yield _line("", action.ref.ljust(width), action, action.outer, notes)
-        notes = [*_notes(task, task.action), *_option_notes(task)]
-        notes += ["skipped by tags"] if task.key in plan.skipped_by_tag else []
-        yield _line(str(number), task.module.ljust(width), task, task.action, notes)
+        outer = next(row.actions, None)
+        notes = [*_notes(row, outer), *(_option_notes(row) if isinstance(row, TaskSpec) else ())]
+        if any(skipped := [step.key in plan.skipped_by_tag for step in steps]):
+            notes.append("skipped by tags" if all(skipped) else "partly skipped by tags")
+        yield _line(str(number), _kind(row).ljust(width), row, outer, notes)
+        if isinstance(row, Action):
+            yield from _input_lines(row)
+
+
+def _kind(task: TaskSpec | Action) -> str:
+    return task.ref if isinstance(task, Action) else task.module
+
+
+def _input_lines(action: Action) -> Iterator[str]:
+    """Show the inputs as written, so that no secret is read, and targets still share a plan."""
+    for name, value in action.inputs.given.items():
+        shown, mask = value, hide_login
+        if name.endswith("private_key"):
+            shown = MASK
+        elif (items := as_list(value)) and not any(isinstance(it, dict | list) for it in items):
+            # As on a command line, so that a password is recognised after its flag.
+            shown, mask = shlex.join(hide_login(str(item)) for item in items), str
+        text = display_params({name: shown}, mask)[name]
+        yield f"         {name}: {one_line(text)}"
 
 
 def _line(

@@ -46,6 +46,11 @@ def parse_address(text: str) -> Address:
     return Address(f"{scheme}:{rest}", f"{scheme}:{rest}", scheme)
 
 
+def hide_login(text: str) -> str:
+    """Hide what may be a name and a password, even in an address that is malformed."""
+    return re.sub(r"(?s)[^/]*:(?!//).*@", "…@", text) if "@" in text else text
+
+
 def _web_address(scheme: str, rest: str) -> Address:
     authority = re.split(r"[/\\?#]", rest, maxsplit=1)[0]
     login, _, host_and_port = authority.rpartition("@")

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from preflight.errors import Problem
+from preflight.parsing.addresses import hide_login
 from preflight.plan.action_calls import Call, calls_of_each
 from preflight.plan.kiosk_mistakes import Mistake, is_present, kiosk_mistakes
 from preflight.plan.planner import TargetPlan
@@ -24,7 +25,6 @@ from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_LISTED = 8
-_LOGIN = re.compile(r"(?s)[^/]*:(?!//).*@")
 
 
 class BadInputs(NamedTuple):
@@ -131,6 +131,6 @@ def _kiosk_faults(call: Call, known: dict[str, object]) -> Iterator[_Fault]:
     for inputs, message in kiosk_problems(stand_ins | known):
         if all(name in known for name in inputs):
             names = tuple(name for name in inputs if name in call.given)
-            shown = (f"{name} is {_LOGIN.sub('…@', repr(known[name]))}" for name in names)
+            shown = (f"{name} is {hide_login(repr(known[name]))}" for name in names)
             rule = re.sub(f"^{names[0]} ", "it ", message) if len(names) == 1 else message
             yield _Fault(names, f"{' and '.join(shown)}, but {rule}", _counts(call, call.tasks[0]))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from pathlib import Path, PureWindowsPath
 from typing import Literal, Protocol
@@ -246,6 +246,17 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     def actions(self) -> Iterator[Action]:
         """The enclosing actions, innermost first."""
         return action_chain(self.action)
+
+    @property
+    def builtin_action(self) -> Action | None:
+        """The outermost built-in action around the task, which is the task that its user wrote."""
+        around = [action for action in self.actions if action.ref.startswith("preflight/")]
+        return around[-1] if around else None
+
+    @property
+    def builtin_inputs(self) -> Collection[str] | None:
+        """All that the user can set, if this is a step of a built-in action."""
+        return action.inputs.known if (action := self.builtin_action) else None
 
     @property
     def playbook_file(self) -> Path:
