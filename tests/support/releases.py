@@ -19,6 +19,7 @@ COMMITS = {
     "0.9.0": "0e942b5",
     "0.10.0": "0bde79c",
     "0.11.0": "1db43fb",
+    "0.12.0": "9313b7d",
 }
 _MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"
 

@@ -25,6 +25,7 @@ WITH_ROLES = [
         "roles_0e942b5/format-7.zip",
         "roles_0bde79c/format-7.zip",
         "roles_1db43fb/format-7.zip",
+        "roles_9313b7d/format-7.zip",
         "exhibit_76811d0/format-7.zip",
     )
 ]

@@ -1,4 +1,4 @@
-"""Today's code takes over a kiosk that the real release 0.11.0 has set up."""
+"""Today's code takes over a kiosk that a real earlier release has set up."""
 
 import json
 
@@ -19,14 +19,14 @@ def write_playbook(folder, **inputs):
     (folder / "site.yml").write_text(json.dumps({"become": True, "tasks": tasks}))
 
 
-@pytest.fixture
-def old_kiosk(tmp_path, tmp_path_factory):
+@pytest.fixture(params=["0.11.0", "0.12.0"])
+def old_kiosk(request, tmp_path, tmp_path_factory):
     with Debian13(tmp_path / "first") as machine, Site(machine, 8080) as site:
         machine.stand_in_for_systemd()
         machine.run("touch /run/before")
         write_inventory(tmp_path, first=machine)
         write_playbook(tmp_path, **INPUTS)
-        old = Release("0.11.0", tmp_path_factory.mktemp("release"))
+        old = Release(request.param, tmp_path_factory.mktemp("release"))
         outcome = old.preflight(tmp_path, "apply", "site.yml")
         assert outcome.code == 0, outcome
         site.wait_for_page()

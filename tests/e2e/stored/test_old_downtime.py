@@ -1,7 +1,7 @@
 """The downtime history of 0.11.0 still gives the figures that it gave in that release.
 
 Commit 1db43fb wrote ``history.json`` in three passes of ``watch`` over the project beside it.
-In the second, b was unhealthy. Never regenerate it.
+In the second, b was unhealthy. Commit 9313b7d did the same for 0.12.0. Never regenerate them.
 
 The command reports up to today, and forgets old passes. These tests name their own times instead.
 """
@@ -42,3 +42,13 @@ def test_last_pass_and_opening_hours_are_read(history):
     hours = Hours(timezone="Europe/Berlin", open=["mon-sun 00:00-00:00"], closed=["2020-12-24"])
     assert history.last_pass_at == THIRD_PASS
     assert history.machines["b"].hours == [(FIRST_PASS, [hours])]
+
+
+def test_serial_of_0_12_outlasts_a_pass_that_is_taken_back(tmp_path):
+    stored = (STORED.with_name("watch_9313b7d") / "history.json").read_bytes()
+    history = read_history(write_tree(tmp_path, {".preflight/watch/history.json": stored}))
+    second_pass, third_pass = 1_798_915_517, 1_798_915_522
+    assert history.serial == third_pass
+    assert history.make_room_for(second_pass + 1)
+    assert (history.last_pass_at, history.version) == (second_pass, third_pass)
+    assert history.machines["b"].verdicts[-1] == (second_pass, 'check "Player" failed')

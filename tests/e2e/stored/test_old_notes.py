@@ -1,4 +1,4 @@
-"""The records and notes of two unfinished applies of 0.7.0 to 0.11.0 still guide the next one.
+"""The records and notes of two unfinished applies of 0.7.0 to 0.12.0 still guide the next one.
 
 Each commit wrote its ``records`` (its ``.preflight``) and ``notes`` in a copy of PROJECT. Only
 the paths and the name of the controller were replaced. Never regenerate them.
@@ -8,6 +8,7 @@ the paths and the name of the controller were replaced. Never regenerate them.
 """
 
 import json
+import os
 import shutil
 import socket
 from pathlib import Path
@@ -15,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from preflight.engine import prepare
+from preflight.engine.asked_checks import digest_checks, read_asked
 from preflight.request import Request
 from tests.support.folders import write_tree
 from tests.support.site import Site
@@ -23,7 +25,7 @@ PROJECT = Path(__file__).with_name("rollout_0c8820c") / "project"
 NOTES = "home/.local/state/preflight-tui/notes"
 
 
-@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb"])
+@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d"])
 def stored(request):
     return Path(__file__).with_name(f"rollout_{request.param}")
 
@@ -107,3 +109,17 @@ def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site
         site.edit("preflight.yml", "b, transport: local", off)
         assert "b failed after the change 'Write'" in site.apply(code=1)
     assert (site.read("a"), site.read("c")) == (None, None)
+
+
+@pytest.mark.skipif(os.getuid() != 0, reason="the digests cover the login, which was root")
+async def test_checks_that_0_12_asked_for_stay_asked_until_an_edit(site):
+    async def is_asked():
+        prepared = prepare(Request(playbook=site.folder / "site.yml"))
+        key = (site.folder / ".preflight/state/key").read_bytes()
+        digests = await digest_checks(prepared, prepared.plans, key)
+        return read_asked(site.folder, "b") == {"site.yml": digests["b"]}
+
+    restore(site, Path(__file__).with_name("rollout_9313b7d"), "records")
+    assert await is_asked()
+    site.edit("site.yml", "grep -qs", "grep -q")
+    assert not await is_asked()

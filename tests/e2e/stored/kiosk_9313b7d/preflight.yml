@@ -1,0 +1,1 @@
+inventory: {hosts: [{name: lobby, address: 127.0.0.1}]}
