@@ -1,4 +1,4 @@
-"""The parts of the engine's messages that advise a flag of the command line.
+"""The parts of the engine's messages that advise a flag of the command line, or a param.
 
 A front end without flags has its own words for each member. So a message takes such advice from
 here, and never spells it out. Fill in the ``{fields}`` with ``format``.
@@ -6,7 +6,8 @@ here, and never spells it out. Fill in the ``{fields}`` with ``format``.
 
 from __future__ import annotations
 
-from enum import StrEnum, unique
+from collections.abc import Container
+from enum import Enum, StrEnum, unique
 
 
 @unique
@@ -45,3 +46,40 @@ class Advice(StrEnum):
     WAIT_FOR_RUN = "; use --if-busy wait to start after it"
     WAIT_FOR_TARGETS = "; see also --wait-for-targets"
     WITHOUT_WAVES = "without --waves and --soak, an apply changes all targets at once"
+
+
+class ParamAdvice(Enum):
+    """A param, the words that advise it, and the words for a user who cannot set it.
+
+    The user of a built-in action can set only its inputs: see :func:`for_inputs`.
+    """
+
+    OR_EXCLUDE = "exclude", ", or exclude it", ""
+    REMOVE = "exclude", "remove or exclude it", "remove it"
+    REPAIR = "exclude", "repair, remove or exclude the link", "repair or remove the link"
+    RENAME = "exclude", "rename or exclude it", "rename it"
+    CHECK_BUILD = "exclude", "check the build and exclude", "check the build"
+    CHECK_SOURCE = "exclude", "check the source and exclude", "check the source"
+    REPLACE_LINK = "exclude", "exclude it, or put a copy", "put a copy"
+    PACK_LINKS = "exclude", "to keep links, pack the folder as a tar file", "replace it with a copy"
+    PRIVATE = (
+        "exclude",
+        "exclude them and use 'file' with mode: \"0600\" and their reader as owner",
+        "move them out of the source",
+    )
+    SPARE = "exclude", "to exclude, or to keep if it is a default", "with only one of the two tasks"
+    KEEP_EDITS = "keep", "list in keep those", "copy into the source those"
+    KEEP_WRITTEN = "keep", "if a program on the target writes it, list it in the task's keep; ", ""
+    OR_DELETE = "delete", ", or set delete: true", ""
+    SINGLE_FILE = "src", "copy a single file with 'file'", "put it into a folder, and name that"
+
+    def __str__(self) -> str:
+        return self.value[1]
+
+
+def for_inputs(message: str, inputs: Container[str] | None) -> str:
+    """Keep a message's advice to a built-in action's ``inputs``. ``None`` is for other tasks."""
+    for param, words, instead in (advice.value for advice in ParamAdvice):
+        if inputs is not None and param not in inputs:
+            message = message.replace(words, instead)
+    return message

@@ -21,6 +21,7 @@ from typing import NamedTuple, cast
 
 from msgspec.structs import replace
 
+from preflight.advice import for_inputs
 from preflight.bundles.manifest import Machine
 from preflight.bundles.plugin_folders import PluginCall, PluginText
 from preflight.errors import ConfigError, PreflightError
@@ -310,7 +311,8 @@ class Dependencies:
             }
         except (OSError, PreflightError) as exc:
             # With part of a folder missing, the task could delete those files on the target.
-            raise ConfigError([task.problem(f"cannot add {folder} to the bundle: {exc}")]) from exc
+            message = for_inputs(f"cannot add {folder} to the bundle: {exc}", task.builtin_inputs)
+            raise ConfigError([task.problem(message)]) from exc
         guards_files = self._sources[task.module].guards_others_files(task.params)
         if guards_files and Warn.OTHERS_FILES_DELETED not in task.ignored_warnings:
             self.synced.add(folder)

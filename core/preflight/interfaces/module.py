@@ -17,6 +17,7 @@ from typing import NamedTuple, Protocol, cast, runtime_checkable
 
 import msgspec
 
+from preflight.advice import for_inputs
 from preflight.control import Scope, bind_kill_event
 from preflight.errors import CommandLostError, ModuleError, PreflightError, Reason, TargetError
 from preflight.events import (
@@ -235,6 +236,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     become: Become | None = None
     used_secrets: Collection[str] = ()  # names of the secrets in the task's params and templates
     ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
+    builtin_inputs: Collection[str] | None = None  # see TaskSpec
     pipeline: PipelineHooks = PipelineHooks()
     # From the loop, for each item
     item_index: int = 0
@@ -277,6 +279,8 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         never raises. Warn in the check if you can: an ``error`` then prevents the change. A
         task that leaves out the change by itself can go on: see :meth:`WarningGate.decide`.
         """
+        if (text := for_inputs(warning.text, self.builtin_inputs)) != warning.text:
+            warning = warning.with_text(text)
         event = warning_event(warning, self.target.name, self.task)
         if self._ignores(event.code):
             return

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 
-from preflight.advice import Advice
+from preflight.advice import Advice, ParamAdvice
 from preflight.errors import EmptySourceError, ModuleError
 from preflight.interfaces.effects import Claim
 from preflight.interfaces.module import Args, TaskContext
@@ -70,13 +70,13 @@ def check_emptying(goal: Goal, dest: Tree, steps: Commit, ctx: TaskContext) -> N
     files = [name for name, item in goal.select(dest).items() if is_content(name, item.entry.kind)]
     problem = f"the source {goal.origin} has no files"
     if goal.build and not files:
-        raise EmptySourceError(f"{problem}: check the build and exclude", goal.origin)
+        raise EmptySourceError(f"{problem}: {ParamAdvice.CHECK_BUILD}", goal.origin)
     lost = [name for name, kind in gone.items() if kind != "directory" and not is_placeholder(name)]
     if not lost or not all(map(is_placeholder, files)):
         return
     on_purpose = Advice.IGNORE_WARNING.format(warning=Warn.FOLDER_EMPTIED)
     if not (files or goal.has_excluded_placeholder or _is_emptying_allowed(ctx)):
-        fix = f"check the source and exclude; to empty the folder on purpose, {on_purpose}"
+        fix = f"{ParamAdvice.CHECK_SOURCE}; to empty the folder on purpose, {on_purpose}"
         raise EmptySourceError(f"{problem}, so delete would empty {goal.path}: {fix}", goal.origin)
     if not goal.kept and any(is_content(name, gone[name]) for name in lost):
         problem = f"the source {goal.origin} has only placeholders, so delete empties {goal.path}"

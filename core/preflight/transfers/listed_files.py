@@ -17,6 +17,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
+from preflight.advice import ParamAdvice
 from preflight.errors import ModuleError
 from preflight.sources.digests import file_digest
 from preflight.system import packed
@@ -84,5 +85,5 @@ async def expect_unwritten(files: Iterable[ListedFile]) -> None:
     if paths := await run_in_thread(lambda: [file.path for file in files if file.is_written()]):
         raise ModuleError(
             f"{first_few(paths)} changed while it was sent, so nothing was replaced: "
-            "try again when it is completely written, or exclude it"
+            f"try again when it is completely written{ParamAdvice.OR_EXCLUDE}"
         )

@@ -6,6 +6,7 @@ import re
 import unicodedata
 from collections.abc import Iterable
 
+from preflight.advice import ParamAdvice
 from preflight.errors import ModuleError
 from preflight.transfers.tree import Tree
 
@@ -32,7 +33,7 @@ def match_names(names: Iterable[str], dest: Tree) -> dict[str, str]:
         if seen.setdefault(key, name) != name:
             problem = f"would be the same file as {seen[key]!r}"
         if problem:
-            message = f"cannot copy {name!r} to {dest.root}: it {problem}; rename or exclude it"
+            message = f"cannot copy {name!r} to {dest.root}: it {problem}; {ParamAdvice.RENAME}"
             raise ModuleError(message, obstacle=name)
         spelling[name] = existing.get(key) or spelling.get(parent, "") + slash + base
     return spelling

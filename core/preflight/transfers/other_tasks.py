@@ -11,6 +11,7 @@ from typing import cast
 
 from msgspec.structs import replace
 
+from preflight.advice import ParamAdvice
 from preflight.errors import PreflightError
 from preflight.interfaces.effects import CONTENT, Effects, Touch, containers
 from preflight.interfaces.module import TaskContext
@@ -111,7 +112,7 @@ def overwrite_warnings(goal: Goal, replaced: set[str], ctx: TaskContext) -> list
     if not names:
         return []
     problem = f"this task overwrites what another task writes in {goal.path}"
-    fix = f"add {first_few(names)} to exclude, or to keep if it is a default"
+    fix = f"add {first_few(names)} {ParamAdvice.SPARE}"
     return [Warn.CONFLICTING_TASKS.saying(f"{problem}: {fix}")]
 
 
@@ -158,9 +159,10 @@ def shared_folder_warnings(
     for name in sorted(removals):
         if shared.intersection(containers(_resource(goal, name))):
             problem = f"delete removes {name!r} from {goal.path}, where another task copies files"
+            place = "exclude" if ctx.builtin_inputs is None else "the source"
             return [
                 Warn.CONFLICTING_TASKS.saying(
-                    f"{problem}: if it is one of them, add {'/' + name!r} to exclude"
+                    f"{problem}: if it is one of them, add {'/' + name!r} to {place}"
                 )
             ]
     return []

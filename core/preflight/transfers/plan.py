@@ -10,6 +10,7 @@ from collections.abc import Collection, Mapping
 
 from msgspec.structs import replace
 
+from preflight.advice import ParamAdvice
 from preflight.errors import ModuleError, Reason
 from preflight.events import Change
 from preflight.interfaces.transfers import Part
@@ -216,7 +217,7 @@ class SyncPlan:
                     self._record_change(name, entries[name], None)
             elif name in self._conflicts:
                 path = self._display(name)
-                hint = "remove it, or set delete: true"
+                hint = f"remove it{ParamAdvice.OR_DELETE}"
                 if delete:
                     hint = "it contains excluded files, so remove it first"
                 message = f"the {entries[name].kind} {path} is in the way: {hint}"

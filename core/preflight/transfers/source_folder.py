@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from preflight.advice import ParamAdvice
 from preflight.errors import ModuleError
 from preflight.sources.digests import BUNDLED_LINKS, DIGESTS
 from preflight.sources.finder import is_finder_file
@@ -48,13 +49,13 @@ def walk_source(
             continue
         if name.count("/") >= MAX_DEPTH:
             top = os.path.join(root, name.partition("/")[0])
-            raise ModuleError(f"{top} is more than {MAX_DEPTH} folders deep: remove or exclude it")
+            raise ModuleError(f"{top} is more than {MAX_DEPTH} folders deep: {ParamAdvice.REMOVE}")
         if is_build and entry.is_symlink() and (link := _link_to_keep(entry.path, name, excludes)):
             yield Found(name, None, link)
             continue
         if entry.is_symlink() and not os.path.exists(entry.path):
             problem = f"{entry.path} is a link to {os.readlink(entry.path)}, which cannot be found"
-            raise ModuleError(f"{problem}: repair, remove or exclude the link")
+            raise ModuleError(f"{problem}: {ParamAdvice.REPAIR}")
         status = packed.stat(entry.path)  # on Windows, entry.stat() lacks the file's identity
         if entry.is_symlink() if is_folder else not stat.S_ISREG(status.st_mode):
             raise unsupported_entry(entry.path, "link to a folder" if is_folder else "special file")
@@ -87,7 +88,7 @@ def linked_file(source: Tree, name: str) -> str:
             return current
         current = _follow(current, entry.link)
     problem = f"the target cannot store the link {source.root}/{name}"
-    raise ModuleError(f"{problem}: exclude it, or put a copy in its place")
+    raise ModuleError(f"{problem}: {ParamAdvice.REPLACE_LINK} in its place")
 
 
 _scan_lock = threading.Lock()
@@ -170,7 +171,7 @@ def _bundled_links(folder: Path, excludes: Excludes) -> list[Found]:
 
 def unsupported_entry(path: str, kind: str) -> ModuleError:
     """Return the error for something in a source that cannot be copied."""
-    fix = "remove or exclude it"
+    fix = str(ParamAdvice.REMOVE)
     if "link" in kind:
-        fix = "to keep links, pack the folder as a tar file; or " + fix
+        fix = f"{ParamAdvice.PACK_LINKS}; or {fix}"
     return ModuleError(f"{path} is a {kind}, which sync does not copy: {fix}")

@@ -8,6 +8,7 @@ from typing import Literal
 
 import msgspec
 
+from preflight.advice import ParamAdvice
 from preflight.errors import ModuleError
 from preflight.sources.lfs import Identity
 from preflight.transfers.excludes import Excludes
@@ -109,7 +110,7 @@ class Tree(msgspec.Struct, kw_only=True):
         for name in sorted(self.unreadable):
             if name in names:
                 problem = f"cannot list {self.root}/{name}: Permission denied"
-                raise ModuleError(f"{problem}: set become, or exclude it")
+                raise ModuleError(f"{problem}: set become{ParamAdvice.OR_EXCLUDE}")
 
 
 def without_excluded(entries: dict[str, Entry], excludes: Excludes) -> dict[str, Entry]:

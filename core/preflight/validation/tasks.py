@@ -11,7 +11,7 @@ from functools import partial
 from itertools import islice
 from pathlib import Path
 
-from preflight.advice import Advice
+from preflight.advice import Advice, ParamAdvice, for_inputs
 from preflight.errors import ModuleError, PreflightError, Problem
 from preflight.interfaces.shares import share_error
 from preflight.interfaces.target import NO_SHELL, Become
@@ -372,7 +372,7 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
         return ""
     if builtin.list_folder is not None and not builtin.accepts_file(task.params):
         looked = f"looked for {path}{case_hint(path) or in_actions or _clone_hint(path / ANY_NAME)}"
-        hint = "copy a single file with 'file'" if is_file else looked
+        hint = ParamAdvice.SINGLE_FILE if is_file else looked
         return f"{source!r} is not a folder on the controller; {hint}"
     if is_file:
         if param in ("src", "source") or os.path.getsize(path) <= MAX_FILE_BYTES:  # streamed
@@ -431,6 +431,7 @@ def _missing_sources(task: TaskSpec, playbook: Path, *, installers: bool) -> Ite
             step = next(steps, task)
             if is_windows_path(source) and not os.path.exists(resolve_source(source, folders)):
                 message += _target_path_hint(task.module, name, source, in_action=step is not task)
+            message = for_inputs(message, task.builtin_inputs)
             yield step.problem(f"{name} {message}" if step is task else message)
 
 

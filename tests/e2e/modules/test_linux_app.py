@@ -872,6 +872,21 @@ def test_kill_is_reported_and_a_new_stop_timeout_applies_at_once(exhibit):
 
 
 @pytest.mark.tier("full")
+@pytest.mark.parametrize(("name", "script"), [("browser", "browser.sh"), ("player", "kiosk/a.sh")])
+def test_kill_of_our_own_app_advises_no_stop_timeout(exhibit, name, script):
+    exhibit.converge("linux-desktop", {"username": "kiosk"})
+    frozen = f"sh -c 'trap \"\" TERM; echo frozen; exec sleep 600' /etc/preflight/{script}"
+    settings = f"account=kiosk stop_timeout=1\nset -- {frozen}\n"
+    exhibit.create(
+        {f"etc/preflight/apps/{name}/{each}settings": settings for each in ("", "next/")}
+    )
+    exhibit.control("start", name)
+    wait_until(lambda: "frozen\n" in exhibit.log(name))
+    exhibit.control("stop", name)
+    assert "and was killed\n" in exhibit.log(name)
+
+
+@pytest.mark.tier("full")
 def test_exit_with_0_is_no_crash_and_a_change_clears_the_record(exhibit):
     lines = r"printf 'one\ntwo\n\033[1mthree\a\r\n\nfour\nfour'"
     exhibit.build("1", start=f"#!/bin/sh\n[ -e ~/font ] && exec sleep 600; {lines}".encode())
@@ -964,10 +979,17 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
     assert exhibit.status("off")["state"] == "stopped"
 
 
-@pytest.mark.tier("full", "0bde79c-5", "0c8820c-4", "0e942b5-5", "1db43fb-5", "76811d0-5")
+@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("release", "separators"),
-    [("0c8820c", 4), ("76811d0", 5), ("0e942b5", 5), ("0bde79c", 5), ("1db43fb", 5)],
+    [
+        ("0c8820c", 4),
+        ("76811d0", 5),
+        ("0e942b5", 5),
+        ("0bde79c", 5),
+        ("1db43fb", 5),
+        ("9313b7d", 5),
+    ],
 )
 def test_launcher_since_0_7_keeps_its_app_and_is_replaced_at_a_restart(
     exhibit, release, separators

@@ -6,7 +6,7 @@ from zipfile import ZipFile
 import pytest
 
 from tests.support.command import preflight
-from tests.support.kiosk import Kiosk, needs_namespaces
+from tests.support.kiosk import MOUNTS, Kiosk, needs_namespaces
 
 pytestmark = needs_namespaces
 
@@ -123,3 +123,33 @@ def test_only_a_secret_that_stays_in_the_address_gets_a_warning(tmp_path, url, a
     assert outcome.code == 0, outcome.err
     assert ("[readable_secret]" in outcome.err) == is_readable
     assert "set mode" not in outcome.err
+
+
+def test_file_as_media_folder_gets_no_advice_about_a_module(tmp_path):
+    write_project(tmp_path, {"media_folder": "site/dist/a.png"})
+    assert "; put it into a folder" in preflight(tmp_path, "validate", "play.yml").err
+
+
+@pytest.mark.tier("full")
+def test_advice_about_the_folder_names_no_param_of_sync(tmp_path, monkeypatch):
+    (tmp_path / "run/systemd/system").mkdir(parents=True)
+    monkeypatch.setitem(MOUNTS, "run", "/run")
+    kiosk = Kiosk(tmp_path)
+    kiosk.program("labwc", "echo labwc 0.8.3")  # a check only looks for these two
+    kiosk.program("mpv", "true")
+    kiosk.create({"films/a.png": "a", "films/private.png": "b"})
+    kiosk.write("linux-kiosk", {"media_folder": "films"})
+    (tmp_path / "films/a.png").chmod(0o644)
+    (tmp_path / "films/private.png").chmod(0o600)
+    output = kiosk.preflight("check", 0, "--skip-tags", "packages")
+    assert "private.png; move them out of the source, or run chmod" in output
+    (tmp_path / "films/more").symlink_to(tmp_path)
+    output = kiosk.preflight("check", 0, "--skip-tags", "packages")  # the copy waits for a change
+    assert "replace it with a copy; or remove it" in output
+
+
+@pytest.mark.tier("full")
+def test_stage_advises_no_exclude(tmp_path):
+    write_project(tmp_path, {"media_folder": "site/dist"})
+    (tmp_path / "site/dist/more").symlink_to(tmp_path / "site")
+    assert "replace it with a copy; or remove it" in preflight(tmp_path, "stage", "play.yml").err

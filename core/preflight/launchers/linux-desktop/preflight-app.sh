@@ -236,7 +236,10 @@ end_processes() {
     elif has_lasted "$asked" $((limit + PATIENCE_S)); then
       die "$name does not end: restart the machine"
     else
-      killed="$name did not close within $limit s, and was killed: if it needs longer to save, raise stop_timeout"
+      killed="$name did not close within $limit s, and was killed"
+      # Neither the browser nor the kiosk's own apps have that input.
+      [ "$name" = browser ] || grep -qs '^set -- .*/etc/preflight/kiosk/' "$app/next/settings" ||
+        killed="$killed: if it needs longer to save, raise stop_timeout"
       send_signal KILL "$pids"
     fi
     sleep 0.1

@@ -1317,7 +1317,8 @@ function Close-App([string]$Reason) {
     Write-File 'request' $request
     Wait-Until { (Read-File 'log/status').StartsWith($request) -or -not (Test-Launcher) } "$Name does not end"
     if ((Test-Launcher) -and (Read-Status).killed) {
-        $text = "$Name did not close within $(Get-StopTimeout) s, and was killed: if it needs longer to save, raise stop_timeout"
+        $text = "$Name did not close within $(Get-StopTimeout) s, and was killed"
+        if ($Name -ne 'browser') { $text += ': if it needs longer to save, raise stop_timeout' }
         [Console]::Error.WriteLine("preflight-warning: app_killed: $text")
     }
 }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence, Set
 
-from preflight.advice import Advice
+from preflight.advice import Advice, ParamAdvice
 from preflight.modules.apps.manifest import Manifest
 from preflight.system.listing import first_few
 from preflight.transfers.excludes import Excludes
@@ -20,7 +20,7 @@ def saving_warning(verb: str, names: Sequence[str], root: str, *, replaces: bool
     loss = ", in place of older copies" if replaces else ""
     return Warn.APP_EDITS_SAVED.saying(
         f"files that were written on the target {verb} to {root}{loss}: {_some(names)}; "
-        "list in keep those that should stay, or else "
+        f"{ParamAdvice.KEEP_EDITS} that should stay, or else "
         f"{Advice.IGNORE_WARNING.format(warning=Warn.APP_EDITS_SAVED)}"
     )
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import stat
 from typing import NamedTuple
 
+from preflight.advice import ParamAdvice
 from preflight.errors import TargetError
 from preflight.interfaces.effects import containers
 from preflight.interfaces.module import TaskContext
@@ -202,9 +203,8 @@ async def inspect_folder(
         ctx.warn(
             Warn.PRIVATE_SOURCE.saying(
                 f"private in the source, but every account can read the copy in {goal.path}: "
-                f"{first_few(names)}; exclude them and use 'file' "
-                'with mode: "0600" '
-                "and their reader as owner, or run chmod o+rX in the source if that is intended"
+                f"{first_few(names)}; {ParamAdvice.PRIVATE}, "
+                "or run chmod o+rX in the source if that is intended"
             )
         )
     return found._replace(saved=saved)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from preflight.advice import ParamAdvice
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import Effects, containers
 from preflight.interfaces.resources import path_resource
@@ -13,7 +14,7 @@ CHECK_AGAIN = "check and review it again"
 CHANGED = "changed since the review"
 UNSEEN = "would change, which the review did not show"
 DELETED = "would be deleted, which the review did not show"
-_KEEP = f"if a program on the target writes it, list it in the task's keep; {CHECK_AGAIN}"
+_KEEP = f"{ParamAdvice.KEEP_WRITTEN}{CHECK_AGAIN}"
 _MAX_NAMES = 3
 
 

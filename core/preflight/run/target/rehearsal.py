@@ -29,7 +29,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from preflight.advice import Advice
+from preflight.advice import Advice, for_inputs
 from preflight.errors import Reason
 from preflight.events import Status, Violation
 from preflight.plan.planner import TargetPlan
@@ -117,7 +117,7 @@ class Rehearsal(SilentPass):
         try:
             review.compare()
         except ReviewError as refusal:
-            message = refusal.message
+            message = for_inputs(refusal.message, spec.builtin_inputs)
             # An interrupted task may have left its guard path, such as that of ``creates``, so
             # other controllers take it for done. Without one, any check finds the unfinished work.
             guard = self.context.module_inputs(spec.module).effects(spec.params).guard_path

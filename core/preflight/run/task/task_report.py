@@ -8,6 +8,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
+from preflight.advice import for_inputs
 from preflight.errors import ErrorParts, PreflightError, Reason, SourceError, TargetError
 from preflight.events import (
     NO_FACTS,
@@ -169,7 +170,7 @@ class TaskReport:
             return f"{file.name}:{spec.line}: {exc.message}"
         is_denied = exc.message.endswith("Permission denied")
         if not is_denied or self._context.modules.is_plugin(spec.module):
-            return exc.message
+            return for_inputs(exc.message, spec.builtin_inputs)
         if self._is_denied_to_controller(exc):
             return f"{exc.message}; {_LOCKED_ADVICE}"
         return f"{exc.message}; the task has no 'become'" if spec.become is None else exc.message
@@ -266,7 +267,7 @@ class TaskReport:
                 reason=reason,
                 message=self.displayed(message),
                 message_facts=self.displayed_facts(message, facts),
-                error=error,
+                error=for_inputs(error, self._spec.builtin_inputs),
                 error_parts=error_parts,
                 error_so_far=error_so_far,
                 output_tail=self.output.tail if status in ("failed", "ignored") else [],

@@ -345,6 +345,7 @@ class TaskRun:
             become=self._become(),
             used_secrets=items.secrets,
             ignored_warnings=self._spec.ignored_warnings,
+            builtin_inputs=self._spec.builtin_inputs,
             pipeline=self._pipeline_hooks(),
             render=None if items.is_loop else items.renderer_for_module(0),
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
