@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from textual.containers import Vertical
 from textual.widget import Widget
 
-from preflight.errors import Reason
 from preflight_tui.console.engine_requests import start_plugin
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
@@ -65,11 +64,7 @@ class PluginsScreen(ConsoleScreen):
         plugins = self.store.plugins
         pane = self.query_one("#list", PluginList)
         self.set_class(not plugins.names, "-none")
-        is_missing = any(
-            each.reason == Reason.UNKNOWN_MODULE for each in plugins.instances.values()
-        )
-        is_unusable = any(file.problem for place in plugins.search_path for file in place.files)
-        self.set_class(bool(plugins.names) and not (is_missing or is_unusable), "-found")
+        self.set_class(plugins.were_found, "-found")
         pane.frame("Plugins", summary(plugins, plugins.names))
         names = failures_first(plugins)
         lines = [_fit(plugin_line(plugins, name), pane.size.width - 2) for name in names]

@@ -184,6 +184,13 @@ class Plugins:
             self._by_name.setdefault(key[0], []).append(self.instances[key])
         return self.instances[key]
 
+    @property
+    def were_found(self) -> bool:
+        """Whether there are plugins, and none is missing or has an unusable file."""
+        is_missing = any(each.reason == Reason.UNKNOWN_MODULE for each in self.instances.values())
+        is_unusable = any(file.problem for place in self.search_path for file in place.files)
+        return bool(self.names) and not (is_missing or is_unusable)
+
     def discovered(self, event: RunStarted) -> None:
         """Record the search path and every plugin file on it."""
         self.search_path = event.plugin_places
