@@ -63,6 +63,11 @@ def hidden(change: Change, *, can_show: bool = True) -> Change:
     )
 
 
+def without_hint(change: Change) -> Change:
+    """Drop the advice about show_diff, which no built-in action takes."""
+    return hidden(change, can_show=False) if change == hidden(change) else change
+
+
 def readable_secret_warning(path: str, *, windows: bool) -> NamedWarning:
     problem = f"{path} gets a secret, but every account can read it"
     if windows:

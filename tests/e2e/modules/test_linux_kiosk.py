@@ -143,6 +143,8 @@ def test_advice_about_the_folder_names_no_param_of_sync(tmp_path, monkeypatch):
     (tmp_path / "films/private.png").chmod(0o600)
     output = kiosk.preflight("check", 0, "--skip-tags", "packages")
     assert "private.png; move them out of the source, or run chmod" in output
+    assert "(new content hidden)" in output
+    assert "show_diff" not in output
     (tmp_path / "films/more").symlink_to(tmp_path)
     output = kiosk.preflight("check", 0, "--skip-tags", "packages")  # the copy waits for a change
     assert "replace it with a copy; or remove it" in output

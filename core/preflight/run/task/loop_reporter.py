@@ -250,7 +250,7 @@ class LoopReporter:
                 error=error,
                 error_parts=error_parts,
                 error_so_far=error_so_far,
-                changes=list(changes),
+                changes=self._report.displayed_changes(changes),
                 needs_restart=self._needs_restart.get(index),
                 never_started=index in self._report.never_started,
             )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
@@ -26,7 +26,7 @@ from preflight.interfaces.effects import Touch
 from preflight.project.actions.remote import is_remote
 from preflight.project.playbook.model import Action, Playbook, TaskSpec
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
-from preflight.redaction import without_hidden_content
+from preflight.redaction import without_hidden_content, without_hint
 from preflight.run.context import TargetContext
 from preflight.run.inputs.displayed_params import display_params
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -199,6 +199,10 @@ class TaskReport:
         is_command = self._inputs.module.is_command
         return without_credentials(message) if is_command and self._context.dry_run else message
 
+    def displayed_changes(self, changes: Iterable[Change]) -> list[Change]:
+        """Fit a diff's advice to the task. A review has hashed the diff as the module gave it."""
+        return list(map(without_hint, changes) if self._spec.builtin_action else changes)
+
     def displayed_facts(self, message: str, facts: MessageFacts) -> MessageFacts:
         """Mask the facts like their message. Plugins and scripts report nothing but text."""
         is_plugin = self._context.modules.is_plugin(self._spec.module)
@@ -272,7 +276,7 @@ class TaskReport:
                 error_so_far=error_so_far,
                 output_tail=self.output.tail if status in ("failed", "ignored") else [],
                 elapsed_ms=round((time.monotonic() - self._started_at) * 1000, 1),
-                changes=self.changes,
+                changes=self.displayed_changes(self.changes),
                 # The events call the fingerprint "difference", and the params' digests "given".
                 difference=self._review.fingerprint() if has_fingerprint else "",
                 secrets=list(self._secrets),
