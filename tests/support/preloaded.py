@@ -23,6 +23,7 @@ from functools import cache
 from importlib import import_module
 from pathlib import Path
 from pkgutil import walk_packages
+from tempfile import TemporaryDirectory
 from typing import IO, Self
 
 ROOT = Path(__file__).parents[2]
@@ -30,6 +31,9 @@ HEADLESS = str(Path(sys.executable).with_name("preflight"))
 
 AT_START = ("LANG", "LC_", "PYTHON")
 """Prefixes of the environment variables that Python reads only at startup."""
+
+_KIOSK_INVENTORY = "inventory: {hosts: [{name: kiosk, address: 127.0.0.1}]}"
+_KIOSK_PLAYBOOK = "tasks: [{uses: preflight/linux-kiosk, with: {url: 'http://127.0.0.1/'}}]"
 
 _exit_code: int | str | None = None
 
@@ -189,6 +193,7 @@ def _load() -> None:
             with suppress(AssertionError, ImportError):  # Windows-only modules
                 import_module(module.name)
     _warm_up()
+    _compile_kiosk_templates()
     gc.collect()
     gc.freeze()
 
@@ -203,6 +208,20 @@ def _warm_up() -> None:
     import_module("jsonschema")
     for kind in (AnyEvent, RawAction, RawPlaybook, RawTask):
         Decoder(kind)  # msgspec caches the evaluated annotations
+
+
+def _compile_kiosk_templates() -> None:
+    """Validate one kiosk. Compiling its actions' templates is most of a command that uses them."""
+    from preflight.engine.preparation import prepare
+    from preflight.engine.validation import all_errors, all_warnings
+    from preflight.request import Request
+
+    with TemporaryDirectory() as folder:
+        Path(folder, "preflight.yml").write_text(_KIOSK_INVENTORY)
+        Path(folder, "site.yml").write_text(_KIOSK_PLAYBOOK)
+        prepared = prepare(Request(playbook=Path(folder, "site.yml")))
+        all_errors(prepared)
+        all_warnings(prepared)
 
 
 def _skip_teardown() -> None:
