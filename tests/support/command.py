@@ -54,8 +54,10 @@ async def shut_down(engine, *exc, shut_down_now=Engine.__aexit__):
 Engine.__aexit__ = shut_down
 """
 
-# Packing an engine or a Python is bound by the processor, so load stretches it several times.
-_STAGE_TIMEOUT_S = 5 * TIMEOUT_S
+# `stage` packs an engine or a Python, and `plugin verify` starts its plugin again and again. Both
+# are bound by the processor, so load stretches them several times.
+_LONG_COMMANDS = frozenset({"stage", "verify"})
+_LONG_TIMEOUT_S = 5 * TIMEOUT_S
 
 
 class Outcome(NamedTuple):
@@ -81,7 +83,7 @@ def preflight(
     """Run ``preflight`` in ``folder``. With ``alone`` it has no controlling terminal."""
     if env is None:
         env = environment(folder)
-    limit_s = _STAGE_TIMEOUT_S if "stage" in args else TIMEOUT_S
+    limit_s = _LONG_TIMEOUT_S if _LONG_COMMANDS.intersection(args) else TIMEOUT_S
     with started(args, folder, env, session=alone) as process:
         try:
             out, err = process.communicate(stdin.encode(), timeout=limit_s)

@@ -21,6 +21,13 @@ def make_key(folder: Path, name: str = "key.txt") -> str:
     return subprocess.run(show_public, check=True, capture_output=True, text=True).stdout.strip()
 
 
+def ssh_key(path: Path, passphrase: str = "") -> str:
+    """Generate an SSH key and return its recipient."""
+    options = ["-q", "-t", "ed25519", "-a", "1", "-C", "anna@laptop", "-N", passphrase]
+    subprocess.run(["ssh-keygen", *options, "-f", path], check=True)
+    return path.with_suffix(".pub").read_text().strip()
+
+
 def encrypt(value: str | bytes, file: Path, *recipients: str, armor: bool = False) -> None:
     """Encrypt a value with ``age``."""
     file.parent.mkdir(parents=True, exist_ok=True)

@@ -13,6 +13,7 @@ from preflight.watch.refresh.visits import Visits
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.health import doubt_health
 from tests.support.command import preflight
+from tests.support.secret_project import encrypt, make_project, ssh_key
 from tests.support.waiting import eventually
 from tests.tui.harness import open_app
 from tests.tui.test_home_live import an_hour_later
@@ -58,12 +59,17 @@ def checked():
     return names
 
 
-async def refresh(name="alpha", *, asked=()):
+async def carry_out(order, asked=()):
     replies = asyncio.Queue()
     visits = Visits(PluginSearch(), replies.put_nowait, Nobody)
-    await visits.begin(Orders({0: Order(target=name, kind="health")}, {}, {}, [*asked]))
+    await visits.begin(Orders({0: order}, {}, {}, [*asked]))
     while not isinstance(reply := await replies.get(), Done):
         continue
+    return reply
+
+
+async def refresh(name="alpha", *, asked=()):
+    reply = await carry_out(Order(target=name, kind="health"), asked)
     assert not reply.error
     return reply.skipped
 
@@ -208,3 +214,25 @@ async def test_a_refresh_notices_new_content():
         edit("film", "winter", "midsummer")
         await ui.press("r")
         await ui.sees("2 to check")
+
+
+async def test_checks_that_only_the_command_health_has_run_are_repeated():
+    edit("site.yml", "targets: all\n", "")
+    edit("other.yml", "", "targets: all\ntasks: [{debug: {msg: hello}}]")
+    await run("health", "site.yml", "-t", "alpha")
+    assert checked() == ["alpha"]
+    assert (await refresh(), checked()) == ("", ["alpha"])
+    await refresh("beta", asked=["beta"])
+    assert checked() == []
+
+
+@pytest.mark.parametrize("is_asked", [False, True])
+async def test_only_an_order_of_the_operator_asks_to_unlock_the_sudo_password(tmp_path, is_asked):
+    host = {"name": "alpha", "transport": "local", "vars": {"become_password": "secret:sudo"}}
+    make_project(tmp_path, {"sudo": "rosebud"}, inventory={"hosts": [host]})
+    Path("key.txt").unlink()
+    encrypt("rosebud", tmp_path / "secrets/sudo.age", ssh_key(tmp_path / "locked", "sesame"))
+    Path("locked").rename("key.txt")
+    reply = await carry_out(Order(target="alpha", kind="login", is_asked=is_asked))
+    assert bool(reply.question) == is_asked
+    assert is_asked or not reply.error

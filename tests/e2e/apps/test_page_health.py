@@ -4,6 +4,7 @@ import json
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
@@ -46,6 +47,14 @@ def test_health_follows_the_report(kiosk):
         report.write_text(f"{line}\nthe rest of a longer line\n")
         assert verdict(kiosk) == expected
         assert kiosk.control("health", "browser")[0] == (expected[0] != "healthy")
+
+    # A kiosk's extension must report, but any sign of life will do.
+    report.write_text("1 required\n")
+    assert verdict(kiosk)[0] == "unhealthy"
+    (kiosk.reports / "browser.alive").write_text(Path("/proc/uptime").read_text().split(".")[0])
+    assert verdict(kiosk)[0] == "healthy"
+    report.write_text("1 loading\n")
+    assert verdict(kiosk)[0] == "unhealthy"
 
 
 def test_nobody_waits_for_an_extension_that_is_off(kiosk):

@@ -1,7 +1,6 @@
 """Nobody is locked out of a secret, or left in, without a word."""
 
 import asyncio
-import subprocess
 
 import pytest
 
@@ -11,7 +10,7 @@ from preflight.secrets.store import SecretStore
 from preflight.validation.secrets import recipient_mismatches
 from preflight.watch.watcher import Watcher, WatchRequest
 from tests.support.command import preflight
-from tests.support.secret_project import decrypt, encrypt, make_key, make_project
+from tests.support.secret_project import decrypt, encrypt, make_key, make_project, ssh_key
 
 ENCRYPT = ("secret", "encrypt", "db", "--from-stdin")
 
@@ -28,12 +27,6 @@ def edit_config(folder, old, new):
 
 def mismatches(folder):
     return list(recipient_mismatches(store(folder).vault))
-
-
-def ssh_key(path, passphrase=""):
-    options = ["-q", "-t", "ed25519", "-a", "1", "-C", "anna@laptop", "-N", passphrase]
-    subprocess.run(["ssh-keygen", *options, "-f", path], check=True)
-    return path.with_suffix(".pub").read_text().strip()
 
 
 @pytest.mark.tier("full")
@@ -111,3 +104,21 @@ def test_watcher_follows_a_new_key_or_keeps_the_last(tmp_path, monkeypatch, chan
 
     watcher.start()
     assert asyncio.run(errors_of_two_passes()) == [[], []]
+
+
+async def test_watcher_keeps_its_key_through_passes_that_need_none(tmp_path, monkeypatch):
+    watch = {"alerts": {"log": {"command": ["true", "secret:db"]}}}
+    inventory = {"hosts": [{"name": "here", "transport": "local"}]}
+    make_project(tmp_path, {"db": "rosebud"}, watch=watch, inventory=inventory)
+    monkeypatch.chdir(tmp_path)
+    watcher = Watcher(WatchRequest(), pytest.fail)
+    watcher.start()
+    (tmp_path / "key.txt").unlink()
+    try:
+        edit_config(tmp_path, "secret:db", "nothing secret")
+        for _ in range(2):  # the first pass does not reload
+            await watcher.make_pass()
+        edit_config(tmp_path, "nothing secret", "secret:db")
+        assert (await watcher.make_pass()).errors == []
+    finally:
+        await watcher.close()

@@ -195,3 +195,22 @@ def test_saved_report_has_its_period_and_the_machines_that_have_left(site):
     assert "Open hours from 2" in saved
     assert ",90,offline" in report(site, "csv", "gone")
     assert "gone" not in report(site, "text", "a")
+
+
+def test_outage_that_goes_on_shows_no_end(site):
+    history, now = History(), int(time.time())
+    for ago_s, verdict in ((900, "offline"), (600, UP), (300, "offline")):
+        history.add_pass(now - ago_s, {"a": verdict}, {"a": []})
+    write_history(site.folder, history)
+    rows = [line for line in report(site, "text", "a").splitlines() if "offline" in line]
+    assert [len(re.findall(r"\d:\d\d", row)) for row in rows[-2:]] == [2, 1]
+
+
+@pytest.mark.parametrize(("now", "is_taken_back"), [(150, False), (250, True)])
+def test_history_of_0_11_gives_up_only_its_last_pass_for_a_clock(now, is_taken_back):
+    history = History()
+    for at in (100, 200, DAY_S):
+        history.add_pass(at, {"a": UP}, {"a": []})
+    history.undo = None  # 0.11.0 stored none
+    assert history.make_room_for(now) == is_taken_back
+    assert history.last_pass_at == (200 if is_taken_back else DAY_S)

@@ -227,3 +227,11 @@ def test_a_refused_review_is_not_called_applied(tmp_path, other, word):
     assert fleet.describe_outcome(status.last_result)[0] == word
     reason = fleet.reason_for(replace(status, assessment=DRIFT), NOW)
     assert reason == "it differed from the review; 1 change: Page"
+
+
+def test_an_invalid_playbook_is_named_without_the_projects_folder(tmp_path):
+    invalid = Uncertainty(Cause.INVALID, "site.yml", detail=f"{tmp_path / 'site.yml'}:3: bad key")
+    found = Assessment({"site.yml": TODAY}, uncertainties=[invalid], folder=str(tmp_path))
+    reason = fleet.reason_for(replace(FINE, assessment=found), NOW)
+    assert "site.yml:3: bad key" in reason
+    assert str(tmp_path) not in reason
