@@ -2,8 +2,6 @@
 
 import socket
 
-import pytest
-
 from preflight.run.target.ansible_facts import collect_ansible_facts, windows
 from preflight.templating.ansible_names import FACTS
 from tests.support.powershell_rules import problems
@@ -12,7 +10,6 @@ from tests.support.windows.targets import shares_powershell
 pytestmark = shares_powershell("powershell-modules")
 
 
-@pytest.mark.tier("full")
 async def test_facts_of_windows(shared_target, machine):
     assert problems(windows.script(FACTS)) == []
     facts = await collect_ansible_facts(shared_target, FACTS)

@@ -232,7 +232,6 @@ async def test_wifi_setting_is_found(bench, tmp_path):
     assert await bench.target.call(script("wifi", body), {}) == {"output": "present"}
 
 
-@pytest.mark.tier("full")
 async def test_windows_keys_are_blocked_and_freed(bench, machine):
     await apply_action(bench, "windows-input")
     (blocked,) = await apply_action(bench, "windows-input", disable_windows_key=True)

@@ -41,7 +41,6 @@ async def test_older_version_is_held_back_by_the_note_of_a_sync(bench, machine, 
     assert "your version is older" in check.message
 
 
-@pytest.mark.tier("full")
 async def test_clone_sets_aside_a_film_that_was_copied_by_hand(bench, machine, tmp_path):
     for name, films in ("anna", {"films/Intro.mp4": b"anna"}), ("job", {}):
         files = {".gitignore": b"*.mp4", "films/list": b""} | films

@@ -73,7 +73,6 @@ async def test_a_machine_is_verified_tested_and_added(servers, known_hosts, tmp_
     )
 
 
-@pytest.mark.tier("full")
 async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts):
     async with submitted(servers.get()) as ui:
         await ui.sees("New host key")
@@ -85,7 +84,6 @@ async def test_nothing_is_stored_if_the_key_is_not_trusted(servers, known_hosts)
     assert Path("preflight.yml").read_text() == CONFIG
 
 
-@pytest.mark.tier("full")
 async def test_a_changed_key_is_not_offered_for_trust(servers, known_hosts, tmp_path):
     server = servers.get()
     other = new_key(tmp_path / "other").export_public_key().decode()

@@ -175,7 +175,6 @@ async def test_kill_key_works_only_in_the_progress_dialog(console: Opener) -> No
         assert ui.feed.cancels == [("", True)]
 
 
-@pytest.mark.tier("full")
 async def test_ctrl_c_asks_then_cancels_then_kills_then_leaves(console: Opener) -> None:
     async with console(scene_lines("running")) as ui:
         await ui.press("ctrl+c")

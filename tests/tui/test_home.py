@@ -49,7 +49,6 @@ def listener(tmp_path, monkeypatch):
         yield server
 
 
-@pytest.mark.tier("full")
 async def test_nothing_is_contacted_or_started_until_asked(listener):
     add_screenshot(Path.cwd(), "here")
     add_screenshot(Path.cwd(), "far")
@@ -196,7 +195,6 @@ async def test_apply_names_an_error_of_other_machines_and_still_runs():
         await ui.sees("FINISHED", "1 changed")
 
 
-@pytest.mark.tier("full")
 async def test_apply_needs_a_confirmation_and_never_widens_the_choice():
     app, started = FixedHome("museum", Options()), []
     app.start_run = started.append

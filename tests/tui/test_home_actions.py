@@ -141,7 +141,6 @@ async def test_the_confirmation_names_the_marked_targets_that_are_left_out():
         await ui.sees("site.yml on beta", "The playbook is not for alpha.")
 
 
-@pytest.mark.tier("full")
 async def test_the_mark_of_a_removed_host_neither_blocks_a_row_nor_selects_all():
     async with open_app(ConsoleApp()) as ui:
         await ui.press("space")

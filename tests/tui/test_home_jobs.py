@@ -85,7 +85,6 @@ async def test_an_app_stops_on_the_marked_targets_and_the_details_remember_it(mo
         await ui.sees("exec   failed  restart player")
 
 
-@pytest.mark.tier("full")
 async def test_the_prompt_for_variables_lists_them_without_secrets(monkeypatch):
     monkeypatch.setenv("DOOR", "hunter2")
     hosts = "{name: alpha, transport: local, vars: {hall: east}}, {name: beta, transport: local}"

@@ -51,7 +51,6 @@ def an_hour_later(live):
     live.tick()
 
 
-@pytest.mark.tier("full")
 async def test_live_follows_the_chosen_targets_until_stopped_and_leaves_no_run(tmp_path):
     Path("player").touch()
     await asyncio.to_thread(preflight, tmp_path, "apply", "site.yml")
@@ -84,7 +83,6 @@ async def test_live_follows_the_chosen_targets_until_stopped_and_leaves_no_run(t
     assert Path("checks").read_text() == "\n" * 3
 
 
-@pytest.mark.tier("full")
 async def test_after_a_sleep_home_says_its_age_and_refreshes_at_once(tmp_path):
     Path("player").touch()
     add_screenshot(tmp_path, "alpha")
@@ -226,7 +224,6 @@ async def test_one_process_follows_edits_and_is_replaced_if_it_dies():
         await ui.until(lambda: not alive(int(Path("checks").read_text().split()[-1])))
 
 
-@pytest.mark.tier("full")
 async def test_an_automatic_refresh_never_prompts():
     Path("site.yml").write_text(PLAYBOOK.replace("echo", "echo {{ vars.pin }}"))
     async with open_app(ConsoleApp()) as ui:

@@ -47,6 +47,7 @@ async def test_only_the_first_login_fails(server, project):
 
 
 @pytest.mark.tier("full")
+@pytest.mark.tier("ci", "False")
 @pytest.mark.parametrize("has_key", [False, True])
 async def test_an_outdated_password_is_sent_once(server, project, has_key):
     if not has_key:

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from preflight.events import Line, TaskOutput, encode
 from preflight_tui.console.interface import Options
 from tests.tui.harness import Opener, scene_lines
 
 
-@pytest.mark.tier("full")
 async def test_stream_supports_filter_search_marks_and_export(
     console: Opener, tmp_path: Path
 ) -> None:

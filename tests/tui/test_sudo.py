@@ -70,7 +70,6 @@ async def test_a_session_asks_once_and_keeps_the_password_in_no_file(servers, pr
     assert files_with_password(project) == []
 
 
-@pytest.mark.tier("full")
 async def test_a_session_asks_for_each_login_until_a_password_is_shared(servers, project):
     server = servers.isolated()
     write_project(project, server, one="asks", two="plain", three="asks")
@@ -219,7 +218,6 @@ async def test_keys_are_no_password_and_a_password_is_no_keys(project):
         assert dialog.query_one(Input).value == "q?q"
 
 
-@pytest.mark.tier("full")
 async def test_a_new_playbook_is_valid_and_overwrites_nothing(project, monkeypatch):
     monkeypatch.setattr("preflight_tui.console.home.session.open_editor", lambda *_: None)
     async with open_app(ConsoleApp()) as ui:

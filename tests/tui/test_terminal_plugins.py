@@ -17,7 +17,6 @@ pytestmark = [
 ]
 
 
-@pytest.mark.tier("full")
 def test_a_plugin_beside_the_executable_is_found_with_a_console(tmp_path: Path) -> None:
     installed = tmp_path / "bin"
     installed.mkdir()

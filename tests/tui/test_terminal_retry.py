@@ -63,7 +63,6 @@ def test_a_rollout_asks_the_console_that_started_it(tmp_path: Path) -> None:
         assert (tmp_path / "beta").exists()
 
 
-@pytest.mark.tier("full")
 def test_fixed_failure_is_retried_from_the_console(tmp_path: Path) -> None:
     command = fixable_project(tmp_path)
     (tmp_path / "beta.fixed").touch()

@@ -70,7 +70,6 @@ def test_ctrl_c_at_the_prompt_starts_no_run(tmp_path: Path) -> None:
     assert not (tmp_path / ".preflight").exists()
 
 
-@pytest.mark.tier("full")
 def test_secret_var_is_not_on_the_engines_command_line(tmp_path: Path) -> None:
     create_project(tmp_path)
     script = "echo $0 | tr e E; until test -e go; do sleep 0.05; done"

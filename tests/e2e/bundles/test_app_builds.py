@@ -5,15 +5,12 @@ import shutil
 import sys
 from pathlib import Path
 
-import pytest
-
 from tests.support.folders import describe_tree, read_tree, write_tree
 from tests.support.kiosk import Kiosk, needs_namespaces
 
 pytestmark = needs_namespaces
 
 
-@pytest.mark.tier("full")
 def test_links_excludes_and_a_single_file(tmp_path):
     kiosk = Kiosk(tmp_path)
     build = write_tree(tmp_path / "build", {"lib/1/cli": b"#!/bin/sh\n", "bin": None})

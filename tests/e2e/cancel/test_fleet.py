@@ -69,7 +69,6 @@ async def test_cancel_needs_no_reply_from_the_target(
             assert await asyncio.to_thread(command.finish) == 130
 
 
-@pytest.mark.tier("full")
 def test_plugin_ignoring_a_cancel_is_killed_with_its_remote_command(
     servers: Servers, tmp_path: Path
 ) -> None:

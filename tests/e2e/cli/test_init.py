@@ -10,7 +10,6 @@ from tests.support.pages import ROOT, blocks
 from tests.support.tutorial import write_block
 
 
-@pytest.mark.tier("full")
 def test_first_apply_passes_and_a_bad_change_stops_at_one_machine(tmp_path):
     env = environment(tmp_path, HOME=str(tmp_path))
     preflight(tmp_path, "init")

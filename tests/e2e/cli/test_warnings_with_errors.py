@@ -48,7 +48,6 @@ def test_new_project_reads_group_vars_and_has_the_errors_of_the_manual(tmp_path)
     assert f"```yaml\n{block}```" in _MANUAL.read_text()
 
 
-@pytest.mark.tier("full")
 def test_new_project_empties_a_folder_only_on_purpose(tmp_path):
     preflight(tmp_path, "init")
     film = tmp_path / "shown/film.mp4"
@@ -67,6 +66,7 @@ def test_new_project_empties_a_folder_only_on_purpose(tmp_path):
 
 
 @pytest.mark.tier("full")
+@pytest.mark.tier("ci", "sync-")
 @pytest.mark.parametrize(("module", "name"), [("sync", ""), ("file", "/.env")])
 def test_new_project_does_not_publish_a_private_file(tmp_path, module, name):
     preflight(tmp_path, "init")

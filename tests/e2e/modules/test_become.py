@@ -61,6 +61,7 @@ def playbook(sandbox: BecomeSandbox, become: str, *, secret: str = PASSWORD) -> 
 
 
 @pytest.mark.tier("full")
+@pytest.mark.tier("ci", "password required")
 @pytest.mark.parametrize(
     ("account", "become"),
     [
@@ -116,7 +117,6 @@ def test_sudo_refusal_has_its_own_reason(
     assert not (sandbox.folder / "kept").exists()
 
 
-@pytest.mark.tier("full")
 def test_a_wrong_password_in_a_loop_is_tried_once(tmp_path: Path) -> None:
     """More attempts could lock the account."""
     sandbox, log = BecomeSandbox(tmp_path, "asks"), tmp_path / "sudo.log"

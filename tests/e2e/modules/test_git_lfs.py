@@ -134,7 +134,6 @@ def test_three_clones_add_replace_retire_and_revert_films(tmp_path, anna):
     assert fresh.states() == {"in_order"}
 
 
-@pytest.mark.tier("full")
 def test_job_retires_a_film_that_git_used_to_ignore(tmp_path, anna):
     own = anna.read(".gitignore")
     anna.write(".gitignore", f"{own}/films/*\n!/films/list.m3u\n")

@@ -697,7 +697,6 @@ def test_git_sync_completes_an_interrupted_update(kiosk, step, reset):
     assert read_files(dest) == {"page": "3", "settings": "default" if reset else "local"}
 
 
-@pytest.mark.tier("full")
 def test_git_sync_without_reset_never_overwrites_a_local_change(kiosk):
     repo, dest = kiosk.folder / "repo", kiosk.folder / "show"
     commit_files(repo, page="1")
@@ -709,7 +708,6 @@ def test_git_sync_without_reset_never_overwrites_a_local_change(kiosk):
         assert read_files(dest) == {"page": "local"}
 
 
-@pytest.mark.tier("full")
 def test_git_sync_names_and_keeps_what_it_discards(kiosk):
     repo, dest = kiosk.folder / "repo", kiosk.folder / "show"
     files = {"page": "1", "a é": "1", "film": "1"}

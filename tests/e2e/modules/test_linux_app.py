@@ -227,7 +227,6 @@ def test_reviewed_install_and_update(exhibit):
         exhibit.has_run(starts)
 
 
-@pytest.mark.tier("full")
 def test_starts_at_sign_in_and_after_a_crash_that_leaves_a_reporter(exhibit):
     exhibit.sign_out()
     app = f"sh -c 'printf chrome_crashpad >/proc/$$/comm; kill -STOP $$' & {NOTE_START}; wait"
@@ -351,7 +350,6 @@ def test_appimage_runtime_outlives_its_app_to_clean_up(exhibit):
     assert (exhibit.dest / "cleaned").exists()
 
 
-@pytest.mark.tier("full")
 def test_unusable_build_leaves_the_old_one_and_its_settings(exhibit):
     first = exhibit.build("1")
     exhibit.deploy()
@@ -670,7 +668,6 @@ def test_closed_exhibit_passes_a_restart_and_its_piped_script_is_warned_of(exhib
     assert exhibit.starts() == []
 
 
-@pytest.mark.tier("full")
 def test_edits_saved_as_an_error_stops_before_the_file_is_replaced(exhibit):
     exhibit.build("1", scores=b"0")
     exhibit.deploy()
@@ -1016,6 +1013,7 @@ def test_launcher_since_0_7_keeps_its_app_and_is_replaced_at_a_restart(
     assert status_file.read_text().splitlines()[0].count("|") == 5
 
 
+@pytest.mark.tier("full", "2554447")
 @pytest.mark.parametrize("release", ["5ddf4e9", "2554447"])
 def test_launcher_of_an_earlier_release_is_taken_over_by_one_apply(exhibit, release):
     exhibit.sign_out()

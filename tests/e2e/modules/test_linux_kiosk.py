@@ -49,7 +49,6 @@ def write_project(folder, inputs, *tasks):
     (folder / "site/dist/a.png").write_text("a")
 
 
-@pytest.mark.tier("full")
 @pytest.mark.parametrize(
     ("inputs", "missing"),
     [

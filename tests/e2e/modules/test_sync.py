@@ -19,7 +19,6 @@ def project(tmp_path):
     return write_tree(tmp_path, {"preflight.yml": b"{}", "site.yml": playbook.encode(), **files})
 
 
-@pytest.mark.tier("full")
 def test_review_binds_content_and_every_deletion(project):
     out = write_tree(project / "out", {f"{n:03}": b"" for n in range(210)})
     assert preflight(project, "check", "site.yml", "--save", "review").code == 0
@@ -35,7 +34,6 @@ def test_review_binds_content_and_every_deletion(project):
     assert read_tree(out) == {"a": b"1", "void": None}
 
 
-@pytest.mark.tier("full")
 def test_review_that_could_not_check_the_folder_approves_only_the_deletions_it_lists(project):
     out = write_tree(project / "out", {"mine": b"1"})
     fetch = {"sync": {"src": "films", "dest": f"{project}/cache", "exclude": ["*.psd"]}}

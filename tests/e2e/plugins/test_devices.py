@@ -87,7 +87,7 @@ def test_replay_contacts_a_device_only_with_its_flag(tmp_path):
         assert server.power == "0"
 
 
-@pytest.mark.tier("full", "False", "True")
+@pytest.mark.tier("full")
 @pytest.mark.parametrize("obeys", [True, False])
 def test_verify_tests_the_effect_on_a_mock(tmp_path, obeys):
     plugin = tmp_path / "preflight-plugin-pjlink"

@@ -142,7 +142,6 @@ def project(folder: Path) -> Path:
     return plugin
 
 
-@pytest.mark.tier("full")
 def test_locked_plugin_is_rejected_once_changed(tmp_path: Path) -> None:
     plugin = project(tmp_path)
     assert preflight(tmp_path, "plugin", "list").out.split("\n")[1].split()[4] == "-"

@@ -264,7 +264,6 @@ def test_bundle_carries_the_sources_in_params_and_config(tmp_path):
     assert [(tmp_path / name).read_text() for name in ("films/one", "logo")] == ["film", "logo"]
 
 
-@pytest.mark.tier("full")
 def test_cancelled_copy_keeps_the_old_file_and_resumes(tmp_path):
     (tmp_path / "film").write_bytes(film := os.urandom(6 << 20))
     (dest := tmp_path / "shown").write_text("old")
@@ -332,7 +331,6 @@ def test_every_refusal_of_become_has_its_code(tmp_path):
     assert [event["reason"] for event in finished] == ["plugin_become"] * 2
 
 
-@pytest.mark.tier("full")
 @needs_sudo
 def test_become_elevates_every_operation_and_keeps_the_password(tmp_path, executable_folder):
     sandbox = BecomeSandbox(tmp_path, "asks")

@@ -138,7 +138,6 @@ def test_source_edited_while_a_plugin_runs_fails_the_task(site):
     assert "changed while the plugin was using it" in apply(site, code=1)
 
 
-@pytest.mark.tier("full")
 def test_review_of_a_bundle_applies_only_to_the_same_content(site):
     use_plugin(site)
     stage = "stage", "site.yml", "--bundle-output-dir", "stick"

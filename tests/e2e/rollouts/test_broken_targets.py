@@ -57,6 +57,7 @@ def site(installed):
 
 
 @pytest.mark.tier("full")
+@pytest.mark.tier("ci", tasks=())
 @pytest.mark.parametrize(("tasks", "flags"), [((), ("--processes", "2")), ([sh("true")], ())])
 def test_failed_content_takes_no_second_screen_in_a_fresh_checkout(site, tasks, flags):
     site.configure(*tasks, style="bad")

@@ -3,13 +3,10 @@
 import json
 import os
 
-import pytest
-
 from tests.support.labs import require_lab
 from tests.support.site import Site
 
 
-@pytest.mark.tier("full")
 def test_a_failed_cmdlet_is_unhealthy_unless_it_is_handled(tmp_path):
     path = f"{require_lab('pwsh') / 'bin'}{os.pathsep}{os.environ['PATH']}"
     env = {"PATH": path, "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"}

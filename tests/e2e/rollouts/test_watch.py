@@ -59,7 +59,6 @@ def statuses(site, *args, code):
     return {target["name"]: target["status"] for target in report["targets"]}
 
 
-@pytest.mark.tier("full")
 def test_a_killed_player_gives_one_alert_and_one_recovery(site, server):
     configure(site, server, heartbeat=f"{server.url}/alive")
     check = sh('kill -0 "$(cat player-{{ target.name }})"')
@@ -371,7 +370,6 @@ def debug_output(site):
     return output + json.dumps(watcher.events)
 
 
-@pytest.mark.tier("full")
 def test_each_destination_gets_text_and_no_address_is_shown(site, server):
     token = "t0ps3cr3t"
     address = f"{server.url}/{token}"

@@ -57,7 +57,6 @@ def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     assert "nothing is left to retry" in site.run("retry")
 
 
-@pytest.mark.tier("full")
 def test_the_fix_reaches_the_whole_halted_wave(site):
     look = {"shell": {"script": "! grep -q bad {{ target.name }} || test {{ target.name }} = a"}}
     site.playbook(WRITE, {**sh("true"), "barrier": True}, health=[look], vars={"value": "bad"})
@@ -167,7 +166,6 @@ def test_a_refusal_for_the_values_of_a_check_advises_no_retry(site):
     assert "preflight retry" not in output
 
 
-@pytest.mark.tier("full")
 def test_applying_a_failed_change_again_breaks_no_further_target(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"}, rollout={"waves": [1, "rest"]})
     site.apply(code=1)

@@ -29,7 +29,6 @@ def mismatches(folder):
     return list(recipient_mismatches(store(folder).vault))
 
 
-@pytest.mark.tier("full")
 def test_first_secret_for_a_colleague_alone_warns(tmp_path):
     (tmp_path / "preflight.yml").write_text("project: hall\n")
     own = preflight(tmp_path, "secret", "identity", "generate").out.split()[-1]

@@ -7,12 +7,9 @@ import re
 import shlex
 from datetime import UTC, datetime
 
-import pytest
-
 from tests.support.command import preflight
 
 
-@pytest.mark.tier("full")
 def test_advice_after_a_halt_works_and_the_status_has_the_right_ages(tmp_path):
     start = datetime.now(UTC)
     hosts = [{"name": f"kiosk-{number}", "transport": "local"} for number in (1, 2)]

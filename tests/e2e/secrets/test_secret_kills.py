@@ -84,7 +84,6 @@ def decrypt_all(project: Path) -> dict[str, bytes]:
     return {name: decrypt(project / item.file, identity) for name, item in entries.items()}
 
 
-@pytest.mark.tier("full")
 def test_encrypt(folder: Path) -> None:
     states: list[dict[str, bytes]] = []
     for args in (["a"], ["new"]):
@@ -95,7 +94,6 @@ def test_encrypt(folder: Path) -> None:
         assert states[-1] == {**VALUES, args[0]: EDITED}
 
 
-@pytest.mark.tier("full")
 def test_rekey_to_another_identity(folder: Path) -> None:
     other = subprocess.run(
         ["age-keygen", "-y", folder / "other.txt"], capture_output=True, text=True, check=True
@@ -109,7 +107,6 @@ def test_rekey_to_another_identity(folder: Path) -> None:
     assert identities[0] != identities[-1]
 
 
-@pytest.mark.tier("full")
 def test_edit(folder: Path) -> None:
     script = f"import pathlib, sys; pathlib.Path(sys.argv[1]).write_bytes({EDITED!r})"
     (folder / "editor.py").write_text(script)

@@ -117,7 +117,6 @@ async def test_missing_sudo_is_reported(servers: Servers) -> None:
         assert caught.value.reason is Reason.SUDO_MISSING
 
 
-@pytest.mark.tier("full")
 async def test_the_password_is_in_no_argument_and_no_environment(servers: Servers) -> None:
     server = servers.isolated()
     canary = PASSWORD.encode()

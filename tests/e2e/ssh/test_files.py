@@ -172,7 +172,6 @@ async def test_a_source_that_changes_while_it_is_sent_is_refused(
     assert os.listdir(folder) == ["f"]
 
 
-@pytest.mark.tier("full")
 async def test_permanent_disconnect_keeps_the_old_file_and_removes_the_temporary(
     servers: Servers, folder: Path
 ) -> None:

@@ -57,7 +57,6 @@ def cost(servers, folder, tmp_path, monkeypatch):
     return measure
 
 
-@pytest.mark.tier("full")
 def test_a_run_without_a_halt_spends_no_round_trip_on_halts(cost):
     """The counts are those of 0.8.0, for two targets. The rollout leaves a note on each."""
     assert cost("check", "good 1") == (2, 2)

@@ -58,7 +58,6 @@ def test_a_wrong_password_is_sent_once_each_time_and_kept_nowhere(project, serve
     assert files_with_password(project) == []
 
 
-@pytest.mark.tier("full")
 def test_a_password_is_for_one_machine_and_escape_leaves_sudo_its_question(project, server):
     write_project(project, server, one="asks", two="asks", three="asks")
     remove_keys(project, server)
@@ -131,7 +130,6 @@ def test_without_a_terminal_the_error_says_how_to_store_a_password(project):
     assert preflight(project, "facts", "-t", "one", env=env).code == 0
 
 
-@pytest.mark.tier("full")
 def test_a_machine_that_refuses_the_shared_password_gets_it_once(project, server):
     write_project(project, server, one="asks", two="free")
     remove_keys(project, server)

@@ -74,7 +74,6 @@ async def test_stops_a_capture_that_sends_too_much(servers, tmp_path, monkeypatc
             await capture.capture(target)
 
 
-@pytest.mark.tier("full")
 async def test_the_screen_module_judges_the_kiosk(server, tmp_path):
     login = {"address": "127.0.0.1", "port": server.port, "private_key": str(server.key_file)}
     hosts = [{"name": name, "username": name, **login} for name in ("plain", "free", "asks")]

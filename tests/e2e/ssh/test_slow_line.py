@@ -164,7 +164,6 @@ async def test_cancel_does_not_wait_for_a_picture(servers, folder):
         assert line.sent_bytes < 375_000
 
 
-@pytest.mark.tier("full")
 async def test_kill_and_disconnect_leave_no_partial_file(servers: Servers, folder: Path) -> None:
     server = servers.get()
     async with default_timeout(), proxy(server.port) as line:

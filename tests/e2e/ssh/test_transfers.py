@@ -58,7 +58,6 @@ async def test_stream_of_small_files_resumes(servers, folder, tmp_path):
     assert read_tree(folder) == read_tree(src)
 
 
-@pytest.mark.tier("full")
 async def test_cancelled_stream_of_small_files_replaces_nothing(servers, folder, tmp_path):
     files = {f"{n}.js": os.urandom(10_000).hex().encode() for n in range(300)}
     src, server = write_tree(tmp_path / "src", files), servers.get()

@@ -31,6 +31,7 @@ def write_project(folder, **fields):
 
 
 @pytest.mark.tier("full")
+@pytest.mark.tier("ci", boot_s=0)
 @pytest.mark.parametrize(
     ("boot_s", "jump", "flags"), [(10, False, []), (0, True, ["--processes", "2", "--fail-fast"])]
 )

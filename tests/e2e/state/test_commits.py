@@ -413,7 +413,6 @@ def test_a_colleagues_apply_withdraws_a_healthy_verdict(team):
     assert laptop.json("status")[0]["condition"] == "healthy"
 
 
-@pytest.mark.tier("full")
 def test_a_review_does_not_undo_what_was_applied_since(team):
     office, laptop, _ = team(warnings={"newer_commit": "error"})
     laptop.git("pull")

@@ -55,7 +55,6 @@ def take_log(site: Path) -> list[str]:
     return lines
 
 
-@pytest.mark.tier("full")
 def test_handler_runs_only_after_a_change(site: Path) -> None:
     assert preflight(site, "apply", "site.yml").code == 0
     assert take_log(site) == ALL

@@ -41,7 +41,6 @@ def test_status_follows_a_new_project_through_partial_and_pruned_runs(tmp_path):
     assert row.split()[:6] == ["this-machine", "healthy", "up", "to", "date", "now"]
 
 
-@pytest.mark.tier("full")
 def test_a_new_project_never_changes_the_controller_by_accident(tmp_path):
     run(tmp_path, "init")
     (tmp_path / "kiosk.yml").write_text("tasks: [{file: {dest: page, content: x}}]")
@@ -59,7 +58,6 @@ def test_a_new_project_never_changes_the_controller_by_accident(tmp_path):
     assert not (tmp_path / "example-kiosk").exists()
 
 
-@pytest.mark.tier("full")
 def test_init_overwrites_nothing_and_follows_no_dangling_link(tmp_path):
     (tmp_path / "site.yml").write_text("mine")
     (tmp_path / "schemas").mkdir()

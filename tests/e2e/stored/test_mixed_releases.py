@@ -260,6 +260,7 @@ def test_bundle_applies_without_finder_files(computer, player, stages, applies):
     assert read_tree(player) == {"page": b"bad"}
 
 
+@pytest.mark.tier("ci", "0.10.0-record")
 @pytest.mark.parametrize(
     ("version", "lost"), [("0.10.0", "record"), ("0.10.0", "notes"), (TODAY, "record")]
 )
@@ -335,6 +336,7 @@ def test_config_file_counts_for_reviews_and_the_status(computer, player, version
     assert today("status", "--exit-code").code != 0
 
 
+@pytest.mark.tier("ci")
 def test_only_a_declared_config_file_is_bundled(computer, player):
     bundle = with_config_file(computer(TODAY), player).stage()
     with zipfile.ZipFile(bundle) as archive:

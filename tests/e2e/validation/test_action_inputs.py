@@ -53,12 +53,14 @@ def test_the_guides_are_valid_and_show_the_real_message(site):
     assert "kiosk_owns_screen" not in validate(site)
 
 
+@pytest.mark.tier("ci")
 @pytest.mark.parametrize(("old", "new"), [("90", "-90"), ("90", "90.0"), (MENU, "htps://a.org")])
 def test_bad_cell_is_named(site, old, new):
     site.edit("screens.csv", old, new)
     assert re.search(f"on cafe, .*{new}.* in screens.csv", validate(site, code=2))
 
 
+@pytest.mark.tier("ci")
 def test_bad_hours_name_their_file_and_a_password_is_not_shown(site):
     site.edit("preflight.yml", "inventory:", "inventory:\n  vars_dir: .")
     site.write("host_vars/cafe.yml", "{hours: [daily], url: 'https://me:hun/ter2@a.org'}")
@@ -100,6 +102,7 @@ def test_content_gets_no_empty_default(site, name):
     assert f"add {name}: '{{{{ {name} }}}}' under" in validate(site)
 
 
+@pytest.mark.tier("ci")
 @pytest.mark.parametrize(
     ("inputs", "code"),
     [
@@ -114,6 +117,7 @@ def test_empty_content(site, inputs, code):
     assert ("kiosk_content_empty" in validate(site, code=code)) == bool(code)
 
 
+@pytest.mark.tier("ci", name="browser")
 @pytest.mark.parametrize(
     ("name", "inputs"),
     [("browser", {"url": MENU}), ("screen", {"rotate": 90}), ("autologin", {"username": "a"})],
@@ -126,6 +130,7 @@ def test_only_a_task_beside_the_kiosk_counts(site, name, inputs):
     validate(site)
 
 
+@pytest.mark.tier("ci", inputs={"url": ""}, flags=())
 @pytest.mark.parametrize("flags", [(), ("--waves", "1,rest", "--soak", "0")])
 @pytest.mark.parametrize(
     "inputs", [{"url": ""}, {"url": "{{ facts.hostname[:0] }}"}, {"rotate": "{{ target.name }}"}]

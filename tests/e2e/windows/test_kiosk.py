@@ -136,6 +136,21 @@ def prepare_new_pc(machine):
     machine.write(r"C:\Program Files (x86)\Microsoft\Edge\Application\msedge.exe")
 
 
+def test_tutorials_account_signs_in_and_gets_the_browser(server, tmp_path):
+    """Three of its tasks make the kiosk. The next test applies all, which takes minutes."""
+    machine, playbook = server.machine, tutorial()
+    prepare_new_pc(machine)
+    write_project(tmp_path, server)
+    tasks = [
+        task for task in playbook["tasks"] if task["name"] in {"Account", "Browser", "Sign in"}
+    ]
+    save(tmp_path, {"vars": playbook["vars"], "tasks": tasks, "health": []})
+    apply(tmp_path)
+    assert machine["lsa"] == {"DefaultPassword": "hunter2"}
+    assert machine["accounts"]["kiosk"] in machine["tasks"][r"\Preflight|Browser"]
+    assert_starts_the_browser(machine, tmp_path)
+
+
 @pytest.mark.tier("full")
 @pytest.mark.timeout(600)
 def test_new_pc_becomes_a_browser_kiosk_and_then_runs_an_app(server, tmp_path):

@@ -216,7 +216,6 @@ async def test_twenty_tasks_use_one_shell_and_one_request_each(server):
     assert server.shells.open == {}
 
 
-@pytest.mark.tier("full")
 async def test_command_line_contains_no_secret(server):
     """Every account on the machine can read command lines."""
     async with connect(server) as target:

@@ -290,6 +290,7 @@ async def test_names_zstd_as_unsupported(bench, tmp_path):
 
 
 @pytest.mark.tier("full")
+@pytest.mark.tier("ci", "src")
 @both_sources
 async def test_delete_leaves_exactly_the_archive_whatever_was_there(bench, tmp_path, source):
     outside = write_tree(tmp_path / "outside", {"film": b"1"})

@@ -66,6 +66,7 @@ async def app(tmp_path, monkeypatch):
 
 
 @pytest.mark.tier("full")
+@pytest.mark.tier("ci", "0")
 @pytest.mark.parametrize("seed", range(SEEDS))
 async def test_build_is_exact_and_nothing_else_is_changed_or_lost(app, seed):
     def restarts():
@@ -114,7 +115,6 @@ async def test_content_that_came_first_is_not_taken_for_an_old_build(app):
     assert (set(files_in(app.dest)), app.warnings) == ({"start", "film"}, [])
 
 
-@pytest.mark.tier("full")
 async def test_saved_keeps_the_first_and_the_last_three_copies_of_each_file(app):
     app.build({"data/log": b"", "calibration": b""})
     write_tree(app.saved, {f"2026120{day}-120000-ab12/data/log": b"0.5.0" for day in range(5)})
@@ -381,7 +381,6 @@ async def test_folder_goes_to_the_account_and_foreign_files_keep_their_owner(app
     }
 
 
-@pytest.mark.tier("full")
 @as_root
 async def test_setuid_helper_stays_so_but_the_app_cannot_pass_that_on(app):
     def setuid_root():

@@ -335,7 +335,6 @@ async def test_without_gzip_or_the_flags_of_dd(deploy, tmp_path, monkeypatch, ha
     assert sent < 50_000 if has_flags else sent == len(NEW)
 
 
-@pytest.mark.tier("full")
 async def test_stores_are_private_and_bounded(deploy, stores, monkeypatch):
     monkeypatch.setattr(posix, "STORE_BYTES", 16_384)
     monkeypatch.setattr(cache, "CACHE_BYTES", 100_000)

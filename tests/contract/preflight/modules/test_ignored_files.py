@@ -879,7 +879,6 @@ def test_default_that_a_file_task_overwrites_is_no_older_version(tmp_path, playe
         assert "older_version" not in site.apply()
 
 
-@pytest.mark.tier("full")
 def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "older_version")
     both = "folder_emptied,others_files_deleted"
@@ -942,7 +941,6 @@ def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
     assert files(player) == {"list", "a.mp4", "b.mp4"}
 
 
-@pytest.mark.tier("full")
 def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
     anna, bob = strict_team(tmp_path, player, "others_files_deleted", ignore=b"films/")
     apply_bundle(anna)

@@ -30,7 +30,6 @@ async def test_upload_goes_on_after_the_same_change(team):
     await shared_staging.check_upload_goes_on_after_the_same_change(team)
 
 
-@pytest.mark.tier("full")
 async def test_overtaken_upload_undoes_nothing(team):
     await shared_staging.check_overtaken_upload_undoes_nothing(team)
 

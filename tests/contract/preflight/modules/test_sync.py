@@ -327,7 +327,6 @@ async def test_refuses_a_very_deep_source(bench, src, task):
         await bench.check("sync", **task)
 
 
-@pytest.mark.tier("full")
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can mount")
 async def test_failed_transfer_does_not_leave_the_disk_full(bench, src, dest):
     disk = write_tree(dest, {"void": None}) / "void"

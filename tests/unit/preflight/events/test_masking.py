@@ -229,7 +229,6 @@ def _repetitive(rng: random.Random, size: int) -> str:
     )
 
 
-@pytest.mark.tier("full")
 def test_every_long_fragment_of_a_repetitive_secret_is_masked() -> None:
     rng = random.Random(1)
     for _ in range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", 10))):
