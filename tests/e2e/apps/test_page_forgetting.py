@@ -11,6 +11,7 @@ FIELD = "document.body.innerHTML = '<textarea id=field cols=80 rows=35></textare
 ACCOUNT = "await (await fetch('/account')).text()"
 
 
+@pytest.mark.tier("ci")
 def test_visit_is_forgotten_while_the_server_is_away(kiosk, site):
     policy = "etc/chromium/policies/managed/preflight-kiosk.json"
     kiosk.create(

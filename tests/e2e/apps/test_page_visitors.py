@@ -19,6 +19,7 @@ kiosk, site = keeper.kiosk, keeper.site
 POLICY = "chromium/policies/managed/preflight-idle.json"
 
 
+@pytest.mark.tier("ci")
 def test_policy_is_for_the_account_and_goes_with_the_input(kiosk):
     inputs = {"url": "/srv", "package": "", "username": "kiosk"}
     kiosk.converge("linux-browser", inputs | {"idle_minutes": 1})

@@ -52,6 +52,7 @@ def test_tour_of_the_demo(tmp_path):
         terminal.sees("Machines (24)", "24 healthy")
 
 
+@pytest.mark.tier("ci")
 def test_new_project_applies(tmp_path):
     run(tmp_path, "init")
     run(tmp_path, "apply", "site.yml")

@@ -123,7 +123,6 @@ async def test_open_schema_skips_validation(tmp_path: Path) -> None:
     assert harness.warnings("bad_schema") == []
 
 
-@pytest.mark.tier("full")
 @in_loop
 async def test_schema_fetches_nothing_and_has_a_time_limit(tmp_path: Path) -> None:
     async with recording_server() as (port, requests):
