@@ -249,3 +249,19 @@ async def test_a_refresh_tries_no_capture_after_sudo_has_refused_its_password(se
             order = Order(target=name, kind="health", with_picture=True)
             assert not (await ui.app.home.live.refresher.carry_out(order)).error
     assert [*Gallery.of_project(project).read()] == ["free"]
+
+
+async def test_a_refresh_that_was_asked_for_gets_the_typed_login_password(servers, project):
+    server = servers.isolated()
+    write_project(project, server, one="asks")
+    remove_keys(project, server)
+    (project / "site.yml").write_text(
+        "targets: all\ntasks: [{debug: {msg: hello}}]\nhealth: [{shell: {cmd: id}}]"
+    )
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        await ui.sees("Machines (1)")
+        await ui.press("r")
+        await ui.sees("one needs the login password")
+        await answer(ui, PASSWORD)
+        await ui.sees("1 healthy")
+    assert files_with_password(project) == []
