@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from itertools import takewhile
 from typing import NamedTuple
 
 from textual.pilot import Pilot
 from textual.worker import Worker
 
+from preflight.events import TaskFinished, decode
 from preflight.modules import BUILTINS
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.bridge import Bridge
@@ -19,6 +21,7 @@ from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
 from screenshots.home_scenes import HOME_SCENES, FixedHome
 from screenshots.large_grid import large_grid
+from tests.support.kiosk_records import record_lines
 from tests.support.waiting import eventually
 from tests.tui.pilot import DeterministicPilot
 
@@ -37,6 +40,7 @@ class Shot(NamedTuple):
     keys: tuple[str, ...] = ()
     theme: str = ""
     ascii: bool = False
+    until: str = ""  # a real record stops before the result of this task
 
 
 _OPEN_LOG = ("F", *"unhealthy", "enter", "m", "l", "enter")
@@ -105,6 +109,10 @@ SHOTS: dict[str, Shot] = {
     "plugins-none-wide": Shot("no-plugins", MEDIUM, ("3",)),
     "wire-large": Shot("wire", LARGE, ("5", "ampersand", *"signage", "enter", *["up"] * 7)),
     "wire-none": Shot("running", SMALL, ("5",)),
+    "kiosk-first-review": Shot("kiosk/first-check", SMALL, ("7",)),
+    "kiosk-running": Shot("kiosk/first-apply", SMALL, until="kiosk/start-the-session-afresh"),
+    "kiosk-edit": Shot("kiosk/edit", SMALL, ("7", "space")),
+    "kiosk-failure": Shot("kiosk/failure", SMALL, ("6",)),
     "review": Shot("review", MEDIUM, ("7", "down", "down", "space")),
     "review-small": Shot("review", SMALL, ("7", "down", "down", "space")),
     "stream": Shot("running", MEDIUM, ("8",)),
@@ -133,19 +141,33 @@ SHOTS.update(
 )
 
 
+def _record(shot: Shot) -> tuple[str, list[bytes]]:
+    """Return the run's ID and its lines: those of a real kiosk, or of a scene."""
+    if not shot.scene.startswith("kiosk/"):
+        scene = (SCENES | {"large-grid": large_grid})[shot.scene]()
+        return scene.run_id, scene.lines
+
+    def is_before_the_end(line: bytes) -> bool:
+        event = decode(line)
+        return not (isinstance(event, TaskFinished) and event.task == shot.until)
+
+    name = shot.scene.removeprefix("kiosk/")
+    return name, list(takewhile(is_before_the_end, record_lines(name)))
+
+
 def create_app(shot: Shot) -> ConsoleApp:
     """Create the console for a shot, with its clock frozen at the end of the scene."""
     theme = shot.theme or "preflight-dark"
     if shot.scene in HOME_SCENES:
         return FixedHome(shot.scene, Options(theme=theme, ascii=shot.ascii))
-    scene = (SCENES | {"large-grid": large_grid})[shot.scene]()
+    run_id, lines = _record(shot)
     feed = MemoryFeed([], live=True)
     store = Store(EngineClock(), builtins=frozenset(BUILTINS))
     # Feed all events at once, so that the cursor position does not depend on timing.
-    for line in scene.lines:
+    for line in lines:
         feed.record.add(line)
-    store.feed_all(scene.lines)
-    options = Options(theme=theme, ascii=shot.ascii, run_id=scene.run_id)
+    store.feed_all(lines)
+    options = Options(theme=theme, ascii=shot.ascii, run_id=run_id)
     return ConsoleApp(RunSource(Bridge(store, feed, feed.record)), options)
 
 

@@ -43,7 +43,7 @@ from preflight_tui.console.screens.waves import WavesScreen
 from preflight_tui.console.screens.wire import WireScreen
 from preflight_tui.console.trail import Place, Trail
 from preflight_tui.views.run_screens import diagnostics
-from preflight_tui.views.run_screens.action_detail import changing_steps
+from preflight_tui.views.run_screens.action_detail import changing_steps, kiosk_change
 from preflight_tui.views.run_screens.detail import ORDERS, Order, cell_title, task_diff
 from preflight_tui.views.run_screens.header import window_title
 from preflight_tui.views.store import Changes, Store
@@ -413,12 +413,16 @@ class RunConsole(BaseApp, Console):
 
     def action_fold(self) -> None:
         """Fold the action under the cursor, or all actions if there is none."""
+        if isinstance(self.screen, ReviewScreen):
+            self.screen.show_steps(on=False)
         if not self.store.outline.fold(self.cursor[1]):
             self.notify("No action to fold.")
         self.paint(None)
 
     def action_unfold(self) -> None:
         """Unfold the action under the cursor, or all actions if there is none."""
+        if isinstance(self.screen, ReviewScreen):
+            self.screen.show_steps(on=True)
         self.store.outline.unfold(self.cursor[1])
         self.paint(None)
 
@@ -483,6 +487,10 @@ class RunConsole(BaseApp, Console):
         if not grid.has_cell(row, column):
             return
         action = self.store.outline.folded_builtin_at(column)
+        if action and (described := kiosk_change(self.store, row, action)):
+            title = f"{grid.rows[row].name} · {grid.action_on(row, action.action)}"
+            self.push_screen(TextDialog(title, described))
+            return
         steps = changing_steps(self.store, row, action) if action else []
         lines: list[Parts] = []
         for step in steps or [column]:

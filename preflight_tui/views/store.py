@@ -118,6 +118,8 @@ class Store:
         self.uploads = Uploads()
         self.differences = Differences()
         """The changes found by a check. For an apply, it has only the names."""
+        self.changes = Differences()
+        """The changes of any run as its report has them, with our scripts shortened."""
         self.comparer = Comparer(self.differences)
         self.problems = Problems(self.differences)
         self.outcomes = Outcomes(self.problems, self.waves)
@@ -244,6 +246,7 @@ class Store:
         if self.waves.plan is not None or isinstance(event, RunStarted):
             self.waves.update(event)
         if not isinstance(event, TaskOutput):  # the panes read it from the record
+            self.changes.update(self.scripts.describe(event))
             self.problems(event)
             self.outcomes(event)
         match event:

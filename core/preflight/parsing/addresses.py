@@ -48,7 +48,7 @@ def parse_address(text: str) -> Address:
 
 def hide_login(text: str) -> str:
     """Hide what may be a name and a password, even in an address that is malformed."""
-    return re.sub(r"(?s)[^/]*:(?!//).*@", "…@", text) if "@" in text else text
+    return re.sub(r"(?s)[^/]*:(?!//).*@|(?<=://)[^/]+@", "…@", text) if "@" in text else text
 
 
 def _web_address(scheme: str, rest: str) -> Address:

@@ -41,9 +41,7 @@ def ask(app: Console) -> None:
         app.notify(message)
         return
     differences = app.store.differences
-    conditional = [group for group in differences.groups() if group.is_conditional]
-    if_needed = sum(map(differences.approved_count, conditional))
-    changes = pluralize(count - if_needed, "change")
+    changes = pluralize(differences.selected_changes()[0], "change")
     scope = f"{changes} on {pluralize(len(review.approved), 'machine')}"
     lines: list[Parts] = [
         *(
@@ -54,9 +52,8 @@ def ask(app: Console) -> None:
         [(f"{scope}, each checked again first:", "")],
         [("a machine that differs from this review is untouched.", "")],
     ]
-    if if_needed:
-        tasks = differences.user_tasks(filter(differences.approved_count, conditional))
-        names = [task.name for task in tasks]
+    tasks = differences.user_tasks(filter(differences.approved_count, differences.groups()))
+    if names := [task.name for task in tasks if not any(g.is_change for g in task.groups)]:
         lines.append([(f"Only if needed: {one_line(first_few(names, 3))}.", "")])
     project = app.options.run_folder.parent.parent.parent  # above .preflight/runs
     request = load_request(app.options.run_folder)

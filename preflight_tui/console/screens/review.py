@@ -49,6 +49,7 @@ class ReviewScreen(ConsoleScreen):
         super().__init__()
         self._groups: list[Difference] = []
         self._entries: list[reviewing.ReviewLine] = []
+        self._with_steps = False
         self._name_cache: tuple[list[str], int, list[str]] = ([], 0, [])
         self._diff_cache: tuple[reviewing.ReviewLine | None, str, list[Parts]] = (None, "", [])
 
@@ -61,7 +62,8 @@ class ReviewScreen(ConsoleScreen):
         pane = self.query_one("#changes", ListPane)
         over = self.console_app.over
         if (groups := self._differences.groups()) is not self._groups:
-            self._groups, self._entries = groups, reviewing.entries(self.store.comparer)
+            self._groups = groups
+            self._entries = reviewing.entries(self.store.comparer, with_steps=self._with_steps)
         if self._entries:
             pane.frame("What would change", reviewing.heading(self._differences))
             pane.show(reviewing.lines(self._differences, self._entries, pane.size.width - 2))
@@ -80,6 +82,10 @@ class ReviewScreen(ConsoleScreen):
         failures = reviewing.failed_check_lines(self.store.outcomes.shortfalls(), self.size.width)
         failed_checks.show([*warnings, *failures])
         self._show_details()
+
+    def show_steps(self, *, on: bool) -> None:
+        """Give each step of a built-in action its own line, or join them again."""
+        self._with_steps, self._groups = on, []
 
     @property
     def subject(self) -> tuple[int, int]:
@@ -108,6 +114,8 @@ class ReviewScreen(ConsoleScreen):
         only = names[target_list.selected] if names and target_list.has_focus else ""
         has_no_diff = entry is not None and entry.groups[0].has_no_diff
         more = [diff_pane.hint("task.given", "params")] if has_no_diff else []
+        if entry is not None and entry.action:
+            more = [diff_pane.hint("run.unfold", "steps")]
         diff_pane.frame(f"Diff on {plain(only)}" if only else "Diff", hints=more)
         if (entry, only) != self._diff_cache[:2]:  # the diff does not depend on the checkboxes
             lines = reviewing.detail(entry, self.store.comparer, only) if entry else []

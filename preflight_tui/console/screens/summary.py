@@ -1,4 +1,4 @@
-"""The summary screen, with the run's result and its problems."""
+"""The summary screen, with the run's result, its problems and its changes."""
 
 from __future__ import annotations
 
@@ -20,6 +20,8 @@ from preflight_tui.views.text.sanitize import plain
 _MIN_PROBLEMS_HEIGHT = 8  # including the border
 _MIN_LIST_HEIGHT = 6  # when notes are shown below the list
 _MIN_HEIGHT_FOR_REASON = 18  # body height needed to show the full reason
+_MIN_RESULT_HEIGHT = 10
+_MIN_CHANGES_HEIGHT = 7
 _MAX_NOTES_HEIGHT = 8  # unless the problem list leaves more
 
 
@@ -32,6 +34,7 @@ class SummaryScreen(ConsoleScreen):
     SummaryScreen #body { layout: vertical; }
     SummaryScreen #result { height: 9; }
     SummaryScreen #problems { height: 1fr; }
+    SummaryScreen #changed { display: none; }
     SummaryScreen #notes { height: auto; border: none; padding: 0 0 0 2; }
     """
 
@@ -40,6 +43,11 @@ class SummaryScreen(ConsoleScreen):
         yield ListPane(indent=9, id="result", focusable=False)
         yield ListPane(selectable=True, wrap=False, id="problems")
         yield ListPane(id="notes", focusable=False)
+        yield ListPane(indent=4, id="changed")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._change_cache: tuple[int, list[Parts]] = (-1, [])  # with the width
 
     def show_body(self, changes: Changes | None) -> None:
         """Update the result and the problem list."""
@@ -69,7 +77,27 @@ class SummaryScreen(ConsoleScreen):
         available = height - max(_MIN_PROBLEMS_HEIGHT, below + _MIN_LIST_HEIGHT)
         notes_pane.can_focus = below < notes_pane.content_height  # to scroll it
         notes_pane.styles.height = below
-        result.styles.height = min(result.content_height + 2, max(4, available))
+        above = min(result.content_height + 2, max(4, available))
+        spare = height - above - below - (max(1, len(problems)) + 2)
+        # If the changes need it, the result gives up its last lines, such as the record's path.
+        taken = self._show_changes(spare, spare + max(0, above - _MIN_RESULT_HEIGHT))
+        result.styles.height = above - max(0, taken - max(0, spare))
+
+    def _show_changes(self, spare: int, most: int) -> int:
+        """List the changes in what room the problems leave, and return the rows that they take.
+
+        Comparing a fleet's changes is too slow for each frame, so this waits for the run's end.
+        """
+        pane, width = self.query_one("#changed", ListPane), self.size.width - 4
+        if self.console_app.over and self._change_cache[0] != width:
+            self._change_cache = width, summary.change_lines(self.store, width)
+        lines = self._change_cache[1]
+        rows = max(spare, min(most, len(lines) + 2, _MIN_CHANGES_HEIGHT))
+        pane.display = bool(lines) and rows > 2
+        pane.frame("What would change" if self.store.is_check else "What changed")
+        pane.show(lines)
+        pane.styles.height = max(0, rows)
+        return rows if pane.display else 0
 
     def _notes(self) -> list[Parts]:
         """Return the warnings shown below the list."""
@@ -136,7 +164,7 @@ class SummaryScreen(ConsoleScreen):
         run, result = self.store.grid.run, self.query_one("#result", ListPane).lines
         head = f"{plain(run.playbook)}, {run.mode}" if run is not None else ""
         entries = [problem.parts for problem in summary.find_problems(self.store)]
-        lines = map(text_of, [*result, *entries, *self._notes()])
+        lines = map(text_of, [*result, *entries, *self._notes(), *self._change_cache[1]])
         return "\n".join([head, *(line.rstrip() for line in lines)])
 
     def selected(self) -> summary.ProblemRow | None:

@@ -10,6 +10,7 @@ from preflight.events import Change
 from preflight.text import format_bytes
 from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
+from preflight_tui.views.changes.kiosk import KioskChange
 from preflight_tui.views.changes.outlook import (
     deleted_paths,
     detail_lines,
@@ -93,7 +94,7 @@ class ChangeText:
         listed = {task.key for task in self._changed}
         later: list[str] = []
         for task in self._differences.conditional_tasks():
-            if self._layout.in_full or any(group.may_delete for group in task.groups):
+            if self._layout.in_full or task.may_delete:
                 lines += self._task(task, "?")
             elif task.key not in listed and (self._for_review or not task.is_action):
                 later.append(task.name)
@@ -132,8 +133,11 @@ class ChangeText:
     def _in_short(self, task: UserTask) -> list[Parts]:
         """Show the usual change, and then how the other machines depart from it."""
         comparison = self._comparer.compare(task.groups)
-        lines = [line for group in comparison.usual.sample for line in self._step(task, group)]
-        lines = self._layout.cut(lines, self._limits.lines)
+        if task.is_kiosk:
+            lines = self._kiosk(comparison.usual.sample)
+        else:
+            lines = [line for group in comparison.usual.sample for line in self._step(task, group)]
+            lines = self._layout.cut(lines, self._limits.lines)
         if note := sample_note(comparison):
             self._layout.is_shortened = True
             lines = self._layout.with_note(lines, note) if lines else lines
@@ -141,8 +145,15 @@ class ChangeText:
             lines += self._layout.wrap(f"recommended, but left out: {packages}", "muted")
         return lines + _indented(exception_lines(comparison, self._limits.exceptions))
 
+    def _kiosk(self, groups: Sequence[Difference]) -> list[Parts]:
+        self._layout.is_shortened = True
+        lines: list[Parts] = []
+        for line in KioskChange(groups, self._differences).lines(self._limits.paths):
+            lines += self._layout.wrap(*line[0]) if len(line) == 1 else _indented([line])
+        return lines
+
     def _step(self, task: UserTask, group: Difference) -> list[Parts]:
-        layout, outlook = self._layout, group.outlook
+        layout, outlook = self._layout, self._differences.outlook_of(group)
         waits = headline(outlook, self._differences.name_of)
         if not self._for_review and (script := _script_lines(group)):
             code = _indented([[(line, "")] for line in script])
@@ -180,7 +191,8 @@ class ChangeText:
     def _summary(self, task: UserTask, group: Difference) -> str:
         """Say what a change without a diff does."""
         if not task.is_action:
-            return headline(group.outlook, self._differences.name_of) or self._message(group)
+            outlook = self._differences.outlook_of(group)
+            return headline(outlook, self._differences.name_of) or self._message(group)
         if group.waits:  # often a step that only looks
             return ""
         return ": ".join(filter(None, [one_line(group.own_name), _finding(group)]))
@@ -247,7 +259,8 @@ class ChangeText:
         text = deletion_total(task, len(task.targets) if self._layout.in_full else 3)
         if not text or (not more and _sign(task) == "-" and first.deletions == 1):
             return []
-        if not self._layout.in_full and (paths := self._unlisted_deletions(task, shown)):
+        is_listed = self._layout.in_full or task.is_kiosk
+        if not is_listed and (paths := self._unlisted_deletions(task, shown)):
             text += f", such as {', '.join(paths)}"
         return self._layout.wrap(text, "error")
 
@@ -293,6 +306,8 @@ def _script_lines(group: Difference) -> list[str]:
 
 def _sign(task: UserTask) -> str:
     signs = {group.sign for group in task.groups if group.is_change} or {"?"}
+    if task.is_kiosk:  # "-" would read as if the kiosk were removed
+        return "~"
     return signs.pop() if len(signs) == 1 else "~"
 
 

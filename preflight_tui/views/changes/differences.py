@@ -28,6 +28,7 @@ from preflight.events import (
     TargetStarted,
     TargetUnreachableEvent,
     TaskFinished,
+    TaskStarted,
 )
 from preflight.plan.review import Review
 from preflight.plan.review_formats import VERSION
@@ -71,6 +72,11 @@ class Difference(msgspec.Struct, kw_only=True):
     may_delete_more: bool = False  # only a check lists all deletions
     summary: str = ""
     """The cached one-line summary."""
+    kiosk_step: str = ""
+    """For a step of ``linux-kiosk``, its key within that action."""
+    source: str = ""
+    """The user's folder that a step of ``linux-kiosk`` copies to ``dest``."""
+    dest: str = ""
 
     @property
     def may_delete(self) -> bool:
@@ -105,6 +111,15 @@ class UserTask(msgspec.Struct):
         return self.steps[0][0].task != self.key
 
     @property
+    def is_kiosk(self) -> bool:
+        """Whether it is a ``linux-kiosk`` with a change, which has a description of its own."""
+        return any(group.kiosk_step and group.is_change for group in self.groups)
+
+    @property
+    def may_delete(self) -> bool:
+        return any(group.may_delete for group in self.groups)
+
+    @property
     def groups(self) -> list[Difference]:
         return [group for variants in self.steps for group in variants]
 
@@ -127,6 +142,9 @@ class Differences:
         """All targets of the run."""
         self.is_apply = False
         self.own_names = OwnNames()
+        self.completed: set[str] = set()
+        """The targets that have reached the end of their tasks."""
+        self._folders: dict[tuple[str, str], tuple[str, str]] = {}  # a kiosk's source and dest
         self._is_retry = False
         self._places: dict[str, int] = {}  # of tasks in a retry
         self._commands: dict[tuple[str, str], ItemFinished] = {}  # the first of each loop
@@ -173,6 +191,12 @@ class Differences:
             self._unreachable.add(event.target)
         elif isinstance(event, TaskFinished):
             self._finish_task(event)
+        elif isinstance(event, TaskStarted) and event.module == "sync" and "src" in event.params:
+            if self._kiosk_step(event.task):
+                folders = event.params["src"].rstrip("/\\"), event.params["dest"]
+                self._folders[event.target, event.task] = folders
+        elif isinstance(event, TargetFinished) and event.status == "ok":
+            self.completed.add(event.target)
 
     def groups(self) -> list[Difference]:
         """Return the groups in playbook order, then by target count and name; conditional last.
@@ -230,8 +254,33 @@ class Differences:
         approved = self._approved.get(group.task)
         return len(approved.intersection(group.targets)) if approved else 0
 
+    def selected_changes(self) -> tuple[int, int]:
+        """Count the selected changes, and all. A user's task is one on each of its targets."""
+        selected = total = 0
+        for task in self.changed_tasks():
+            pairs = ((group, target) for group in task.groups for target in group.targets)
+            selected += len({target for group, target in pairs if self.is_approved(group, target)})
+            total += len(task.targets)
+        return selected, total
+
+    def folded(self, tasks: Iterable[str], group: Difference) -> list[str]:
+        """Replace steps by their built-in action, except in the action that ``group`` is in."""
+        own = builtin_action_of(group.task, self._actions)
+        actions = ((builtin_action_of(task, self._actions), task) for task in tasks)
+        return list(dict.fromkeys(task if key in ("", own) else key for key, task in actions))
+
+    def outlook_of(self, group: Difference) -> Outlook:
+        """Return a group's outlook, in which an earlier built-in action is one task."""
+        return msgspec.structs.replace(
+            group.outlook,
+            waits_for=self.folded(group.outlook.waits_for, group),
+            builds_on=self.folded(group.outlook.builds_on, group),
+        )
+
     def name_of(self, task: str) -> str:
         """Return the name of a task that would change, given its key."""
+        if task in self._actions:
+            return self._qualified_name(task, self._actions[task].name)
         return self._names.get(task, task)
 
     def unselected(self, group: Difference, tasks: Iterable[str]) -> Iterator[str]:
@@ -271,6 +320,11 @@ class Differences:
         actions = enclosing_actions(task, self._actions)
         return ": ".join([*(self._actions[key].name for key in actions), name])
 
+    def _kiosk_step(self, task: str) -> str:
+        action = builtin_action_of(task, self._actions)
+        is_kiosk = action and self._actions[action].uses == "preflight/linux-kiosk"
+        return task.removeprefix(f"{action}/") if is_kiosk else ""
+
     def _finish_task(self, event: TaskFinished) -> None:
         self._checked_at = self._checked_at or event.ts
         item_changes = self._items.pop((event.target, event.task), [])
@@ -301,8 +355,9 @@ class Differences:
             changes = [_with_contents(change) for change in changes]
         message = event.message or event.error
         outlook = event.outlook or Outlook()
-        identity = msgspec.json.encode((event.task, changes or message, outlook, errors, labels))
-        key = sha256(identity).digest()
+        source, dest = self._folders.get((event.target, event.task), ("", ""))
+        identity = event.task, changes or message, outlook, errors, labels, source
+        key = sha256(msgspec.json.encode(identity)).digest()
         group = self._groups.get(key)
         if group is None:
             group = self._groups[key] = Difference(
@@ -326,6 +381,9 @@ class Differences:
                 deletions=len(deleted_paths(changes, outlook)),
                 may_delete_more=self.is_apply and may_omit_deletions(changes),
                 is_conditional=is_conditional(event),
+                kiosk_step=self._kiosk_step(event.task),
+                source=source,
+                dest=dest,
             )
             self._names.setdefault(event.task, group.name)
         group.own_name = _shared_name(group.own_name, event.name)

@@ -78,7 +78,8 @@ def exception_lines(comparison: Comparison, room: Room) -> list[Parts]:
 
 def deletion_total(task: UserTask, max_names: int) -> str:
     """Count a task's deletions on all its machines, or return "" if it has none."""
-    groups = [group for group in task.groups if group.deletions]
+    # A kiosk removes its own files, such as the timetable, only for an input that it names.
+    groups = [g for g in task.groups if g.deletions and (g.source or not g.kiosk_step)]
     if not groups:
         return ""
     count = sum(group.deletions * len(group.targets) for group in groups)
@@ -111,6 +112,7 @@ def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> lis
     named = {fact.path for fact in extra if fact.kind == "file"}
     steps = {group.task: group.own_name for group in [*comparison.usual.sample, *variant.sample]}
     nearby = [fact.text for fact in [*extra[:_NEARBY], *missing[:_NEARBY]]]
+    is_kiosk = bool(variant.groups[0].kiosk_step)
 
     lines: list[tuple[_Section, int, Parts]] = []
     for label, facts in (("with", extra), ("without", missing)):
@@ -118,7 +120,8 @@ def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> lis
         counts: Counter[_Section] = Counter()
         for fact in shown:
             place = ""
-            if comparison.has_many_places and fact.path not in named:
+            is_setting = is_kiosk and not (fact.is_internal or fact.path)
+            if comparison.has_many_places and fact.path not in named and not is_setting:
                 place = split_path(fact.path)[1] or (steps[fact.step] if len(steps) > 1 else "")
             text = _fact(fact, place, nearby, variant.lacks, room.chars)
             section = _section(fact, list(steps))

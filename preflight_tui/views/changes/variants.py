@@ -25,6 +25,7 @@ from msgspec.structs import replace
 
 from preflight_tui.views.changes.diff import change_kind, edited_lines
 from preflight_tui.views.changes.differences import Difference, Differences
+from preflight_tui.views.changes.kiosk import KioskChange, users_files
 from preflight_tui.views.changes.odd_words import Oddity, Phrase, WordComparison, outlines
 from preflight_tui.views.changes.outlook import DELETES_UNLISTED, detail_lines
 from preflight_tui.views.changes.own_names import OwnNames, Pattern
@@ -46,6 +47,8 @@ class Fact(NamedTuple):
     """Whether it is the size or hash that stands for the content of a file."""
     command: str = ""
     """The command that the text quotes."""
+    is_internal: bool = False
+    """Whether it is about a kiosk's own files and commands."""
 
     @property
     def is_content(self) -> bool:
@@ -153,7 +156,7 @@ class Comparer:
         facts: dict[str, list[Fact]] = {}
         for group in groups:
             if id(group) not in self._facts:
-                self._facts[id(group)] = group, list(_facts(group, self.differences.is_apply))
+                self._facts[id(group)] = group, self._facts_of(group)
             for machine in group.targets:
                 facts.setdefault(machine, []).extend(self._facts[id(group)][1])
         keys = _keys(facts, self.differences.own_names)
@@ -181,6 +184,17 @@ class Comparer:
             has_many_places=any(len({(f.step, f.path) for f in own}) > 1 for own in facts.values()),
             has_hidden=any(fact.text == _HIDDEN for fact in facts[first]),
         )
+
+    def _facts_of(self, group: Difference) -> list[Fact]:
+        """Return a step's facts. Those of a kiosk begin with what its description says."""
+        if group.source:
+            group = replace(group, changes=users_files(group))
+        facts = list(_facts(group, self.differences.is_apply))
+        if group.source or not group.kiosk_step:
+            return facts
+        settings = KioskChange([group], self.differences).settings()
+        told = [Fact("note", group.task, "", text) for text in settings]
+        return told + [fact._replace(is_internal=True) for fact in facts]
 
 
 class _Norm:
@@ -227,9 +241,13 @@ class _Norm:
         own = zip(facts[machine], keys[machine], strict=True)
         hidden = {key.place for fact, key in own if fact.text == _HIDDEN}
         unknown = [key for key in keys[usual] if key.kind == "edit" and key.place in hidden]
+        extra = _surplus(facts[machine], keys[machine], keys[usual])
+        missing = _surplus(facts[usual], keys[usual], [*keys[machine], *unknown])
+        if not all(fact.is_internal for fact in [*extra, *missing]):
+            extra, missing = ([f for f in side if not f.is_internal] for side in (extra, missing))
         return variant._replace(
-            extra=_surplus(facts[machine], keys[machine], keys[usual]),
-            missing=_surplus(facts[usual], keys[usual], [*keys[machine], *unknown]),
+            extra=extra,
+            missing=missing,
             stands_out=self.weights[machine] > 0,
             lacks=sorted(self._oddities[machine].lacks),
         )

@@ -8,7 +8,10 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
+from preflight_tui.views.changes.kiosk import KioskChange
 from preflight_tui.views.changes.outlook import (
     NameOf,
     deletion_count,
@@ -133,7 +136,9 @@ def _sections(
     listing = ScriptListing()
     tasks = differences.user_tasks(each for each in differences.groups() if not each.is_conditional)
     changes = ["\n".join(_task_lines(task, comparer, listing, limits)) + "\n" for task in tasks]
-    if conditional := differences.conditional_tasks():
+    listed = set[str]() if limits.in_full else {task.key for task in tasks if task.is_kiosk}
+    later = differences.conditional_tasks()
+    if conditional := [task for task in later if task.key not in listed or task.may_delete]:
         changes.append("\nThese tasks change nothing now, but might after earlier ones:\n\n")
         for task in conditional:
             changes += _conditional_items(task, comparer, listing, limits)
@@ -186,10 +191,15 @@ def _task_lines(
     comparison = comparer.compare(task.groups)
     if note := sample_note(comparison):
         yield f"\n*{escape(note)}*\n"
-    for group in listing.of_task(task.with_only(comparison.usual.sample)).groups:
-        if label := escape(task.step_name(group)):
-            yield f"\n*{label}*\n"
-        yield from _group_lines(group, differences.name_of, limits)
+    if task.is_kiosk:
+        lines = KioskChange(comparison.usual.sample, differences).lines(limits.lines)
+        yield fenced("\n".join(limits.line(text_of(line)) for line in lines), "diff")
+    else:
+        for group in listing.of_task(task.with_only(comparison.usual.sample)).groups:
+            if label := escape(task.step_name(group)):
+                yield f"\n*{label}*\n"
+            folded = replace(group, outlook=differences.outlook_of(group))
+            yield from _group_lines(folded, differences.name_of, limits)
     if comparison.exceptions:
         yield f"\n{limits.exceptions(comparison)}"
     if len(task.targets) > 1 and (total := deletion_total(task, limits.names)):
@@ -227,7 +237,7 @@ def _conditional_items(
     if limits.in_full:
         for group in listing.of_task(task).groups:
             yield _conditional_item(group, sorted(group.targets), name_of, limits)
-    elif task.is_action and not any(group.may_delete for group in task.groups):
+    elif task.is_action and not task.may_delete:
         yield f"- **{escape(task.name)}** on {limits.targets(task.targets)}\n"
     else:
         comparison = comparer.compare(task.groups)

@@ -6,9 +6,12 @@ import textwrap
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from preflight_tui.views.changes.diff import diff_lines
-from preflight_tui.views.changes.differences import Difference, Differences, by_task
-from preflight_tui.views.changes.outlook import NameOf, headline, outlook_lines, task_list
+from preflight_tui.views.changes.differences import Difference, Differences, UserTask, by_task
+from preflight_tui.views.changes.kiosk import KioskChange
+from preflight_tui.views.changes.outlook import headline, outlook_lines, task_list
 from preflight_tui.views.changes.variant_text import (
     Room,
     departure_lines,
@@ -39,36 +42,50 @@ class ReviewLine(NamedTuple):
     groups: Sequence[Difference]
     nested: bool = False
     title: str = ""  # replaces the task's name if the groups belong to several tasks
-    comparison: Comparison | None = None  # of the task, unless there are several
+    comparison: Comparison | None = None  # of the task or action
     variant: Variant | None = None  # of a nested line
+    action: UserTask | None = None  # the built-in action whose steps it joins
 
 
-def entries(comparer: Comparer) -> list[ReviewLine]:
+def entries(comparer: Comparer, *, with_steps: bool = False) -> list[ReviewLine]:
     """Return one entry per task and, if its machines differ, one below it for each variant.
 
-    Of many variants, only the most alarming get an entry. The conditional tasks come last, under
-    one entry that selects them all. Among them, the steps of a built-in action share one entry.
+    Unless ``with_steps``, a built-in action is one task, which includes its conditional steps. The
+    other conditional tasks come last, under one entry that selects them all.
     """
     differences = comparer.differences
-    groups = differences.groups()
+    later = {task.key: task for task in differences.conditional_tasks()}
     result: list[ReviewLine] = []
-    for own in by_task([group for group in groups if not group.is_conditional]):
-        comparison = comparer.compare(own)
-        result.append(ReviewLine(own, comparison=comparison))
-        others = comparison.exceptions
-        if len(others) >= _MAX_VARIANTS:
-            others = [each for each in others if each.is_notable][: _MAX_VARIANTS - 1]
-        if others:
-            result += [
-                ReviewLine(each.groups, nested=True, comparison=comparison, variant=each)
-                for each in (comparison.usual, *others)
-            ]
-    if conditional := [group for group in groups if group.is_conditional]:
-        result.append(ReviewLine(conditional, title="Only if needed"))
-        for task in differences.conditional_tasks():
-            title = task.name if len(task.steps) > 1 else ""
+    for task in differences.user_tasks(g for g in differences.groups() if not g.is_conditional):
+        if task.is_action and not with_steps:
+            conditional = later.pop(task.key).groups if task.key in later else []
+            entry = ReviewLine([*task.groups, *conditional], title=task.name, action=task)
+            result += _with_variants(entry, comparer.compare(task.groups))
+        else:
+            for groups in task.steps:
+                result += _with_variants(ReviewLine(groups), comparer.compare(groups))
+    if later:
+        groups = [group for task in later.values() for group in task.groups]
+        result.append(ReviewLine(groups, title="Only if needed"))
+        for task in later.values():
+            title = task.name if task.is_action else ""
             comparison = None if title else comparer.compare(task.groups)
             result.append(ReviewLine(task.groups, nested=True, title=title, comparison=comparison))
+    return result
+
+
+def _with_variants(entry: ReviewLine, comparison: Comparison) -> list[ReviewLine]:
+    """Follow an entry with its variants. Of many, only the most alarming get one."""
+    result = [entry := entry._replace(comparison=comparison)]
+    others = comparison.exceptions
+    if len(others) >= _MAX_VARIANTS:
+        others = [each for each in others if each.is_notable][: _MAX_VARIANTS - 1]
+    for variant in (comparison.usual, *others) if others else ():
+        groups, machines = list(variant.groups), set(variant.machines)
+        for group in (group for group in entry.groups if group.is_conditional):
+            own = {name: seen for name, seen in group.targets.items() if name in machines}
+            groups += [replace(group, targets=own)] if own else []
+        result.append(entry._replace(groups=groups, nested=True, variant=variant))
     return result
 
 
@@ -91,45 +108,50 @@ def first_warnings(warnings: Iterable[RunWarning], width: int) -> list[Parts]:
 
 
 def heading(differences: Differences) -> str:
-    """Count the selected changes. A task that runs only if needed is not one."""
-    groups = [group for group in differences.groups() if not group.is_conditional]
-    count = sum(len(group.targets) for group in groups)
-    return f"{sum(map(differences.approved_count, groups))} of {count} changes selected"
+    return "{} of {} changes selected".format(*differences.selected_changes())
 
 
 def detail(entry: ReviewLine, comparer: Comparer, only: str = "") -> list[Parts]:
     """Return how an entry's machines differ and their usual diff, or the diff on ``only``."""
-    name_of = comparer.differences.name_of
+    differences = comparer.differences
     lines: list[Parts] = []
     if only:
         groups = [group for group in entry.groups if only in group.targets]
-        return _diffs(groups[:_MAX_DIFFS], name_of, with_names=bool(entry.title))
+        return _diffs(entry, groups if entry.action else groups[:_MAX_DIFFS], differences)
     if entry.comparison and entry.variant:
         if entry.variant is not entry.comparison.usual:
             lines += exception_lines(entry.comparison._replace(others=[entry.variant]), _ROOM)
             lines.append([])
-        return lines + _diffs(entry.variant.sample, name_of, with_names=False)
-    tasks = by_task(entry.groups)
+        return lines + detail(entry, comparer, entry.variant.machines[0])
+    tasks = [entry.action.groups] if entry.action else by_task(entry.groups)
     for groups in tasks[:_MAX_DIFFS]:
         comparison = comparer.compare(groups)
         if comparison.exceptions:
             lines += [*exception_lines(comparison, _ROOM), []]
         if note := sample_note(comparison):
             lines.append([(f"{note}:", "muted")])
-        lines += _diffs(comparison.usual.sample, name_of, with_names=bool(entry.title))
+        later = [g for g in entry.groups if g.is_conditional] if entry.action else []
+        lines += _diffs(entry, [*comparison.usual.sample, *later], differences)
     if (more := len(tasks) - _MAX_DIFFS) > 0:
         lines.append([(f"and {more} more tasks: select one to see it", "muted")])
     return lines
 
 
-def _diffs(groups: Sequence[Difference], name_of: NameOf, *, with_names: bool) -> list[Parts]:
+def _diffs(
+    entry: ReviewLine, groups: Sequence[Difference], differences: Differences
+) -> list[Parts]:
     lines: list[Parts] = []
+    if entry.action and entry.action.is_kiosk:
+        lines = KioskChange(groups, differences).lines()
+        groups = [group for group in groups if group.is_conditional]
     for group in groups:
-        if with_names:
+        if entry.action and group.is_conditional and not group.may_delete:
+            continue
+        if entry.title:
             lines.append([(plain(group.name), "bold")])
         if group.has_no_diff and not group.outlook.intent:
             lines.append(_instead_of_diff(group))
-        lines += outlook_lines(group.changes, group.outlook, name_of)
+        lines += outlook_lines(group.changes, differences.outlook_of(group), differences.name_of)
         lines += [[]] if lines and lines[-1] else []
     return lines
 
@@ -151,16 +173,19 @@ def consequence(differences: Differences, group: Difference) -> str:
         effect = "skipped if it cannot run" if group.has_no_diff else "applied to what is there now"
     else:
         return ""
-    return f"without {task_list(missing, differences.name_of)}: {effect}"
+    return f"without {task_list(differences.folded(missing, group), differences.name_of)}: {effect}"
 
 
 def consequences(differences: Differences) -> list[str]:
     """Return each distinct :func:`consequence` of the selection, with the name of its task."""
-    found = ((group.name, consequence(differences, group)) for group in differences.groups())
-    texts = list(dict.fromkeys(f"{one_line(name)}, {text}" for name, text in found if text))
-    left_out = {group.task: None for group in differences.groups() if differences.may_miss(group)}
+    texts: list[str] = []
+    left_out: list[str] = []
+    for task in differences.user_tasks(differences.groups()):
+        found = dict.fromkeys(consequence(differences, group) for group in task.groups)
+        texts += [f"{one_line(task.name)}, {text}" for text in found if text]
+        left_out += [task.key] if any(map(differences.may_miss, task.groups)) else []
     if left_out:
-        names = task_list(list(left_out), differences.name_of)
+        names = task_list(left_out, differences.name_of)
         texts.insert(0, f"Not selected, but may be needed afterwards: {names}")
     return texts
 
@@ -203,9 +228,10 @@ def _line(differences: Differences, entry: ReviewLine, available: int) -> Parts:
     total = sum(len(group.targets) for group in groups)
     warning = next(filter(None, (consequence(differences, group) for group in groups)), "")
     warning = warning or _departure(entry)
-    summary = warning or _entry_summary(entry, differences.name_of)
-    count = f" {total:>4} ", "bold"
-    if groups[0].is_conditional:  # not counted in the heading
+    summary = warning or _entry_summary(entry, differences)
+    changed = {name for group in groups if group.is_change for name in group.targets}
+    count = f" {len(changed):>4} ", "bold"
+    if not changed:  # not counted in the heading
         count = f"({len(target_names(entry))})".rjust(6), "muted"
     return [
         (_checkbox(approved, total), "key"),
@@ -232,7 +258,8 @@ def _absentees(differences: Differences, entry: ReviewLine) -> Parts:
     """Name the few machines that lack a change which the others have."""
     if entry.comparison is None or entry.nested:
         return []
-    but = most_of(target_names(entry), differences.fleet, _MAX_NAMES).exceptions
+    machines = entry.action.targets if entry.action else target_names(entry)
+    but = most_of(machines, differences.fleet, _MAX_NAMES).exceptions
     return [(f"{plain(but)}  ", "warning")] if but else []
 
 
@@ -251,8 +278,13 @@ def _checkbox(approved: int, count: int) -> str:
     return "[x]" if approved == count else "[-]"
 
 
-def _entry_summary(entry: ReviewLine, name_of: NameOf) -> str:
+def _entry_summary(entry: ReviewLine, differences: Differences) -> str:
     group = entry.groups[0]
+    if entry.action and entry.comparison:
+        steps = (entry.variant or entry.comparison.usual).sample
+        if entry.action.is_kiosk:
+            return "; ".join(line[0][0] for line in KioskChange(steps, differences).lines(1))
+        return one_line(first_few([step.own_name for step in steps], 2))
     if entry.title and entry.nested:
         return pluralize(len({group.task for group in entry.groups}), "step")
     if entry.title:
@@ -260,7 +292,7 @@ def _entry_summary(entry: ReviewLine, name_of: NameOf) -> str:
     if entry.comparison is not None:
         group = (entry.variant or entry.comparison.usual).sample[0]
     if not group.summary:
-        group.summary = headline(group.outlook, name_of)
+        group.summary = headline(differences.outlook_of(group), differences.name_of)
     if not group.summary:
         group.summary = one_line(group.message) if group.has_no_diff else _diffstat(group)
     return group.summary

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from preflight.errors import Reason
 from preflight.text import format_bytes
+from preflight_tui.views.changes.change_text import ChangeText
 from preflight_tui.views.results.problems import NOTICES, Cause, Problem
 from preflight_tui.views.run_screens import diagnostics
 from preflight_tui.views.run_screens.detail import glyph, state_reason
@@ -16,6 +17,7 @@ from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.cells import aligned, cell_width, padded
 from preflight_tui.views.text.clock import format_duration, format_stopwatch
+from preflight_tui.views.text.layout import Layout
 from preflight_tui.views.text.parts import Part, Parts, label, text_of
 from preflight_tui.views.text.sanitize import one_line, plain
 
@@ -71,6 +73,12 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
         size = f"  {format_bytes(store.position)}, {store.events} events"
         lines.append(label("record", [(record, ""), (size, "muted")], 8))
     return lines
+
+
+def change_lines(store: Store, width: int) -> list[Parts]:
+    """Return the run's changes in the words of its report."""
+    layout = Layout(store.changes.fleet, width, in_full=False)
+    return [] if store.script else ChangeText(store.changes, layout, for_review=False).lines()
 
 
 def find_problems(store: Store, width: int = 0) -> list[ProblemRow]:

@@ -1,0 +1,169 @@
+"""The README's playbook is one task in each view. The records are real runs of 0.12.0."""
+
+import io
+
+import pytest
+from msgspec.structs import replace
+
+from preflight.events import Change, TaskFinished, decode, encode
+from preflight_tui.command.shared.formats.review import markdown_sink
+from preflight_tui.command.shared.report.results import Results
+from preflight_tui.command.shared.report.text import report_lines
+from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.text.parts import text_of
+from tests.support.kiosk_records import record_lines
+from tests.support.pages import blocks
+from tests.tui.harness import open_console
+
+DESCRIPTIONS = {
+    "first-check": [
+        "site_folder: site",
+        "the account kiosk would be created",
+        "+ site/index.html",
+        "31 system files. The kiosk takes over the screen.",
+    ],
+    "page": ["~ site/index.html", "The browser restarts."],
+    "failure": ["~ site/index.html", "The browser restarted."],
+    "films": [
+        "- films/3-cafe.png  (backup kept)",
+        "~ films/2-dinosaurs.png  (backup kept)",
+        "+ films/4-shop.png",
+        "The player restarts.",
+    ],
+    "to-films": [
+        "media_folder: films",
+        "updated the account kiosk",
+        "the browser closes",
+        "the former folder stays on the disk, but is not shown",
+        "+ films/1-welcome.png",
+        "+ films/2-dinosaurs.png",
+        "+ films/3-cafe.png",
+        "6 system files. The screen restarted.",
+    ],
+    "drift": ["~ /etc/preflight/kiosk/labwc.sh", "The screen restarts."],
+    "absent": ["the former folder stays on the disk, but is not shown", "The kiosk is removed."],
+    "token": [
+        "url or another setting of the browser: changed (hidden)",
+        "the former folder stays on the disk, but is not shown",
+        "1 system file. The screen restarts.",
+    ],
+}
+
+
+def report(lines, *, in_full=False):
+    results, scripts = Results(in_full=in_full), OwnScripts()
+    for event in map(decode, lines):
+        results(event if in_full else scripts.describe(event))
+    return "\n".join(map(text_of, report_lines(results, event, None, width=80)))
+
+
+def markdown(lines):
+    sink = markdown_sink(out := io.StringIO())
+    for line in lines:
+        sink(decode(line))
+    return out.getvalue()
+
+
+def with_result(lines, step, machines=("hall", "lobby"), **fields):
+    """Give one step another result."""
+
+    def edited(event):
+        is_step = isinstance(event, TaskFinished) and event.task == f"kiosk/{step}"
+        return replace(event, **fields) if is_step and event.target in machines else event
+
+    return [encode(edited(decode(line))).rstrip() for line in lines]
+
+
+@pytest.mark.tier("quick")
+@pytest.mark.parametrize("name", DESCRIPTIONS)
+def test_report_and_markdown_tell_of_files_and_settings(name):
+    lines, expected = record_lines(name), DESCRIPTIONS[name]
+    _, *block = report(lines).split("\n\n")[0].splitlines()
+    assert [line.strip() for line in block] == expected
+    assert "```diff\n" + "\n".join(expected) + "\n```" in markdown(lines)
+
+
+def test_readme_shows_a_real_check():
+    assert blocks("README.md", "text")[0] in report(record_lines("edit"))
+
+
+def test_verbose_report_has_the_steps():
+    assert "calibrationMatrix" in report(record_lines("edit"), in_full=True)
+
+
+def test_a_login_is_only_said_to_change():
+    for text in (report(record_lines("login")), markdown(record_lines("login"))):
+        assert "an address with a login: changed" in text
+        assert "hunter2" not in text
+        assert "staff" not in text
+
+
+def test_a_machine_differs_by_its_setting_or_else_by_our_file():
+    text = report(record_lines("odd"))
+    assert "lobby differs:\n      with    rotate: 0 → 180\n      without rotate: 0 → 90\n\n" in text
+    drift = {"status": "changed", "changes": [Change(path="/etc/x", before="a", after="b")]}
+    text = report(with_result(record_lines("page"), "write-the-service", ["lobby"], **drift))
+    assert "lobby differs:\n      with    /etc/x  changed" in text
+
+
+@pytest.mark.tier("quick")
+def test_packages_errors_and_lost_files_are_not_folded_away():
+    packages = [Change(path="mpv", after="1"), *(Change(path=c, before="1") for c in "abcdefghi")]
+    lost = [Change(path=f"/var/lib/preflight-kiosk/site/{n}", before="1") for n in range(20)]
+    lines = with_result(record_lines("page"), "copy-site-folder", changes=lost)
+    lines = with_result(lines, "install-the-session", status="changed", changes=packages)
+    lines = with_result(lines, "install-fonts-and-drivers", status="ignored", error="no net")
+    text = report(lines)
+    assert "no net" in text
+    assert "packages removed: a, b, c, d, e, f, g, h, i\n    packages added: mpv\n" in text
+    assert "Install fonts and drivers: ignored: no net" in markdown(lines)
+    assert "- site/5\n    and 14 more, 14 removed\n" in text
+    assert "40 deletions in all" in text
+
+
+@pytest.mark.tier("quick")
+def test_only_a_whole_check_says_that_nothing_restarts():
+    lines = with_result(record_lines("drift"), "start-the-session-afresh", status="ok")
+    assert "Nothing restarts." in report(lines)
+    assert "restart" not in report([line for line in lines if b'"target_finished"' not in line])
+
+
+async def test_review_summary_and_diff_have_the_same_description():
+    async with open_console(record_lines("films"), size=(80, 24), live=False) as console:
+        for screen in ("review", "summary", "run"):
+            console.app.action_go(screen)
+            await console.press(*["d"] * (screen == "run"))
+            await console.sees(*DESCRIPTIONS["films"])
+
+
+async def test_one_box_ticks_every_step_and_the_review_binds_each():
+    lines = record_lines("first-check")
+    results = (event for event in map(decode, lines) if isinstance(event, TaskFinished))
+    own = (event for event in results if event.target == "hall")
+    steps = [event for event in own if event.status in ("changed", "ignored") or event.outlook]
+    assert {"changed", "ok"} <= {step.status for step in steps}
+    assert "2 changes to make" in report(lines)
+    async with open_console(lines, live=False) as console:
+        console.app.action_go("review")
+        await console.press("space")
+        await console.sees("2 of 2 changes selected")
+        assert console.text.count("[x]") == 3  # the task, and its two machines
+        assert "[ ]" not in console.text
+        approved = console.app.store.differences.review("a").approved
+        assert approved["hall"] == {step.task: step.difference for step in steps}
+        await console.press("plus")
+        await console.sees("Kiosk: Write the scripts")
+        await console.press("minus")
+        assert "Write the scripts" not in console.text
+
+
+async def test_a_machine_that_differs_has_a_box_for_all_its_steps():
+    async with open_console(record_lines("odd"), live=False) as console:
+        console.app.action_go("review")
+        await console.press("down", "down", "space")
+        await console.sees("1 of 2 changes selected", "with rotate: 0 → 180")
+        review = console.app.store.differences.review("a")
+        assert any(group.is_conditional for group in console.app.store.differences.groups())
+        assert {name: [*tasks] for name, tasks in review.approved.items()} == {
+            "lobby": review.seen["lobby"]
+        }
