@@ -32,7 +32,7 @@ DESCRIPTIONS = {
     ],
     "to-films": [
         "media_folder: films",
-        "updated the account kiosk",
+        "changed the account kiosk",
         "the browser closes",
         "the former folder stays on the disk, but is not shown",
         "+ films/1-welcome.png",

@@ -9,8 +9,8 @@ from collections import deque
 from collections.abc import Callable
 
 from preflight_tui.console.feed.feeds import Feed
-from preflight_tui.views.logs.action_log import ActionLog
 from preflight_tui.views.logs.log import LogReader, Record, StreamReader
+from preflight_tui.views.run_screens.action_log import ActionLog
 from preflight_tui.views.store import Key, Store
 from preflight_tui.views.tasks.outline import Branch
 

@@ -25,9 +25,9 @@ from preflight_tui.console.panes.output_line import (
     with_marked_text,
 )
 from preflight_tui.console.panes.viewport import Viewport
-from preflight_tui.views.logs.action_log import ActionLog
 from preflight_tui.views.logs.log import Lines, LogReader
 from preflight_tui.views.logs.search import Filter, Search
+from preflight_tui.views.run_screens.action_log import ActionLog
 from preflight_tui.views.text.parts import Part, Parts, clickable
 from preflight_tui.views.text.sanitize import plain, plain_output
 
