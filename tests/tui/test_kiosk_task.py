@@ -98,6 +98,23 @@ def test_a_login_is_only_said_to_change():
         assert "staff" not in text
 
 
+def test_the_machine_with_more_changes_is_the_exception_and_says_that_it_restarts():
+    def of(machine, name):
+        return [line for line in record_lines(name) if decode(line).target == machine]
+
+    start, *_, end = record_lines("page")
+    assert report([start, *of("hall", "edit"), *of("lobby", "page"), end]).startswith(
+        "~ Kiosk  on hall, lobby\n"
+        "    on lobby:\n"
+        "    ~ site/index.html\n"
+        "    The browser restarts.\n"
+        "    hall differs:\n"
+        "      with    screen_hours: always on → tue-sun 09:30-18:00\n"
+        "      with    rotate: 0 → 90\n"
+        "      with    The screen restarts.\n\n"
+    )
+
+
 def test_a_machine_differs_by_its_setting_or_else_by_our_file():
     text = report(record_lines("odd"))
     assert "lobby differs:\n      with    rotate: 0 → 180\n      without rotate: 0 → 90\n\n" in text

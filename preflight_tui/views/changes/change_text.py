@@ -140,7 +140,10 @@ class ChangeText:
             lines = self._layout.cut(lines, self._limits.lines)
         if note := sample_note(comparison):
             self._layout.is_shortened = True
-            lines = self._layout.with_note(lines, note) if lines else lines
+            if task.is_kiosk:  # beside the first setting, it would seem to be about that alone
+                lines = self._layout.wrap(f"{note}:", "muted") + lines
+            elif lines:
+                lines = self._layout.with_note(lines, note)
         for packages in _recommended_packages(task):
             lines += self._layout.wrap(f"recommended, but left out: {packages}", "muted")
         return lines + _indented(exception_lines(comparison, self._limits.exceptions))

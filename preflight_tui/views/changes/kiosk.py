@@ -24,11 +24,12 @@ _OWN_MODULES = (*_FILE_MODULES, "shell", "assert", "debug")
 _PACKAGE_VERBS = {"-": "removed", "+": "added", "~": "updated"}
 _MAX_PACKAGES = 6
 _SERVICE = "/etc/systemd/system/preflight-kiosk.service"
+_RESTART = "The screen restarts.", "The screen restarted."
 # What visitors see of a step, in a check and in an apply. The first that applies covers the rest.
 _EFFECTS = {
     "give-the-machine-back": ("The kiosk is removed.", "The kiosk was removed."),
-    "start-the-session-afresh": ("The screen restarts.", "The screen restarted."),
-    "keep-it-started": ("The screen restarts.", "The screen restarted."),
+    "start-the-session-afresh": _RESTART,
+    "keep-it-started": _RESTART,
     "copy-site-folder": ("The browser restarts.", "The browser restarted."),
     "copy-media-folder": ("The player restarts.", "The player restarted."),
     "player-or-server/start": ("Its player or server restarts.", "Its player or server restarted."),
@@ -79,13 +80,17 @@ class KioskChange:
             texts += _machine_changes(group)
         return list(dict.fromkeys([*texts, *self._errors]))
 
+    def screen_restart(self) -> list[str]:
+        """Return the sentence about a restart of the whole screen, if there is one."""
+        return [effect] if (effect := self._effect()) in _RESTART else []
+
     def _other_commands(self) -> list[Difference]:
         return [g for g in self._groups if g.has_no_diff and g.kiosk_step not in _EFFECTS]
 
     def _effect(self) -> str:
         steps = {group.kiosk_step for group in self._groups}
         effect = next((texts for step, texts in _EFFECTS.items() if step in steps), _NO_EFFECT)
-        if _SERVICE in self._new_files and effect == _EFFECTS["keep-it-started"]:
+        if _SERVICE in self._new_files and effect == _RESTART:
             effect = _TAKEOVER
         machines = {machine for group in self._groups for machine in group.targets}
         if effect == _NO_EFFECT and not (machines and machines <= self._differences.completed):

@@ -162,7 +162,7 @@ def _fact(
         ]
     prefix = f"{_end_of(one_line(place), _PLACE_CHARS)}: " if place else ""
     chars = max(_MIN_CHARS, chars - len(prefix))
-    if fact.kind == "note":
+    if fact.kind in ("note", "effect"):
         others = (one_line(text) for text in nearby if text != fact.text)
         return [(prefix, "muted"), (_cut(one_line(fact.text), others, lacks, chars), "")]
     if fact.is_digest:  # with a sign, a size would look like a negative number

@@ -38,7 +38,7 @@ _MIN_OWN_FOLDERS = 3  # of two folders, one may as well be a mistake
 class Fact(NamedTuple):
     """One thing that a step does. A ``file`` is followed by the ``edit`` of each of its lines."""
 
-    kind: Literal["file", "edit", "deletion", "note"]
+    kind: Literal["file", "edit", "deletion", "note", "effect"]
     step: str
     """The key of the task."""
     path: str
@@ -168,9 +168,12 @@ class Comparer:
         variants = _variants(list(alike.values()), groups)
         most_differ = _most_differ(variants)
 
-        def rank(variant: Variant) -> tuple[bool, int, int, str]:
-            weight = norm.weights[variant.machines[0]]
-            return most_differ and weight > 0, -len(variant.machines), weight, variant.machines[0]
+        def rank(variant: Variant) -> tuple[bool, int, int, int, str]:
+            machine = variant.machines[0]
+            weight = norm.weights[machine]
+            # Of two kiosks, the one with a further setting is the exception.
+            length = len(facts[machine]) if groups[0].kiosk_step else 0
+            return most_differ and weight > 0, -len(variant.machines), weight, length, machine
 
         usual, *others = sorted(variants, key=rank)
         first = usual.machines[0]
@@ -192,8 +195,9 @@ class Comparer:
         facts = list(_facts(group, self.differences.is_apply))
         if group.source or not group.kiosk_step:
             return facts
-        settings = KioskChange([group], self.differences).settings()
-        told = [Fact("note", group.task, "", text) for text in settings]
+        change = KioskChange([group], self.differences)
+        told = [Fact("note", group.task, "", text) for text in change.settings()]
+        told += [Fact("effect", group.task, "", text) for text in change.screen_restart()]
         return told + [fact._replace(is_internal=True) for fact in facts]
 
 
@@ -243,7 +247,7 @@ class _Norm:
         unknown = [key for key in keys[usual] if key.kind == "edit" and key.place in hidden]
         extra = _surplus(facts[machine], keys[machine], keys[usual])
         missing = _surplus(facts[usual], keys[usual], [*keys[machine], *unknown])
-        if not all(fact.is_internal for fact in [*extra, *missing]):
+        if not all(fact.is_internal or fact.kind == "effect" for fact in [*extra, *missing]):
             extra, missing = ([f for f in side if not f.is_internal] for side in (extra, missing))
         return variant._replace(
             extra=extra,
