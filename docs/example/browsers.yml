@@ -4,7 +4,7 @@ become: true
 rollout: {waves: [1, 25%, rest], soak: 2m}
 
 health:
-  - {name: The page loads, shell: {cmd: preflight-app, args: [health, browser]}}
+  - {name: The page loads, shell: {cmd: preflight-app, args: [health]}}
   - {name: The page is not blank, retries: 2, screen: {}}
 
 tasks:

@@ -4,7 +4,7 @@ become: true
 rollout: {waves: [1, 25%, rest], soak: 2m}
 
 health:
-  - {name: The player plays, shell: {cmd: preflight-app, args: [health, player]}}
+  - {name: The player plays, shell: {cmd: preflight-app, args: [health]}}
   - name: The film moves
     retries: 4
     screen: {motion: true, min_content: 5%} # leave out motion if you also show still pictures

@@ -114,6 +114,8 @@ def answer(player: Player, arguments: list[str]) -> str:
             if name != APP:
                 sys.exit(f"there is no app '{name}'; this machine has: {APP}")
             return player.control(verb)
+        case ["health"]:
+            return player.control("health")
         case _:
             sys.exit("usage: preflight-app start|stop|restart|health NAME, or status [--json]")
 

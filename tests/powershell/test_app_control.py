@@ -337,3 +337,15 @@ def test_new_app_reports_a_copy_that_was_started_by_hand(pwsh, tmp_path):
     ).splitlines()
     assert line.startswith("preflight-warning: app_other_copy: ")
     assert line.endswith("pwsh already runs: close it and remove its autostart, or new runs twice")
+
+
+@pytest.mark.tier("full")
+def test_health_without_a_name_checks_the_apps_that_should_run(pwsh, tmp_path):
+    write_tree(add_app(tmp_path / "declared"), {"stopped": b"declared"})
+    assert "has no app that should run" in pwsh("app health", code=1)
+    running = {"phase": "running", "started": int(time.monotonic()) - 100}
+    with launcher(add_app(tmp_path / "good"), json.dumps(running)):
+        assert pwsh("app health").startswith("good has been running")
+        frozen = running | {"phase": "unhealthy", "detail": "is frozen"}
+        with launcher(add_app(tmp_path / "ill"), json.dumps(frozen)):
+            assert f"ill is frozen: see {tmp_path}/ill/log/ill.log" in pwsh("app health", code=1)

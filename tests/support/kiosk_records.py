@@ -60,7 +60,6 @@ def _record_all(project, hall, out):
     (project / "films").mkdir()
     for turn, name in enumerate(["1-welcome.png", "2-dinosaurs.png", "3-cafe.png"]):
         draw(name, turn)
-    playbook["health"][0]["shell"]["args"] = ["health", "player"]
     record("to-films", "apply", media_folder="films")
     (project / "films/3-cafe.png").unlink()
     draw("2-dinosaurs.png", 20)

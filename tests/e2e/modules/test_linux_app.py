@@ -668,6 +668,22 @@ def test_closed_exhibit_passes_a_restart_and_its_piped_script_is_warned_of(exhib
     assert exhibit.starts() == []
 
 
+def test_health_without_a_name_checks_the_apps_that_should_run(exhibit):
+    exhibit.build("1")
+    exhibit.deploy(state="stopped")
+    apps = exhibit.etc / "preflight/apps"
+    write_tree(apps, {"label/build": b"", "off/settings": b"", "off/stopped": b"declared"})
+    code, output = exhibit.control("health")
+    assert (code, "has no app that should run" in output) == (1, True)
+    exhibit.start_with(HEALTHY_S=0)
+    code, output = exhibit.control("health")
+    assert (code, "show has been running" in output) == (0, True)
+    assert exhibit.control("health", "")[0] == 1  # as from an empty variable
+    write_tree(apps, {"unstarted/next/settings": b""})
+    code, output = exhibit.control("health")
+    assert (code, output.splitlines()[-1]) == (1, "unstarted has not been started")
+
+
 def test_edits_saved_as_an_error_stops_before_the_file_is_replaced(exhibit):
     exhibit.build("1", scores=b"0")
     exhibit.deploy()

@@ -1239,6 +1239,19 @@ health() {
   fi
 }
 
+# A folder without settings is no app: sync may have left only the label of a build there.
+health_of_all() {
+  require_root
+  has_checked=false
+  for name in $(app_names); do
+    app=$apps/$name
+    if { [ ! -e "$app/settings" ] && [ ! -e "$app/next/settings" ]; } || print_declared_stop; then continue; fi
+    health || exit
+    has_checked=true
+  done
+  $has_checked || die "this machine has no app that should run: apply a playbook that starts one"
+}
+
 require_root() {
   [ "$(id -u)" = 0 ] || die "'preflight-app $verb' needs root: use become or sudo"
   umask 022
@@ -1332,7 +1345,8 @@ status() {
 }
 
 case $verb in
-  start | start-afresh | restart | stop | remove | health | is-started) control ;;
+  start | start-afresh | restart | stop | remove | is-started) control ;;
+  health) if [ $# = 1 ]; then health_of_all; else control; fi ;;
   program | processes | other-copies | hold | release | renew) control ;;
   status) shift; status "$@" ;;
   pause | resume)
@@ -1354,5 +1368,5 @@ case $verb in
   lacks-launcher) ! has_launcher && enter_session ;;
   own-health) own_health ;;
   own-status) own_status ;;
-  *) die "usage: preflight-app start|stop|restart|health NAME, preflight-app status [--json], or preflight-app pause|resume" ;;
+  *) die "usage: preflight-app start|stop|restart NAME, preflight-app health [NAME], preflight-app status [--json], or preflight-app pause|resume" ;;
 esac

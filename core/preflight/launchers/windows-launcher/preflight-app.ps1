@@ -1575,7 +1575,7 @@ function Exit-Unhealthy([string]$Problem) {
     }
     $reason = "$Name $(Format-Line $Problem 400)"
     if ($last) { throw "$reason; last output: $($last -join ' | ')" }
-    throw "${reason}: see $LogFile"
+    throw "${reason}: see $(Join-Path $App "log/$Name.log")"
 }
 
 function Get-WhyNotRunning {
@@ -1596,6 +1596,14 @@ function Test-Health {
         Start-Sleep -Seconds 1
     }
     throw "$Name is $obstacle"
+}
+
+function Test-MachineHealth {
+    $names = @(Invoke-ForApp @(Get-AppName) {
+        if (((Test-File 'settings.json') -or (Test-File 'next/settings.json')) -and (Read-File 'stopped') -ne 'declared') { $Name }
+    })
+    if (-not $names) { throw 'this machine has no app that should run: apply a playbook that starts one' }
+    Invoke-ForApp $names { Test-Health }
 }
 
 function Format-StatusTable([object[]]$Reports) {
@@ -1643,13 +1651,13 @@ function Set-Pause([bool]$Paused) {
     }
 }
 
-$usage = 'usage: preflight-app start|stop|restart|health NAME, preflight-app status [--json], or preflight-app pause|resume'
+$usage = 'usage: preflight-app start|stop|restart NAME, preflight-app health [NAME], preflight-app status [--json], or preflight-app pause|resume'
 try {
     if ($Verb -eq 'status' -and $Name -in '', '--json', '-json') {
         Format-Status ([bool]$Name) | ForEach-Object { [Console]::Out.WriteLine($_) }  # never wrapped
         exit 0
     }
-    if ($Verb -eq 'status' -or (-not $Name -and $Verb -notin 'pause', 'resume')) { throw $usage }
+    if ($Verb -eq 'status' -or (-not $Name -and $Verb -notin 'health', 'pause', 'resume')) { throw $usage }
     if ($Name -match '[^\w-]' -or -not (Test-Path -LiteralPath $App -PathType Container)) {
         $names = Get-AppName
         throw "there is no app '$Name'; this machine has: $(if ($names) { $names } else { 'none' })"
@@ -1661,7 +1669,7 @@ try {
         'program' { [Console]::Out.WriteLine([Uri]::EscapeDataString("$(Get-ProgramPath)")) }  # whatever the code page
         'stop' { Close-App 'stopped'; "stopped $Name" }
         'remove' { Remove-App }
-        'health' { Test-Health }
+        'health' { if ($Name) { Test-Health } else { Test-MachineHealth } }
         'pause' { Set-Pause $true; "an app that you close stays closed until the next sign-in, or 'preflight-app resume'" }
         'resume' { Set-Pause $false }
         'is-started' { if (Test-Started) { Get-Description } else { exit 1 } }
