@@ -108,6 +108,9 @@ from preflight.transfers.tree import (
     without_excluded,
 )
 
+_KIOSK_SITE = "/var/lib/preflight-kiosk/site"
+"""Where ``linux-kiosk`` puts its ``site_folder``: the only build that gets ``older_version``."""
+
 
 class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     dest: Path_
@@ -156,7 +159,8 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
 class SyncState(NamedTuple):
     source: Tree
     folder: Comparison
-    ignored: IgnoredFiles | None  # if the source is a folder on the controller, and no build
+    ignored: IgnoredFiles | None  # if the source is a folder on the controller, and no app's build
+    is_held_back: bool = False
 
 
 class SyncModule(StateModule[SyncParams, SyncState]):
@@ -200,7 +204,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             in_source = (name for name in names if is_finder_file(f"{source.root}/{name}"))
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
         ignored = None
-        if params.src and not params.build:
+        if params.src and (not params.build or params.dest == _KIOSK_SITE):
             ignored = IgnoredFiles(goal, source, dest, ctx)
             await ignored.recall(ctx)
             kept = await ignored.find_kept(ctx)
@@ -216,11 +220,15 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             goal = goal._replace(postponed=postponed)
         permissions = Permissions.of(params.mode, params.owner, params.group)
         found = await inspect_folder(goal, dest, permissions, ctx)
+        if ignored and await ignored.holds_back_build(found, ctx):
+            return SyncState(source, found, ignored, is_held_back=True)
         if ignored and is_apply and not found.plan.changes_content:  # no change may follow
             await ignored.record(found, ctx)
         return SyncState(source, found, ignored)
 
     def diff(self, params: SyncParams, state: SyncState) -> Diff:
+        if state.is_held_back:
+            return Diff()
         # Reusing the plan also means that nothing is deleted that the check did not list.
         message = f"{params.dest} would be synced: {state.folder.plan.summary()}"
         return state.folder.diff(message, reusable=True, uploads=params.src is not None)

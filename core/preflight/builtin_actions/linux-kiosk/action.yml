@@ -234,7 +234,7 @@ tasks:
 
   - name: Write how the folder is shown
     when: *has_folder
-    for_each: "{{ ['player.sh', 'player.lua'] if media_folder else ['server.conf'] }}"
+    for_each: "{{ ['player.sh', 'player.lua'] if media_folder else ['server.conf', 'any-case.sh'] }}"
     file:
       dest: /etc/preflight/kiosk/{{ item }}
       src: "{{ item }}"

@@ -104,7 +104,10 @@ class IgnoredFiles:
             )
         else:
             self._synced = stored
-        if self._ignored is None and await run_in_thread(self._comes_from_git):
+        is_whole = self._ignored is None
+        if self._goal.build and self._ignored:  # a build is never held back file by file
+            is_whole, self._ignored = bool(self._ignored.names), None
+        if is_whole and await run_in_thread(self._comes_from_git):
             own = await self._checkout_id(create=True)
             self._whole = IgnoredFolder(self._source, self._dest, own, self._synced)
 
@@ -118,6 +121,12 @@ class IgnoredFiles:
         kept = await self._kept_from_upload(ctx) | await self._kept_from_deletion(surplus, ctx)
         self._superseded = set(map(self._fold, kept))
         return kept
+
+    async def holds_back_build(self, found: Comparison, ctx: TaskContext) -> bool:
+        """Like :meth:`find_kept` for a build, of which only the plan tells what it would remove."""
+        if not (self._whole and found.goal.build and found.dest.exists):
+            return False
+        return found.plan.changes_content and await self._whole.is_held_back(found.goal, ctx)
 
     async def _kept_from_upload(self, ctx: TaskContext) -> frozenset[str]:
         older = await self._older_versions(ctx)

@@ -8,6 +8,8 @@ mirrored, except that ``undoing.py`` decides in two cases:
 - The source is untouched since its last apply, although another checkout has applied other content
   since. This needs ``delete``, because without it several checkouts may each fill a part of the
   folder.
+
+A kiosk's site is known to be a build, so only the second case applies to it.
 """
 
 from __future__ import annotations
@@ -55,12 +57,9 @@ class IgnoredFolder:
 
     async def find_kept(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
         """Return the files to leave alone, and warn. ``delete`` would remove the ``surplus``."""
-        if outdated := await self._outdated(goal, surplus, ctx):
-            what = f"an earlier state of {goal.path}, which another checkout has updated"
-            fix = f"{goal.origin} has not changed since, so build it again, or get the new files"
-            self._is_left_alone = holds_back("sync", what, fix, ctx)
-            if self._is_left_alone:  # half of an old build would fit nothing, so it is all or none
-                return frozenset(outdated | surplus)
+        changes = await self._changes_if_untouched(goal, surplus, ctx)
+        if changes and await self.is_held_back(goal, ctx):
+            return frozenset(changes | surplus)  # half of an old build would fit nothing
         if not (others := await self._of_others(surplus, ctx)):
             return frozenset()
         if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
@@ -79,17 +78,28 @@ class IgnoredFolder:
         )
         return frozenset()
 
-    async def _outdated(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> set[str]:
-        """Return what an untouched source would change after another checkout's update."""
+    async def _changes_if_untouched(
+        self, goal: Goal, surplus: set[str], ctx: TaskContext
+    ) -> set[str]:
+        """Return what an untouched source would change."""
         if not goal.delete or self._stamp != self._synced.source_stamp:
             return set()
         changes = set(await find_differing(goal, self._dest, ctx))
         if not is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
             changes |= surplus
-        latest = (await self._read(ctx)).latest if changes else None
+        return changes
+
+    async def is_held_back(self, goal: Goal, ctx: TaskContext) -> bool:
+        """Warn if a source that differs from the folder is stale. Return whether it must wait."""
+        is_untouched = self._stamp == self._synced.source_stamp
+        latest = (await self._read(ctx)).latest if is_untouched else None
         if latest is None or latest.checkout == self._checkout:
-            return set()
-        return changes if latest.content != _digest(self._source, keep=goal.keep) else set()
+            return False
+        if latest.content != _digest(self._source, keep=goal.keep):
+            what = f"an earlier state of {goal.path}, which another checkout has updated"
+            fix = f"{goal.origin} has not changed since, so build it again, or get the new files"
+            self._is_left_alone = holds_back("sync", what, fix, ctx)
+        return self._is_left_alone
 
     async def _of_others(self, names: Collection[str], ctx: TaskContext) -> list[str]:
         """Return those of the files that only other checkouts have applied."""
@@ -128,7 +138,8 @@ class IgnoredFolder:
         if self._is_left_alone:
             return self._synced
         synced = replace(self._synced, source_stamp=self._stamp)
-        source = Keys.of(self._keys(self._source)) if _notes_names(ctx) else None
+        notes_names = _notes_names(ctx) and not now.goal.build
+        source = Keys.of(self._keys(self._source)) if notes_names else None
         names = synced.noted_names
         if source:  # a copied project has the original's memory, but is not in the note yet
             names = hashlib.sha256(self._checkout.encode() + source.packed).hexdigest()[:16]

@@ -42,10 +42,17 @@ report() {
   [ -z "$1" ] || echo "$now $2" 1<>"$1"
 }
 
+# Print a text that changes with the files of linux-kiosk's site_folder, if that is what we show.
+# The build's label would not do: an apply writes it only after it has started the browser again.
+print_site_stamp() {
+  [ "$PREFLIGHT_PAGE" = http://127.0.0.1:28417/ ] || return 0
+  find /var/lib/preflight-kiosk/site/ -name .preflight-partial -prune -o ! -type d -printf '%P %s %C@\n' | sort | cksum
+}
+
 # A browser from before an upgrade calls this file too, and lacks the newer variables.
 print_settings() {
   printf '{"url": "%s", "idle_minutes": %s, ' "$(escape_json "$PREFLIGHT_PAGE")" "$PREFLIGHT_IDLE_MINUTES"
-  printf '"kiosk": %s, ' "${PREFLIGHT_KIOSK:-null}"
+  printf '"kiosk": %s, "site_stamp": "%s", ' "${PREFLIGHT_KIOSK:-null}" "$(print_site_stamp)"
   printf '"refresh_seconds": %s, ' "${PREFLIGHT_REFRESH_SECONDS:-0}"
   printf '"next_urls": %s, "tab_urls": %s}' "${PREFLIGHT_NEXT_URLS:-[]}" "${PREFLIGHT_TAB_URLS:-[]}"
 }

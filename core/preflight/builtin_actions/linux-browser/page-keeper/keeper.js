@@ -481,6 +481,19 @@ async function forgetVisitor(own, others) {
   return waiting;
 }
 
+// A service worker would go on showing its copy of the former site_folder. As above, the site's pages
+// close first. The stamp is stored last, so that the next start makes up for an interruption.
+async function dropFormerSite(siteStamp) {
+  if (!siteStamp || siteStamp === (await chrome.storage.local.get()).siteStamp) return;
+  const { origin } = startPages[0];
+  const ofArgs = (await listTabs()).filter((tab) => session.tabUrls[tab.id]?.startsWith(`${origin}/`));
+  const waiting = [];
+  for (const tab of [...ofArgs, await findOwnTab()]) waiting.push(await replaceTab(tab, WAITING_PAGE));
+  await chrome.browsingData.remove({ origins: [origin] }, { serviceWorkers: true, cacheStorage: true });
+  await chrome.storage.local.set({ siteStamp });
+  for (const tab of waiting) await replaceWithStartPage(tab);
+}
+
 // The waiting page stays until it has emptied the clipboard, and a start page answers.
 async function leaveWaitingPage(tab) {
   const turn = await findTurn(0, async (url) => !isAway(await askServer(url)));
@@ -603,6 +616,7 @@ async function start() {
     // The first load began before we could answer for it.
     if (await findLogin(startPages[0])) await replaceWithStartPage(await findOwnTab());
   }
+  await dropFormerSite(settings.site_stamp).catch((error) => log(`the former site may still show: ${error}`));
   await takeTurn(session.turn);
   await listenInOpenPages();
   await log("the page is being watched");
