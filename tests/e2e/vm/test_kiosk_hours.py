@@ -1,11 +1,13 @@
 """``screen_hours`` on a booted Debian 13, with an emulated monitor and sound card."""
 
+import base64
 import json
 
 import pytest
 
 from tests.support.kiosk_vm import KioskMachine
 from tests.support.vm import DESKTOP_VM, VmProject
+from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
@@ -69,3 +71,27 @@ def test_hours_switch_picture_and_sound_across_boots(tmp_path):
         project.converge({"uses": "preflight/linux-kiosk", "with": {"state": "absent"}})
         machine.run(f"! {SAVED_MUTE.format('true')}")
         assert machine.run(POWER) == "On"
+
+
+def test_film_fills_the_screen_after_a_boot_before_opening_time(tmp_path):
+    def is_blue_all_over():
+        picture = machine.picture()
+        corners = [(5, 5), (picture.width - 5, picture.height - 5)]
+        return all(red < 50 and blue > 200 for red, _, blue in map(picture.getpixel, corners))
+
+    with KioskMachine("installed", tmp_path / "vm") as machine:
+        machine.run("mpv av://lavfi:color=blue:s=160x120:r=2:d=9 --ovc=libx264 -o /tmp/a.mp4")
+        (tmp_path / "films").mkdir()
+        (tmp_path / "films/a.mp4").write_bytes(base64.b64decode(machine.run("base64 /tmp/a.mp4")))
+        inputs = {"media_folder": "films", "screen_hours": HOURS}
+        playbook = {"become": True, "tasks": [{"uses": "preflight/linux-kiosk", "with": inputs}]}
+        (tmp_path / "play.yml").write_text(json.dumps(playbook))
+        machine.set_clock("2030-01-01 07:00")  # a Tuesday
+        VmProject(tmp_path, machine).run("apply")
+        machine.run("sync")
+
+        machine.cut_power()
+        machine.wait_for(f'[ "$({POWER})" = Off ] && preflight-app health player')
+        machine.set_clock("2030-01-01 09:30")
+        machine.wait_for(f'[ "$({POWER})" = On ]')
+        wait_until(is_blue_all_over, lambda: f"see {tmp_path}/vm/screen.png", 180, poll_s=2)

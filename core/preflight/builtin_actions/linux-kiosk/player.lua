@@ -26,9 +26,11 @@ end
 
 -- If a busy mpv answers labwc late, its window keeps its first size in full screen. Asking again
 -- cures that. We compare areas, because mpv does not know that a display is rotated.
+-- After a start on a dark screen, the property has turned false, so we go by its first value.
+local wants_fullscreen = mp.get_property_bool("fullscreen")
 local function keep_size()
   local function area(of) return mp.get_property_number(of .. "-width", 0) * mp.get_property_number(of .. "-height", 0) end
-  if mp.get_property_bool("fullscreen") and area("osd") > 0 and area("osd") < area("display") / 2 then
+  if wants_fullscreen and area("osd") > 0 and area("osd") < area("display") / 2 then
     mp.set_property_bool("fullscreen", false)
     mp.add_timeout(1, function() mp.set_property_bool("fullscreen", true) end)
   end
@@ -40,9 +42,26 @@ mp.add_hook("on_load", 50, function()
   path, position = mp.get_property("path"), nil
 end)
 
+-- The fast profile's scaler makes a large poster's text jagged. Films keep it, for slow machines.
+local function scale_smoothly()
+  if mp.get_property("dscale") ~= "bilinear" then return end
+  mp.set_property("file-local-options/dscale", "hermite")
+  mp.set_property("file-local-options/correct-downscaling", "yes")
+end
+
+-- A single film rewinds, which is quicker than opening it again. Each round comes here.
+mp.register_event("playback-restart", function()
+  local loops_alone = mp.get_property_number("playlist-count") == 1 and mp.get_property("loop-playlist") == "inf"
+  if loops_alone and mp.get_property_number("duration", 0) > 1 and mp.get_property("video-out-params/w") then
+    mp.set_property("file-local-options/loop-file", "inf")
+    position = nil
+  end
+end)
+
 -- Sound alone would leave the screen black. With no track selected, mpv skips the file.
 mp.add_hook("on_preloaded", 50, function()
   for _, track in ipairs(mp.get_property_native("track-list")) do
+    if track.image then scale_smoothly() end
     if track.type == "video" then return end
   end
   log_skip("it has no picture")

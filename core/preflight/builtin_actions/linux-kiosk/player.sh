@@ -7,8 +7,10 @@ export PREFLIGHT_PLAYING=$XDG_RUNTIME_DIR/preflight-playing
 rm -f "$PREFLIGHT_PLAYING"
 
 # Given a folder, mpv would silently leave out extensions that it does not list, such as a camera's .MTS.
-# The hidden files include those of an upload that is under way.
-mapfile -d '' files < <(find . -name '.?*' -prune -o -xtype f -print0 | LC_ALL=C sort -zfV)
+# The hidden files include those of an upload that is under way. The others are thumbnails.
+# modules/folders/media.py has these names too.
+left_out=(-name '.?*' -o -iname '*thumbs.db' -o -iname '*.thm' -o -iname @eaDir)
+mapfile -d '' files < <(find . \( "${left_out[@]}" \) -prune -o -xtype f -print0 | LC_ALL=C sort -zfV)
 if [ ${#files[@]} = 0 ]; then
   echo "there is nothing to play: put films or pictures into media_folder, and apply" >&2
   exit 1
@@ -19,10 +21,10 @@ options=(
   '--msg-level=all=error,ffmpeg=fatal,vaapi=fatal,player=info' # those two complain of each decoder that is absent
   --loop-playlist=inf --image-display-duration=10
   --access-references=no --ytdl=no # a playlist or an archive in the folder is not opened
-  --hwdec=auto-safe --profile=fast --audio-fallback-to-null=yes
+  --hwdec=auto-safe --profile=fast --deinterlace=auto --audio-fallback-to-null=yes
   --gpu-sw=yes # without a GPU, the output wlshm of mpv 0.40 can crash when its window opens
   # One window stays open, with nothing in it but the picture.
-  --fullscreen --force-window=yes --background=color --osc=no --osd-level=0 --cursor-autohide=always
+  --fullscreen --border=no --force-window=yes --background=color --osc=no --osd-level=0 --cursor-autohide=always
   --autofit-larger=50%x50% # so that player.lua can tell a window that has kept its first size
   --input-default-bindings=no --input-vo-keyboard=no --input-cursor=no --input-terminal=no --window-dragging=no
 )
