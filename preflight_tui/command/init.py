@@ -45,6 +45,7 @@ warnings:
   kiosk_owns_screen: error
   lfs_pointer: error
   lost_backslashes: error
+  media_unplayable: error
   never_tag: error
   newer_commit: error
   plugin_config_changed: error

@@ -28,6 +28,12 @@ def is_short(dest: Tree, plan: SyncPlan) -> bool:
     return dest.free_bytes is not None and plan.needed_bytes > dest.free_bytes
 
 
+def with_room(tree: Tree, freed_bytes: int) -> Tree:
+    """Return the listing as it will be once so much has been deleted from its disk."""
+    free = tree.free_bytes
+    return tree if free is None else replace(tree, free_bytes=free + freed_bytes)
+
+
 async def find_moved(dest: Tree, plan: SyncPlan, ctx: TaskContext) -> dict[str, str]:
     """Map new names to old files that have their content, and would be deleted or replaced."""
     sizes = {part.size for part in plan.files if part.size}

@@ -168,6 +168,7 @@ class Warn(StrEnum):
     KIOSK_CONTENT_EMPTY = auto()
     KIOSK_EXTRAS_MISSING = auto()
     KIOSK_OWNS_SCREEN = auto()
+    MEDIA_UNPLAYABLE = auto()
     POINTER_STAYS_VISIBLE = auto()
 
     # Plugins

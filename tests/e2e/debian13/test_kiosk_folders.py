@@ -154,6 +154,8 @@ def test_media_loop_by_name_with_nothing_in_between(tmp_path, machine):
     add_film(tmp_path, machine, "10.MTS", "blue")
     add_picture(tmp_path, "more/-green.jpg", "#0f0")
     add_picture(tmp_path, ".hidden.png", "#fff")
+    for thumbnail in ("Thumbs.db", "10.THM"):
+        shutil.copy(tmp_path / "films/.hidden.png", tmp_path / "films" / thumbnail)
     unplayable = {"3.mp4": b"x", "4.wav": sound(9), "5.jpg": b"x" * 99, "6.txt": b"text\n" * 999}
     for name, data in unplayable.items():
         (tmp_path / "films" / name).write_bytes(data)

@@ -200,7 +200,8 @@ tasks:
 
   - name: Copy media_folder
     when: state == 'present' and media_folder != ''
-    ignore_warnings: [app_unknown]
+    ignore_warnings: [app_unknown, app_edits_saved] # a film that was copied by hand just moves aside
+    # By this dest, sync knows to try the files: see modules/folders/media.py.
     sync: {src: "{{ media_folder }}", dest: /var/lib/preflight-kiosk/media, app: player, delete: true, backup: true}
 
   # --- The session, and what runs in it.

@@ -23,6 +23,7 @@ from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
+from preflight.modules.folders.media import MEDIA_DEST, format_warning
 from preflight.modules.folders.saving import BackupCleanup, plan_savings
 from preflight.system.listing import first_few
 from preflight.transfers.deletion import check_emptying
@@ -47,7 +48,7 @@ from preflight.transfers.other_tasks import (
 from preflight.transfers.plan import SyncPlan, files_at_risk
 from preflight.transfers.posix import PosixFolders
 from preflight.transfers.programs import may_become_executable, not_executable
-from preflight.transfers.room import expect_room, find_moved, is_short
+from preflight.transfers.room import expect_room, find_moved, is_short, with_room
 from preflight.transfers.staging import estimate, folders_of
 from preflight.transfers.tree import Tree, kept_names, parent_of
 from preflight.warnings import NamedWarning, Warn
@@ -90,7 +91,8 @@ class Comparison(NamedTuple):
             return Diff()
         if not self.dest.writable:
             raise TargetError(f"cannot write {path!r}: Read-only file system, or Permission denied")
-        expect_room(path, self.dest, plan, self.moved, self.saved.advice_to_empty)
+        dest = with_room(self.dest, self.saved.freed_bytes)
+        expect_room(path, dest, plan, self.moved, self.saved.advice_to_empty)
         sizes = plan.bytes_to_send(self.old_digests) if uploads else {}
         updates = {part for name, part in plan.steps.moves.items() if name in self.dest.entries}
         return Diff(
@@ -183,6 +185,10 @@ async def inspect_folder(
     elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
+    if goal.path == MEDIA_DEST:
+        files = (name for name, item in goal.select(dest).items() if item.entry.kind == "file")
+        if warning := format_warning(goal.origin, files):
+            ctx.warn(warning)
     # This comes before an apply too, so that as an error it stops the change.
     saved = await plan_saving(found, found.plan, ctx)
     if goal.delete:

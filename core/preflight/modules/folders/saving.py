@@ -27,7 +27,7 @@ from preflight.text import format_bytes
 from preflight.transfers.goal import Goal
 from preflight.transfers.names import fold_name
 from preflight.transfers.plan import SyncPlan, files_at_risk
-from preflight.transfers.room import is_short
+from preflight.transfers.room import is_short, with_room
 from preflight.transfers.staging import disk_bytes, expect_space, folders_of
 from preflight.transfers.tree import Tree, parent_of
 
@@ -44,6 +44,8 @@ class BackupCleanup(NamedTuple):
     older_copies: Sequence[str] = ()  # in numbered folders
     expired: Sequence[str] = ()  # dated folders, with their content
     advice_to_empty: str = ""
+    needs_room: bool = False  # so the expired folders go first
+    freed_bytes: int = 0  # by them, on the disk of the updated folder
 
     @property
     def changes(self) -> list[Change]:
@@ -64,13 +66,22 @@ async def plan_savings(
         return BackupCleanup()
     saved = await SavedFolder.of(goal, dest, ctx)
     plan.steps.saves = dict.fromkeys(written, saved.next_numbered())
+    expired = saved.expired() if goal.backup else []
+    entries = (saved.listing.entries[name] for name in expired)
+    expired_bytes = disk_bytes(entry.size for entry in entries if entry.kind == "file")
+    freed_bytes = expired_bytes if saved.listing.device == dest.device else 0
+    needs_room = freed_bytes > 0 and is_short(dest, plan)
     if others:
-        saved.expect_place(others, plan.needed_bytes)
+        needed = saved.needed_bytes(others, plan.needed_bytes)
+        saved.expect_place(needed, expired_bytes)
+        needs_room |= needed > (saved.listing.free_bytes or 0)
         plan.steps.saves |= dict.fromkeys(others, saved.next_dated())
     if not ctx.transfers.has_old_review:  # which has bound the diff without this
         plan.saved_to = saved.root
-    expired = saved.expired() if goal.backup and plan.steps.saves else []
-    return BackupCleanup(saved.root, saved.older_copies(written), expired, saved.advice_to_empty)
+    if not (plan.steps.saves or needs_room):
+        expired = []
+    older = saved.older_copies(written)
+    return BackupCleanup(saved.root, older, expired, saved.advice_to_empty, needs_room, freed_bytes)
 
 
 class SavedFolder(NamedTuple):
@@ -103,18 +114,23 @@ class SavedFolder(NamedTuple):
         size, free = sum(self.dest.entries[name].size for name in names), self.listing.free_bytes
         return self.listing.writable and (free is None or size <= free)
 
-    def expect_place(self, names: Collection[str], upload_bytes: int) -> None:
-        """Raise unless the files can be saved here, once ``upload_bytes`` have arrived."""
-        listing, dest = self.listing, self.dest
+    def expect_place(self, needed_bytes: int, expired_bytes: int) -> None:
+        """Raise unless so much can be saved here, once the expired folders have gone."""
+        listing = with_room(self.listing, expired_bytes)
         if not listing.writable:
             fix = "set become, or create that folder for this account"
             raise ModuleError(f"backup cannot write to {self.root}: {fix}", obstacle=self.root)
+        expect_space(self.root, needed_bytes, listing.free_bytes, self.advice_to_empty)
+
+    def needed_bytes(self, names: Collection[str], upload_bytes: int) -> int:
+        """Return the room that saving these files takes here, after an upload of that size."""
+        listing, dest = self.listing, self.dest
         # On the same disk a file only gets another name, which takes no room. FAT needs a copy.
         entries = (dest.entries[name] for name in names)
         copied = (each for each in entries if dest.naming == "fat" or each.device != listing.device)
         if needed := disk_bytes(entry.size for entry in copied):
             needed += upload_bytes if dest.device == listing.device else 0
-            expect_space(self.root, needed, listing.free_bytes, self.advice_to_empty)
+        return needed
 
     @property
     def advice_to_empty(self) -> str:

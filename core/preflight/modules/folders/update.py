@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.modules.apps.launcher import (
     app_closed,
@@ -27,6 +28,7 @@ from preflight.modules.folders.comparison import (
     plan_saving,
     scan_dest,
 )
+from preflight.modules.folders.media import MEDIA_DEST, try_new_files
 from preflight.modules.folders.saving import BackupCleanup
 from preflight.system.listing import first_few
 from preflight.transfers.links import create_links
@@ -49,6 +51,7 @@ class Updated(NamedTuple):
 async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
     goal, build, saved = found.goal, found.build, BackupCleanup()
     revised = None
+    removed = await _make_room(found.saved, ctx)
     staged = await _upload(found, stage, ctx)
     sent_bytes = staged.sent_bytes
     app = goal.app if found.plan.changes_content else None
@@ -78,12 +81,15 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
             # Somebody may have copied a file to the name of a new one during the upload.
             dest = await scan_dest(goal, ctx) if goal.backup and found.plan.files else found.dest
             saved = await plan_saving(found._replace(dest=dest), found.plan, ctx)
+        if not found.plan.steps.saves:  # the upload has fitted, so nothing more needs room
+            saved = BackupCleanup()
+        await _make_room(saved, ctx)
         await _commit(found, staged, ctx)
         dest = await scan_dest(goal, ctx)
 
     for warning in found.plan.owner_warnings(dest):
         ctx.warn(warning)
-    if outdated := [*saved.older_copies, *saved.expired]:
+    if outdated := [*saved.older_copies, *(() if saved.needs_room else saved.expired)]:
         await folders_of(ctx).discard(saved.root, outdated)
     _carry_over_digests(found, staged, dest)
     after, left = await _record(found, dest, ctx), ""
@@ -94,8 +100,15 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         found.plan.drop_remaining_folders(dest)
         revised, names = found, first_few(sorted(written))
         left = f"; written on the target meanwhile, and left: {names}"
-    left += "".join(f"; removed {change.path}" for change in saved.changes)
+    left += "".join(f"; removed {change.path}" for change in removed or saved.changes)
     return Updated(after, with_sent(found.plan.summary(), sent_bytes) + left, revised)
+
+
+async def _make_room(saved: BackupCleanup, ctx: TaskContext) -> list[Change]:
+    if not (saved.needs_room and saved.expired):
+        return []
+    await folders_of(ctx).discard(saved.root, saved.expired)
+    return saved.changes
 
 
 def _written_since(before: Comparison, after: Comparison) -> set[str]:
@@ -123,6 +136,8 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     staged = await stage(found)
     if part := plan.steps.moves.get(program):
         await expect_startable(program, f"{staged.root}/{staged.place_of(part)}", ctx)
+    if found.goal.path == MEDIA_DEST:
+        await reconnecting(partial(try_new_files, found.goal.origin, plan.steps.moves, staged), ctx)
     return staged
 
 

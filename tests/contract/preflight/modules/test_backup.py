@@ -1,5 +1,7 @@
 """With ``backup``, ``sync`` keeps for 30 days what it replaces or deletes."""
 
+import os
+import subprocess
 import time
 
 import pytest
@@ -126,9 +128,10 @@ def test_mirror_of_the_outer_folder_spares_the_backups(tmp_path):
 
 
 @pytest.mark.tier("quick")
-async def test_only_an_update_that_makes_a_backup_lets_others_expire(bench, player, saved):
+async def test_backups_expire_for_a_new_backup_or_for_room(bench, player, saved):
     write_tree(saved, {"2020-01-01T000000Z/a.mp4": b"2020"})
-    dest = replace(listing("a.mp4"), root=str(player), free_bytes=0)
+    device = (await PosixFolders(bench.ctx).scan(str(player))).device
+    dest = replace(listing("a.mp4"), root=str(player), free_bytes=0, device=device)
 
     async def expired(upload, *, backup, edits=()):
         goal = Goal(dest.root, dict, [], [], False, None, "", "films", backup=backup)
@@ -136,6 +139,29 @@ async def test_only_an_update_that_makes_a_backup_lets_others_expire(bench, play
         plan.add(upload, Entry(kind="file", size=1, sha256="new"), f"films/{upload}")
         return (await plan_savings(goal, dest, plan, edits, bench.ctx)).expired
 
-    assert not await expired("b.mp4", backup=True)  # although the disk is full
+    assert await expired("b.mp4", backup=True)  # since the disk is full
     assert not await expired("a.mp4", backup=False, edits=["a.mp4"])
     assert await expired("a.mp4", backup=True)
+
+
+@pytest.fixture
+def small_disk(tmp_path):
+    (disk := tmp_path / "disk").mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", disk], check=True)
+    yield disk
+    subprocess.run(["umount", "-l", disk], check=True)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")
+@pytest.mark.parametrize("name", ["a.mp4", "added.mp4"])
+async def test_expired_backups_make_room(bench, small_disk, name):
+    old, today = b"o" * 700_000, time.strftime("%Y-%m-%dT000000Z")
+    backups = {"2020-01-01T000000Z/a": old, "001_2020-01-01/a": b"by hand", f"{today}/a": b"recent"}
+    saved = write_tree(small_disk / "player.saved", backups)
+    player = write_tree(small_disk / "player", {"a.mp4": b"a"})
+    write_tree(bench.folder / "films", {name: b"n" * 600_000})
+    task = {"src": "films", "dest": str(player), "backup": True}
+    await bench.check("sync", **task)
+    assert old in contents(saved)
+    await bench.converge("sync", **task)
+    assert contents(saved) - {b"a"} == {b"by hand", b"recent"}

@@ -1,0 +1,125 @@
+"""In a project from ``init``, a file that the real mpv cannot show reaches no screen."""
+
+import json
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+import preflight
+from tests.e2e.debian13.test_kiosk_folders import (
+    COPIES,
+    add_film,
+    add_picture,
+    apply,
+    health_of,
+    wait_for_colour,
+)
+from tests.support.debian13 import TIMEOUT_S, Debian13
+from tests.support.folders import write_tree
+from tests.support.readme import run
+
+pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(5 * TIMEOUT_S)]
+
+
+def init(folder, **machines):
+    run(folder, "preflight init")
+    config = folder / "preflight.yml"
+    warnings = re.search(r"(?ms)^warnings:.*?\n\n", config.read_text())[0]
+    hosts = [machine.host(name) for name, machine in machines.items()]
+    config.write_text(f"{warnings}inventory: {json.dumps({'hosts': hosts})}")
+
+
+def test_damaged_film_changes_no_screen_and_the_mended_one_both(tmp_path):
+    inputs = {"media_folder": "films", "health": [health_of("player")]}
+    with Debian13(tmp_path / "first") as first, Debian13(tmp_path / "second") as second:
+        machines = first, second
+        for machine in machines:
+            machine.stand_in_for_systemd()
+        init(tmp_path, first=first, second=second)
+        add_film(tmp_path, first, "a.mp4", "red")
+        apply(tmp_path, **inputs)
+        shown = f"pgrep -x mpv; sha256sum {COPIES}/media/*"
+        before = [machine.run(shown) for machine in machines]
+
+        add_film(tmp_path, first, "a.mp4", "blue")
+        film = tmp_path / "films/a.mp4"
+        whole = film.read_bytes()
+        film.write_bytes(whole[:500])
+        for _ in range(2):
+            assert "'a.mp4' (damaged" in apply(tmp_path, **inputs, flags="--waves 1,rest", code=1)
+            assert [machine.run(shown) for machine in machines] == before
+
+        film.write_bytes(whole)
+        first.run(f"cp /tmp/film.mp4 {COPIES}/media/by-hand.mp4")
+        apply(tmp_path, **inputs, flags="--waves 1,rest")
+        for machine in machines:
+            wait_for_colour(machine, "#00f")
+        first.run(f"test -f {COPIES}/media.saved/001_*/by-hand.mp4")
+
+        film.write_bytes(whole[:500])
+        apply(tmp_path, **inputs, flags="--waves 1,rest", code=1)
+        apply(tmp_path, url="about:blank", flags="--waves rest --soak 0")  # the emergency notice
+
+
+@pytest.fixture
+def machine(tmp_path):
+    """A machine that gets only the kiosk's step for the folder, which is much quicker."""
+    with Debian13(tmp_path / "first") as machine:
+        init(tmp_path, first=machine)
+        task = {"sync": {"src": "films", "dest": f"{COPIES}/media"}}
+        (tmp_path / "site.yml").write_text(json.dumps({"become": True, "tasks": [task]}))
+        yield machine
+
+
+def copy(folder, code=0):
+    return " ".join(run(folder, "preflight apply site.yml", code).split())
+
+
+@pytest.mark.tier("ci")
+def test_only_what_will_not_show_stops_the_swap(tmp_path, machine):
+    add_picture(tmp_path, "known by its suffix.tga", "red")
+    names = ["a.srt", "notes.txt", "Thumbs.db", "a.THM", "desktop.ini", "$(cut).mp4", "sale.pdf"]
+    films = write_tree(tmp_path / "films", dict.fromkeys(names, b"x"))
+    assert "films: 'sale.pdf' (export" in copy(tmp_path, 1)
+    (films / "sale.pdf").unlink()
+    assert "films: '$(cut).mp4' (damaged" in copy(tmp_path, 1)
+    assert machine.run(f"ls {COPIES}/media") == ""
+
+    config = tmp_path / "preflight.yml"
+    config.write_text(config.read_text().replace("media_unplayable: error", ""))
+    assert "films: '$(cut).mp4' (damaged" in copy(tmp_path)
+    assert "media_unplayable" not in copy(tmp_path)  # no film is opened again
+
+
+def test_mpv_that_hangs_gives_no_verdict(tmp_path, machine):
+    (machine.root / "usr/bin/mpv").write_text("#!/bin/sh\nid -un >/tmp/asked; exec sleep 999")
+    write_tree(tmp_path / "films", {"a.mp4": b"x"})
+    copy(tmp_path)
+    assert machine.run(f"cat /tmp/asked; ls {COPIES}/media") == "nobody\na.mp4"
+
+
+REPORT_TWO_STARTS = """
+local loads, starts = 0, 0
+mp.register_event("file-loaded", function() loads = loads + 1 end)
+mp.register_event("playback-restart", function()
+  io.write(loads, " ", mp.get_property("dscale"), "\\n")
+  starts = starts + 1
+  if starts == 2 then mp.command("quit") end
+end)
+"""
+
+
+def test_single_film_is_opened_once_and_only_pictures_are_scaled_smoothly(tmp_path, machine):
+    add_picture(tmp_path, "a.png", "red")
+    add_film(tmp_path, machine, "b.mp4", "blue")
+    films = shutil.copytree(tmp_path / "films", machine.root / "srv/films")
+    action = Path(preflight.__file__).parent / "builtin_actions/linux-kiosk"
+    shutil.copytree(action, machine.root / "etc/preflight/kiosk")
+    (machine.root / "srv/report.lua").write_text(REPORT_TWO_STARTS)
+    play = "cd /srv/films; XDG_RUNTIME_DIR=/tmp bash /etc/preflight/kiosk/player.sh --no-terminal"
+    play += " --vo=null --hwdec=no --image-display-duration=3 --script=/srv/report.lua"
+    assert machine.run(play) == "1 hermite\n2 bilinear"
+    (films / "a.png").rename(films / "Thumbs.db")
+    assert machine.run(play) == "1 bilinear\n1 bilinear"

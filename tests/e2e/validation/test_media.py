@@ -1,0 +1,37 @@
+"""``validate`` names the files of a ``media_folder`` whose format never plays."""
+
+import pytest
+
+from tests.support.site import Site, sh
+
+KIOSK = {"uses": "preflight/linux-kiosk", "with": {"media_folder": "{{ 'slides' }}"}}
+NAMED = ["sale.PDF", "talk.pptx", "more/IMG_1.heic", "a.docx", "b.pdf", "c.pdf"]
+QUIET = ["~$lock.pptx", ".drafts/draft.pdf", "@eaDir/old.pdf", "pages.pdf/1.png", "Thumbs.db"]
+
+
+@pytest.fixture
+def site(tmp_path):
+    site = Site(tmp_path)
+    for name in NAMED + QUIET:
+        site.write(f"slides/{name}", "x")
+    return site
+
+
+def test_each_file_is_named_with_its_remedy(site):
+    site.playbook(KIOSK)
+    output = " ".join(site.run("validate", "site.yml").split())
+    assert [name for name in NAMED + QUIET if name.split("/")[0] in output] == NAMED
+    assert "'more/IMG_1.heic' (export as JPEG)" in output
+
+
+@pytest.mark.parametrize("keys", [{"when": "1 > 2"}, {"ignore_warnings": ["media_unplayable"]}])
+def test_task_that_is_off_or_ignores_it_gets_no_warning(site, keys):
+    site.playbook(KIOSK | keys)
+    assert "media_unplayable" not in site.run("validate", "site.yml")
+
+
+def test_error_never_stops_a_run_that_skips_the_task(site):
+    site.write("preflight.yml", "warnings: {media_unplayable: error}")
+    site.playbook(sh("true") | {"register": "first"}, KIOSK | {"when": "first.failed"})
+    assert "sale.PDF" in site.run("validate", "site.yml", code=2)
+    assert "media_unplayable" not in site.run("apply", "site.yml")
