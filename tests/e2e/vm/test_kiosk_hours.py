@@ -79,7 +79,7 @@ def test_film_fills_the_screen_after_a_boot_before_opening_time(tmp_path):
         corners = [(5, 5), (picture.width - 5, picture.height - 5)]
         return all(red < 50 and blue > 200 for red, _, blue in map(picture.getpixel, corners))
 
-    with KioskMachine("installed", tmp_path / "vm") as machine:
+    with KioskMachine("installed", tmp_path / "vm", slow_clock=True) as machine:
         machine.run("mpv av://lavfi:color=blue:s=160x120:r=2:d=9 --ovc=libx264 -o /tmp/a.mp4")
         (tmp_path / "films").mkdir()
         (tmp_path / "films/a.mp4").write_bytes(base64.b64decode(machine.run("base64 /tmp/a.mp4")))
