@@ -10,7 +10,6 @@ _DAY = "(?:" + "|".join(f"[{day[0].upper()}{day[0]}]{day[1:]}" for day in _DAYS)
 _DAY_RANGE = f"{_DAY}(?:-{_DAY})?"
 _TIME = r"(?:[01]?[0-9]|2[0-3]):[0-5][0-9]"
 PERIOD = rf"^(?:({_DAY_RANGE}(?:, ?{_DAY_RANGE})*) +)?({_TIME}) ?- ?({_TIME}|24:00)$"
-PERIOD_HINT = "days and times such as 'tue-fri,sun 09:30-18:00'"
 _DAY_MINUTES = 1440
 
 

@@ -9,11 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from preflight.parsing.written_hours import is_from_door_sign
 from preflight.plan.action_calls import Call
 from preflight.project.playbook.model import KIOSK, KIOSK_CONTENT, Action
+from preflight.templating.kiosk_inputs import screen_periods
 from preflight.warnings import NamedWarning, Warn
 
-FOR_ONE_MACHINE = (Warn.KIOSK_CONTENT_EMPTY, Warn.KIOSK_OWNS_SCREEN)
+FOR_ONE_MACHINE = (Warn.KIOSK_CONTENT_EMPTY, Warn.KIOSK_HOURS_AMBIGUOUS, Warn.KIOSK_OWNS_SCREEN)
 
 _RIVALS = {  # what goes wrong, and the kiosk's input for that job
     "preflight/linux-browser": ("sets up a browser without the kiosk's locks", "url"),
@@ -29,18 +31,24 @@ _RIVALS = {  # what goes wrong, and the kiosk's input for that job
 
 
 class Mistake(NamedTuple):
-    """A mistake in the use of ``action``. ``empty`` names the inputs that lack their content."""
+    """A mistake in the use of ``action``. ``inputs`` are empty, or have ``doubtful_hours``."""
 
     action: Action
-    empty: tuple[str, ...] = ()
+    inputs: tuple[str, ...] = ()
     is_certain: bool = True
+    doubtful_hours: str = ""
 
     def warning(self, machines: str, place: str = "") -> NamedWarning:
-        """Return the warning. ``place`` says where the empty value comes from."""
-        if self.empty:
+        """Return the warning. ``place`` says where the value comes from."""
+        if self.doubtful_hours:
+            warning = Warn.KIOSK_HOURS_AMBIGUOUS.saying(
+                f"on {machines}, {self.doubtful_hours!r} ends in the morning, by the 24-hour "
+                f"clock: write {place or 'screen_hours'} like 09:00-17:00 or 9am-5pm"
+            )
+        elif self.inputs:
             fix = f"set {place} for {machines}" if place else f"give it a value for {machines}"
             warning = Warn.KIOSK_CONTENT_EMPTY.saying(
-                f"linux-kiosk gets an empty {' and '.join(self.empty)} on {machines}, "
+                f"linux-kiosk gets an empty {' and '.join(self.inputs)} on {machines}, "
                 f"which leaves the screen blank: {fix}"
             )
         else:
@@ -62,6 +70,10 @@ def kiosk_mistakes(calls: Sequence[Call]) -> Iterator[Mistake]:
         is_empty = all(each.is_known and each.value in (None, "") for each in content.values())
         if kiosk.tasks and content and is_empty:
             yield Mistake(kiosk.action, tuple(content), is_certain=bool(kiosk.runs))
+        if kiosk.tasks and (hours := kiosk.given.get("screen_hours")) and hours.is_known:
+            periods, _ = screen_periods(hours.value)
+            if doubtful := "; ".join(filter(is_from_door_sign, periods)):
+                yield Mistake(kiosk.action, ("screen_hours",), bool(kiosk.runs), doubtful)
     if any(kiosk.runs for kiosk in kiosks):  # one that the tags skip still has the screen
         for call in calls:
             if call.action.ref in _RIVALS and call.tasks and call.runs:

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import date, datetime, timedelta
 from typing import Annotated, Literal, TypeAlias, cast
 
 import msgspec
 from msgspec import Meta
 
-from preflight.parsing.periods import PERIOD, PERIOD_HINT, parse_period
+from preflight.parsing.periods import parse_period
 from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.written_hours import read_hours
 from preflight.project.schema import Violation
 from preflight.project.selection import is_pattern, matches_any
 from preflight.project.settings import Duration
@@ -21,7 +23,6 @@ from preflight.templating.scope import REFERENCE
 Kind: TypeAlias = Literal["offline", "no_login", "unhealthy", "unknown", "check_failed", "drift"]
 """What can be wrong with a target, the most important kind first."""
 
-_Period = Annotated[str, Meta(pattern=PERIOD, description=PERIOD_HINT)]
 _Date = Annotated[str, Meta(pattern=r"^\d{4}-\d\d-\d\d$", description="a date such as 2027-12-25")]
 _Passes = Annotated[int, Meta(ge=1, description="a positive number of passes")]
 
@@ -34,8 +35,13 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     """
 
     timezone: str
-    open: list[_Period]
+    open: list[str] | str
     closed: list[_Date] = []
+
+    def __post_init__(self) -> None:
+        # The watcher's history stores this, and earlier releases read only standard periods.
+        with suppress(ValueError):  # _hours_violations reports it, with its position
+            msgspec.structs.force_setattr(self, "open", read_hours(self.open))
 
     def is_open(self, at: float) -> bool:
         """Return whether a Unix time lies in one of the periods."""
@@ -142,6 +148,13 @@ def _hours_violations(name: str, hours: Hours) -> Iterator[Violation]:
         hint = did_you_mean(hours.timezone, zones) or "; write a name such as Europe/Berlin"
         message = f"unknown time zone {hours.timezone!r}{hint if zones else '; install tzdata'}"
         yield Violation(("hours", name, "timezone"), message)
+    is_text = isinstance(hours.open, str)
+    for index, text in enumerate([hours.open] if is_text else hours.open):
+        try:
+            read_hours(text)
+        except ValueError as error:
+            path = ("hours", name, "open")
+            yield Violation(path if is_text else (*path, index), str(without_addresses(str(error))))
     for index, day in enumerate(hours.closed):
         try:
             date.fromisoformat(day)

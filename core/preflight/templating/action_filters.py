@@ -8,11 +8,11 @@ from jinja2 import pass_context
 from jinja2.runtime import Context
 
 from preflight.parsing.addresses import parse_address
-from preflight.parsing.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict
 from preflight.parsing.periods import timetable
 from preflight.templating.derived import TakenApart
 from preflight.templating.filters import ON_DERIVED
-from preflight.templating.kiosk_inputs import NO_EXTENSION, hours_problem, kiosk_problems
+from preflight.templating.kiosk_inputs import NO_EXTENSION, kiosk_problems, screen_periods
 from preflight.templating.values import as_text, plain
 
 _KIOSK_SITE = "http://127.0.0.1:28417/"  # as in linux-kiosk/server.conf
@@ -49,10 +49,9 @@ def _kiosk_pages(
 
 
 def _hours(value: object) -> dict[str, object]:
-    """Return the ``timetable`` of a list of periods, or else the ``problem`` with it."""
-    problem = hours_problem(hours := plain(value))
-    periods = [str(period) for period in as_list(hours)]
-    return {"timetable": [] if problem else timetable(periods), "problem": problem}
+    """Return the ``timetable`` of ``screen_hours``, or else the ``problem`` with it."""
+    periods, problem = screen_periods(plain(value))
+    return {"timetable": timetable(periods), "problem": problem}
 
 
 def _kiosk_checks(inputs: object) -> list[dict[str, object]]:

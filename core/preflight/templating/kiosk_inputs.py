@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 
 from preflight.parsing.addresses import parse_address
 from preflight.parsing.nested import as_list, as_str
-from preflight.parsing.periods import PERIOD, PERIOD_HINT
+from preflight.parsing.written_hours import read_hours
 from preflight.templating.values import as_text
 
 NO_EXTENSION = re.compile(r"--incognito$|--disable-extensions($|-except)")
@@ -29,18 +29,21 @@ def kiosk_problems(inputs: Mapping[str, object]) -> _Problems:
     for name, example in examples.items():
         if not isinstance(inputs[name], list):
             yield (name,), f"{name} must be a list, such as [{example}]"
-    if problem := hours_problem(inputs["screen_hours"]):
+    if problem := screen_periods(inputs["screen_hours"])[1]:
         yield ("screen_hours",), f"screen_hours is not valid: {problem}"
     yield from _content_problems(inputs)
     yield from _browser_problems(inputs)
 
 
-def hours_problem(hours: object) -> str:
-    """Return why ``hours`` is no list of periods, or an empty string."""
-    for period in (str(as_text(each)) for each in as_list(hours)):
-        if not re.match(PERIOD, period):
-            return f"{period!r} is not a period: write {PERIOD_HINT}, in quotes"
-    return "" if isinstance(hours, list) else "write a list, such as ['tue-sun 09:30-18:00']"
+def screen_periods(hours: object) -> tuple[list[str], str]:
+    """Return the standard periods of ``screen_hours``, or else none and the problem with it."""
+    written = as_str(hours).strip() or [str(as_text(each)) for each in as_list(hours)]
+    if not isinstance(hours, (str, list)):
+        return [], "write a list or text, such as 'tue-sun 09:30-18:00'"
+    try:
+        return read_hours(written), ""
+    except ValueError as error:
+        return [], str(error)
 
 
 def _content_problems(inputs: Mapping[str, object]) -> _Problems:

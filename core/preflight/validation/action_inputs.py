@@ -44,8 +44,8 @@ def kiosk_warnings(project: Project, plans: Sequence[TargetPlan]) -> list[NamedW
     found: dict[object, tuple[Mistake, str, list[str]]] = {}
     for plan, calls in calls_of_each(plans):
         for mistake in kiosk_mistakes(calls):
-            place = places.of_inputs(mistake.action, mistake.empty, plan)
-            key = (mistake.action.key, mistake.is_certain, place)
+            place = places.of_inputs(mistake.action, mistake.inputs, plan)
+            key = (mistake.action.key, mistake.is_certain, mistake.doubtful_hours, place)
             found.setdefault(key, (mistake, place, []))[2].append(plan.host.name)
     return [it.warning(first_few(names, _MAX_LISTED), place) for it, place, names in found.values()]
 

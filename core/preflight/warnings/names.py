@@ -167,6 +167,7 @@ class Warn(StrEnum):
     DESKTOP_WILL_CLOSE = auto()
     KIOSK_CONTENT_EMPTY = auto()
     KIOSK_EXTRAS_MISSING = auto()
+    KIOSK_HOURS_AMBIGUOUS = auto()
     KIOSK_OWNS_SCREEN = auto()
     MEDIA_UNPLAYABLE = auto()
     POINTER_STAYS_VISIBLE = auto()

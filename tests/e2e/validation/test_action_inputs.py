@@ -7,6 +7,7 @@ import pytest
 
 from preflight.engine.preparation import prepare
 from preflight.engine.validation import all_errors, all_warnings
+from preflight.errors import ConfigError
 from preflight.request import Request
 from tests.support.site import Site, sh
 
@@ -58,6 +59,27 @@ def test_the_guides_are_valid_and_show_the_real_message(site):
 def test_bad_cell_is_named(site, old, new):
     site.edit("screens.csv", old, new)
     assert re.search(f"on cafe, .*{new}.* in screens.csv", validate(site, code=2))
+
+
+@pytest.mark.tier("ci")
+def test_hours_from_a_door_sign_get_a_warning(site):
+    site.edit("screens.csv", "9am-5pm", "9:00-5:00")
+    expected = "on cafe, 'Mon-Fri 9:00-5:00' .* hours in screens.csv like 09:00-17:00 or 9am-5pm"
+    assert re.search(expected, validate(site))
+
+
+def test_undefined_hours_are_an_error(site):
+    site.edit("site.yml", " | default('')", "")
+    assert "hours" in validate(site, code=2)
+
+
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize("hours", ["''", "9-5", "[9am-5pm, '']"])
+def test_unclear_hours_of_the_watcher_are_an_error(site, hours):
+    watch = f"watch: {{hours: {{all: {{timezone: UTC, open: {hours}}}}}}}"
+    site.edit("preflight.yml", "inventory:", f"{watch}\ninventory:")
+    with pytest.raises(ConfigError, match="24-hour clock"):
+        validate(site)
 
 
 @pytest.mark.tier("ci")
@@ -154,7 +176,7 @@ def test_only_its_machine_fails(site, inputs, flags):
         ({"url": MENU, "args": ["--incognito"]}, "remove it from args, or set idle_minutes to 0"),
         ({"url": "http://a:{{ secret('b') }}@c", "refresh_seconds": 1}, "at least 5"),
         ({"media_folder": "films", "args": "--mute"}, "it must be a list, such as [--mute=yes]"),
-        ({"url": MENU, "screen_hours": "9-17"}, "is '9-17', but it is not valid: write a list"),
+        ({"url": MENU, "screen_hours": "9-17"}, "is '9-17', but it is not valid: '9-17' is not"),
     ],
 )
 def test_kiosks_rule_names_the_input_to_change(site, inputs, message):

@@ -22,7 +22,7 @@ tasks:
       owner: root
 
   - name: Remove the timetable
-    when: state == 'present' and screen_hours == []
+    when: state == 'present' and (screen_hours == [] or screen_hours | trim == '')
     file: {dest: *timetable, ensure: absent}
 
   - name: Restore the sound

@@ -16,6 +16,9 @@ def kiosk_objections(plan: TargetPlan, context: TargetContext) -> Iterator[Named
     for mistake in kiosk_mistakes(calls_of(plan, context.scope)):
         warning = mistake.warning(plan.host.name)
         is_error = mistake.is_certain and context.warning_gate.policy.is_error(warning.name)
-        is_news = all(each.action is not mistake.action for each in kiosk_mistakes(calls_of(plan)))
+        is_news = all(
+            each.action is not mistake.action or each.inputs != mistake.inputs
+            for each in kiosk_mistakes(calls_of(plan))
+        )
         if (is_error or is_news) and not warning.is_waived:
             yield warning

@@ -67,7 +67,7 @@ def test_pieces_of_a_secret_are_masked(secret, expression, is_cut):
 @pytest.mark.parametrize(
     ("hours", "problem"),
     [
-        ("09:00-17:00", "write a list"),
+        (None, "write a list"),
         ({"open": ["09:00-17:00"]}, "write a list"),
         (["09:00-17:00", "mon 9-17"], "'mon 9-17' is not a period"),
         ([540], "'540' is not a period"),

@@ -1,0 +1,70 @@
+"""Hours as people write them, for the screen and the watcher."""
+
+import calendar
+import random
+
+import pytest
+import yaml
+
+from preflight.parsing.periods import timetable
+from preflight.parsing.written_hours import is_from_door_sign, read_hours
+from preflight.project.watch import Hours
+from preflight.templating.kiosk_inputs import screen_periods
+from preflight.templating.template import Scope, render
+from tests.support.pages import ROOT
+
+CLEAR = {
+    "Monday\u2013Friday: 9 a.m. \u2013 5:30\u202fP.M.": ["mon-fri 09:00-17:30"],
+    "Tues. to Thurs., 9.30-18.00;": ["tue-thu 9:30-18:00"],
+    "Sat & Sundays 12 noon-midnight": ["sat,sun 12:00-00:00"],
+    "daily 9am-17:00, TH 9am-8pm": ["mon-sun 09:00-17:00", "thu 09:00-20:00"],
+    "Mo 9am-12pm\nMo 1pm-5pm": ["mon 09:00-12:00", "mon 13:00-17:00"],
+}
+UNCLEAR = {
+    "24-hour clock": ["9-5", "1:00-5pm", "9am-5:00", "9-5pm", "13pm-2am", "T 9am-5pm", ";", ""],
+    "name its days": ["mon 9am-12pm; 1pm-5pm", "mon 09:00-12:00,13:00-17:00"],
+    "overlap": ["mon-fri 9am-5pm; wed 9am-1pm", "9am-5pm; thu 12pm-8pm"],
+    "only the days that are open": ["9am-5pm; Sun closed"],
+}
+
+
+@pytest.mark.parametrize("text", CLEAR)
+def test_screen_and_watcher_get_the_same_standard_periods(text):
+    assert screen_periods(text)[0] == Hours(timezone="UTC", open=text).open == CLEAR[text]
+
+
+@pytest.mark.parametrize("advice", UNCLEAR)
+def test_unclear_hours_are_refused(advice):
+    for text in UNCLEAR[advice]:
+        with pytest.raises(ValueError, match=advice):
+            read_hours(text)
+
+
+def test_periods_of_0_12_stay_as_they_are_and_other_spellings_mean_the_same():
+    rng, standard = random.Random(1), []
+    for _ in range(500):
+        days = rng.choices(list(calendar.day_name), k=3)
+        times = [(rng.randrange(24), rng.choice([0, 5, 30])) for _ in range(2)]
+        form = rng.choice(["{}-{},{} ", "{}, {}  ", "{} ", ""])
+        old = form.format(*(rng.choice([day, day.lower()])[:3] for day in days))
+        old += rng.choice(["-", " - "]).join(f"{h:0{rng.randint(1, 2)}}:{m:02}" for h, m in times)
+        new = form.format(*(day.upper()[: rng.choice([2, 3, 9])] for day in days))
+        new += "\u2013".join(f"{h % 12 or 12}:{m:02}{'ap'[h // 12]}m" for h, m in times)
+        assert timetable(read_hours(new)) == timetable([old]), new
+        standard.append(old)
+    assert read_hours(standard) == standard
+
+
+def test_door_sign():
+    doubtful = ["Monday 9.00-5.00", "12:59 - 9:00", "1:00-5:00"]
+    assert all(map(is_from_door_sign, read_hours(doubtful)))
+    assert not any(map(is_from_door_sign, read_hours(["13:00-1:00", "9:30-01:00", "9am-1am"])))
+
+
+@pytest.mark.parametrize("hours", [[], "", " ", "9am-5pm", ["9am-5pm"]])
+def test_only_empty_hours_remove_the_timetable(hours):
+    action = yaml.safe_load((ROOT / "core/preflight/launchers/linux-hours/action.yml").read_text())
+    (task,) = (task for task in action["tasks"] if task["name"] == "Remove the timetable")
+    scope = Scope(vars={"state": "present", "screen_hours": hours})
+    assert screen_periods(hours)[1] == ""
+    assert render("{{ " + task["when"] + " }}", scope) is ("9am" not in str(hours))
