@@ -10,7 +10,7 @@ from importlib.resources import files
 from preflight.warnings import Warn
 from preflight_tui.command.parser import build_parser, top_parser
 from preflight_tui.command.registry import resolve_command
-from preflight_tui.command.shared.docs.manual import look_up, pages
+from preflight_tui.command.shared.docs.manual import Section, best_sections, look_up, pages
 from preflight_tui.command.shared.terminal.printing import print_error, print_table
 
 _TOPICS = "a command, a module, a key, a flag, an error code, or a warning"
@@ -40,13 +40,35 @@ def run(args: Namespace) -> int:
         print(build_parser(command, f"preflight-tui {path}").format_help())
     query = " ".join(words)
     as_warning = query.replace("-", "_")
-    text = look_up(as_warning if as_warning in set(Warn) else query)
+    query = as_warning if as_warning in set(Warn) else query
+    if sys.stdout.isatty() and not is_command and (answers := best_sections(query)):
+        _show_on_one_screen(answers)
+        return 0
+    text = look_up(query)
     if not text and not is_command:
         message = f"the manual has no entry for {query!r}"
         print_error(f"{message}; all pages: preflight-tui help")
         return 1
     _show(text)
     return 0
+
+
+def _show_on_one_screen(answers: list[tuple[Section, str]]) -> None:
+    from rich.console import Console
+    from rich.markdown import Markdown
+    from rich.segment import SegmentLines
+    from rich.text import Text
+
+    console = Console()
+    (best, text), *others = answers
+    footer = Text(f"\nRead all: preflight help {best.address}")
+    for section, _ in others:
+        footer.append(f"\n{' › '.join(section.titles[-2:])}", "bold")
+        footer.append(f"\n  preflight help {section.address}")
+    room = max(console.height - len(console.render_lines(footer)) - 1, 3)  # 1 for the prompt
+    lines = console.render_lines(Markdown(f"**{' › '.join(best.titles)}**\n\n{text}"), pad=False)
+    console.print(SegmentLines(lines[:room], new_lines=True))
+    console.print(footer, soft_wrap=True)
 
 
 def _show(text: str) -> None:

@@ -44,10 +44,15 @@ class Section(NamedTuple):
     keywords: tuple[str, ...]
 
     @property
+    def address(self) -> str:
+        """A name that needs no quotes, such as ``opening-hours/holidays``."""
+        heading = "-".join(_WORD.findall(self.titles[-1].lower()))
+        return self.page if len(self.titles) == 1 else f"{self.page}/{heading}"
+
+    @property
     def names(self) -> set[str]:
-        """The names that select this section: its heading, its keywords and a page's file name."""
-        page_name = {self.page} if len(self.titles) == 1 else set[str]()
-        return {self.titles[-1].strip("`").lower(), *self.keywords, *page_name}
+        """The names that select this section: its heading, its keywords and its address."""
+        return {self.titles[-1].strip("`").lower(), *self.keywords, self.address}
 
     def is_in(self, page: str, titles: tuple[str, ...]) -> bool:
         """Return whether this is the section with these titles, or one of its subsections."""
@@ -116,14 +121,10 @@ def look_up(terms: str) -> str:
     the number of a release. A phrase begins with the best sections, which need not have every word.
     """
     query = terms.strip("` ").lower()
-    named = sorted(_sections_named(query), key=lambda section: section.page != query)
+    named = sorted(_sections_named(query), key=lambda section: section.page != query.replace(" ", "-"))
     if named:
         return _format_sections((section, section.text) for section in named)
-    internal = {_name(path) for path, _ in _contents() if path.startswith("internals/")}
-    for_users = [section for section in _sections() if section.page not in internal | _UPGRADES]
-    for_maintainers = [section for section in _sections() if section.page in internal]
-    upgrades = [section for section in _sections() if section.page in _UPGRADES]
-    groups = (for_users, for_maintainers, upgrades)
+    for_users, for_maintainers, upgrades = groups = _groups()
     if _RELEASE.fullmatch(query):
         groups = (upgrades, for_users, for_maintainers)
     matches = [match for group in groups for match in _search(group, query)]
@@ -135,6 +136,26 @@ def look_up(terms: str) -> str:
     for section, text in (*sure, *_best_answers(for_users, query), *matches):
         answers.setdefault(section, text)
     return _format_sections(answers.items())
+
+
+def best_sections(terms: str) -> list[tuple[Section, str]]:
+    """Return a search's best sections, with the text to show. An exact name is no search."""
+    query = terms.strip("` ").lower()
+    own_row = re.compile(rf"^\| [^|\n]*`(--)?{re.escape(query)}[` ]", re.MULTILINE)
+    is_name = _sections_named(query) or any(own_row.search(each.text) for each in _sections())
+    if is_name or _RELEASE.fullmatch(query) or re.fullmatch(r"-\S+|\S+_\S+", query):
+        return []
+    for_users, *_ = groups = _groups()
+    answers = list(_best_answers(for_users, query))
+    return (answers or [each for group in groups for each in _search(group, query)])[:_BEST_PAGES]
+
+
+def _groups() -> tuple[list[Section], list[Section], list[Section]]:
+    internal = {_name(path) for path, _ in _contents() if path.startswith("internals/")}
+    for_users = [section for section in _sections() if section.page not in internal | _UPGRADES]
+    for_maintainers = [section for section in _sections() if section.page in internal]
+    upgrades = [section for section in _sections() if section.page in _UPGRADES]
+    return for_users, for_maintainers, upgrades
 
 
 def _best_answers(sections: list[Section], phrase: str) -> Iterator[tuple[Section, str]]:
@@ -152,7 +173,9 @@ def _best_answers(sections: list[Section], phrase: str) -> Iterator[tuple[Sectio
     scores = rank(phrase, texts, weights=(8, 3, 1))
     # A phrase usually asks how to do something. The many short warnings touch on every subject.
     favour = {_name(path): 1.2 for path, _ in _contents() if path.startswith("guides/")}
+    # The desktop's guide repeats the kiosk's subjects, for older systems.
     favour["warnings"] = 0.7
+    favour["desktop"] = 1.2 if re.search(r"desktop|ubuntu|debian 12|firefox", phrase) else 0.6
     best: dict[str, Section] = {}
     for index in sorted(
         scores, key=lambda index: -scores[index] * favour.get(sections[index].page, 1)
