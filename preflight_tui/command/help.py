@@ -67,6 +67,7 @@ def _show_on_one_screen(answers: list[tuple[Section, str]]) -> None:
         footer.append(f"\n  preflight help {section.address}")
     room = max(console.height - len(console.render_lines(footer)) - 1, 3)  # 1 for the prompt
     lines = console.render_lines(Markdown(f"**{' › '.join(best.titles)}**\n\n{text}"), pad=False)
+    lines = [line for line in lines if any(segment.text.strip() for segment in line)]
     console.print(SegmentLines(lines[:room], new_lines=True))
     console.print(footer, soft_wrap=True)
 

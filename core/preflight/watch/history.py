@@ -24,6 +24,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from preflight.parsing.written_hours import read_hours
 from preflight.project.watch import Hours
 from preflight.watch.reserve import read_json, reserve_of, write_with_reserve
 
@@ -59,6 +60,11 @@ class Machine(msgspec.Struct):
 
     verdicts: list[tuple[int, str]] = []
     hours: list[tuple[int, list[Hours]]] = []
+
+    def __post_init__(self) -> None:
+        for _, entry in self.hours:
+            for hours in entry:
+                read_hours(hours.open)  # raises if the file is damaged
 
 
 class Undo(NamedTuple):

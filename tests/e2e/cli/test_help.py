@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import sys
+from argparse import Namespace
 from functools import partial
 from pathlib import Path
 
@@ -10,7 +12,8 @@ import pytest
 
 from preflight.errors import Reason
 from preflight.modules import BUILTINS
-from preflight_tui.command.shared.docs.manual import look_up, pages
+from preflight_tui.command.help import run
+from preflight_tui.command.shared.docs.manual import best_sections, look_up, pages
 from tests.support.command import preflight
 from tests.support.pages import ROOT
 
@@ -90,6 +93,34 @@ def test_best_section_comes_first(query: str) -> None:
 )
 def test_everyday_phrase_finds_its_section_among_the_first_three(phrase: str, title: str) -> None:
     assert title in "".join(re.findall(r"(?m)^## .*", look_up(phrase))[:3])
+
+
+@pytest.mark.parametrize(
+    ("query", "answer"),
+    [
+        ("turn screen off", "screen_hours"),
+        ("restart a screen", "systemctl restart preflight-kiosk"),
+        ("seconds per slide", "--image-display-duration"),
+        ("end date for a poster", "has no dates"),
+        ("keyboard", "keyboard: true"),
+    ],
+)
+def test_search_on_a_terminal_fits_on_a_screen(query, answer, capsys, monkeypatch) -> None:
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("LINES", "24")
+    assert run(Namespace(words=[query])) == 0
+    screen = capsys.readouterr().out
+    assert answer in screen
+    assert len(screen.splitlines()) < 24
+    names = re.findall(r"preflight help (\S+)", screen)
+    for name, (section, _) in zip(names, best_sections(query), strict=True):
+        assert look_up(name).startswith(f"## {' › '.join(section.titles)}\n")
+
+
+@pytest.mark.parametrize("name", ["ssh", "rollback", "run-id", "sudo-auth-failed", "0.7.0"])
+def test_exact_name_is_no_search(name: str) -> None:
+    assert best_sections(name) == []
 
 
 def test_phrase_without_a_known_subject_finds_nothing() -> None:

@@ -7,7 +7,6 @@ import pytest
 
 from preflight.engine.preparation import prepare
 from preflight.engine.validation import all_errors, all_warnings
-from preflight.errors import ConfigError
 from preflight.request import Request
 from tests.support.site import Site, sh
 
@@ -71,15 +70,6 @@ def test_hours_from_a_door_sign_get_a_warning(site):
 def test_undefined_hours_are_an_error(site):
     site.edit("site.yml", " | default('')", "")
     assert "hours" in validate(site, code=2)
-
-
-@pytest.mark.tier("ci")
-@pytest.mark.parametrize("hours", ["''", "9-5", "[9am-5pm, '']"])
-def test_unclear_hours_of_the_watcher_are_an_error(site, hours):
-    watch = f"watch: {{hours: {{all: {{timezone: UTC, open: {hours}}}}}}}"
-    site.edit("preflight.yml", "inventory:", f"{watch}\ninventory:")
-    with pytest.raises(ConfigError, match="24-hour clock"):
-        validate(site)
 
 
 @pytest.mark.tier("ci")

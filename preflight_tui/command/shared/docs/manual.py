@@ -15,7 +15,14 @@ from preflight_tui.command.shared.docs.ranking import rank
 _BEST_PAGES = 4
 _SHORT_SECTION = 1500
 """Up to this many characters, a section that answers a phrase is shown whole."""
+_SCREENFUL = 800  # characters
 _UPGRADES = {"upgrading", "older-upgrades"}
+_SPECIAL_PAGES = {
+    ("guides/desktop",): "desktop|ubuntu|debian 12|firefox",
+    ("reference/windows", "start/windows"): "windows|winrm|powershell",
+    ("plugins/",): "plugin|sdk|protocol",
+}
+"""These pages come after the kiosk's, unless a search names their subject."""
 _RELEASE = re.compile(r"\d+\.\d+(\.\d+)?")
 _KEYWORDS = re.compile(r"<!-- help: (.+) -->")
 """Matches the comment that gives a section further names, such as "rollback"."""
@@ -121,7 +128,9 @@ def look_up(terms: str) -> str:
     the number of a release. A phrase begins with the best sections, which need not have every word.
     """
     query = terms.strip("` ").lower()
-    named = sorted(_sections_named(query), key=lambda section: section.page != query.replace(" ", "-"))
+    named = sorted(
+        _sections_named(query), key=lambda section: section.page != query.replace(" ", "-")
+    )
     if named:
         return _format_sections((section, section.text) for section in named)
     for_users, for_maintainers, upgrades = groups = _groups()
@@ -141,13 +150,24 @@ def look_up(terms: str) -> str:
 def best_sections(terms: str) -> list[tuple[Section, str]]:
     """Return a search's best sections, with the text to show. An exact name is no search."""
     query = terms.strip("` ").lower()
-    own_row = re.compile(rf"^\| [^|\n]*`(--)?{re.escape(query)}[` ]", re.MULTILINE)
-    is_name = _sections_named(query) or any(own_row.search(each.text) for each in _sections())
-    if is_name or _RELEASE.fullmatch(query) or re.fullmatch(r"-\S+|\S+_\S+", query):
+    # A key, a flag or an error code has its own row, unless it is also a subject, like "keyboard".
+    key = re.escape(query.lstrip("-")).replace(r"\-", "[-_]")
+    row = re.compile(rf"^\| [^|\n]*`-*{key}[` ]", re.MULTILINE)
+    has_row = any(row.search(section.text) for section in _sections())
+    is_subject = any(_matches(section.heading, query) for section in _sections())
+    is_key = has_row and not (query.isalpha() and is_subject)
+    if is_key or _sections_named(query) or _RELEASE.fullmatch(query):
         return []
     for_users, *_ = groups = _groups()
     answers = list(_best_answers(for_users, query))
-    return (answers or [each for group in groups for each in _search(group, query)])[:_BEST_PAGES]
+    if not answers:
+        return [each for group in groups for each in _search(group, query)][:_BEST_PAGES]
+    # If the heading has no word of the search, the answer may be far from the section's start.
+    (best, _), *others = answers
+    from_start = len(best.text) < _SCREENFUL or any(
+        _matches(best.heading, word) for word in query.split()
+    )
+    return [(best, best.text if from_start else _best_parts(best, query) or best.text), *others]
 
 
 def _groups() -> tuple[list[Section], list[Section], list[Section]]:
@@ -173,9 +193,10 @@ def _best_answers(sections: list[Section], phrase: str) -> Iterator[tuple[Sectio
     scores = rank(phrase, texts, weights=(8, 3, 1))
     # A phrase usually asks how to do something. The many short warnings touch on every subject.
     favour = {_name(path): 1.2 for path, _ in _contents() if path.startswith("guides/")}
-    # The desktop's guide repeats the kiosk's subjects, for older systems.
     favour["warnings"] = 0.7
-    favour["desktop"] = 1.2 if re.search(r"desktop|ubuntu|debian 12|firefox", phrase) else 0.6
+    for prefixes, subject in _SPECIAL_PAGES.items():
+        if not re.search(subject, phrase):
+            favour |= {_name(path): 0.6 for path, _ in _contents() if path.startswith(prefixes)}
     best: dict[str, Section] = {}
     for index in sorted(
         scores, key=lambda index: -scores[index] * favour.get(sections[index].page, 1)

@@ -11,7 +11,7 @@ from itertools import combinations
 _PAIRED_WORDS = 12
 _FILLER = re.compile(
     r"a|an|and|are|at|be|by|can|cannot|do|does|doesn|don|for|from|get|how|i|if|in|into|is|it|make"
-    r"|all|every|me|my|of|on|or|our|s|should|t|that|the|this|to|want|we|what|where|which|why|with|won"
+    r"|all|every|me|my|of|on|or|our|s|should|t|that|the|this|to|too|want|we|what|where|which|why|with|won"
 )
 """Matches the words of a question that say nothing of its subject."""
 _EVERYDAY_WORDS = {

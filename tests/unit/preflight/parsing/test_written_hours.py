@@ -3,6 +3,7 @@
 import calendar
 import random
 
+import msgspec
 import pytest
 import yaml
 
@@ -11,6 +12,7 @@ from preflight.parsing.written_hours import is_from_door_sign, read_hours
 from preflight.project.watch import Hours
 from preflight.templating.kiosk_inputs import screen_periods
 from preflight.templating.template import Scope, render
+from preflight.watch.history import Machine
 from tests.support.pages import ROOT
 
 CLEAR = {
@@ -53,6 +55,11 @@ def test_periods_of_0_12_stay_as_they_are_and_other_spellings_mean_the_same():
         assert timetable(read_hours(new)) == timetable([old]), new
         standard.append(old)
     assert read_hours(standard) == standard
+
+
+def test_history_with_a_bad_period_counts_as_damaged():
+    with pytest.raises(msgspec.ValidationError, match="not a period"):
+        msgspec.convert({"hours": [[0, [{"timezone": "UTC", "open": ["9-5"]}]]]}, Machine)
 
 
 def test_door_sign():

@@ -53,6 +53,7 @@ def test_the_most_specific_hours_apply():
         ("hours: {all: {timezone: ../x, open: []}}", "unknown time zone"),
         ("hours: {all: {timezone: Europe, open: []}}", "unknown time zone"),
         ("hours: {all: {timezone: UTC, open: [9-5]}}", "24-hour clock"),
+        ("hours: {all: {timezone: UTC, open: ''}}", "'' is not a period"),
         ("hours: {all: {timezone: UTC, open: [], closed: [2027-02-30]}}", "is not a date"),
         ("alerts: {a: {}}", "exactly one of"),
         ("alerts: {a: {webhook: 'hooks.example/s3cret'}}", "must be an http://"),
