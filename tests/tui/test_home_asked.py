@@ -187,6 +187,15 @@ async def test_home_leaves_closed_machines_alone_and_says_that_edited_checks_wai
 
 
 @pytest.mark.tier("full")
+async def test_home_takes_a_machine_with_unreadable_hours_as_open():
+    edit("preflight.yml", "inventory:", CLOSED.replace("[]", "9-5"))
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        await ui.press("r")
+        await ui.sees("LIVE", "2 healthy")
+        assert "1 closed" not in ui.text
+
+
+@pytest.mark.tier("full")
 async def test_the_wall_follows_the_same_rule_and_h_leaves_it():
     edit("preflight.yml", "inventory:", CLOSED)
     await run("facts")

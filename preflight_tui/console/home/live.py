@@ -123,7 +123,10 @@ class Live:
 
     def is_open(self, status: TargetStatus) -> bool:
         home, host = self._home, status.host
-        return home.overview.project.watch.is_open(host.name, host.groups, home.now())
+        try:
+            return home.overview.project.watch.is_open(host.name, host.groups, home.now())
+        except (LookupError, ValueError, OSError):  # a bad period or zone: the project warns of it
+            return True
 
     def is_watched(self, status: TargetStatus) -> bool:
         """Whether a machine should be fresh: it is open, and no apply is changing it."""
