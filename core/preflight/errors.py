@@ -76,6 +76,7 @@ class ErrorParts(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     ``ending`` says how the process ended, for a reader who has seen the cause.
     ``stderr`` is a plugin's further output that the error quotes, and ``summary`` all before it.
     ``is_display_down``: a capture found the display absent, switched off or frozen.
+    ``is_dark``: it found a kiosk dark because of its ``screen_hours``, and did not wake it.
     """
 
     exit_code: int | None = None
@@ -85,6 +86,7 @@ class ErrorParts(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     summary: str = ""
     stderr: str = ""
     is_display_down: bool = False
+    is_dark: bool = False
 
     def after(self, prefix: str) -> ErrorParts:
         """Return the parts of the error with ``prefix``, for which its ending cannot stand."""

@@ -200,6 +200,12 @@ def _fields(status: TargetStatus) -> dict[str, object]:
         "halts": status.halts,
         "restart_due": restart if history.restart_cause else None,
         "health": _without(
-            status.health, "check_keys", "failed_check", "cause", "is_unreachable", "is_awaited"
+            status.health,
+            "check_keys",
+            "failed_check",
+            "cause",
+            "is_unreachable",
+            "is_awaited",
+            "is_closed",
         ),
     }

@@ -479,6 +479,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     ``is_premature``: before a rollout's change, its command could not be started at all.
     ``exit_code`` is that of its command, if that has failed.
     ``is_display_down``: it is unknown because the display is absent, switched off or frozen.
+    ``is_closed``: it is unknown because of the ``screen_hours``, and does not affect the verdict.
     ``digest`` identifies the check with its values. Only records of 0.5 have it, and ``is_new``.
     """
 
@@ -493,6 +494,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     is_premature: bool = False
     exit_code: int | None = None
     is_display_down: bool = False
+    is_closed: bool = False
 
 
 class HealthStarted(Event, frozen=True, kw_only=True, tag="health_started"):
@@ -522,6 +524,11 @@ class HealthChecked(Event, frozen=True, kw_only=True, tag="health_checked"):
     picture: bytes = b""
     elapsed_ms: float = 0
     has_facts: bool = False
+
+    @property
+    def closed_check(self) -> CheckOutcome | None:
+        """The first check that a kiosk's ``screen_hours`` have left unjudged."""
+        return next((check for check in self.checks if check.is_closed), None)
 
 
 class NotedHalts(msgspec.Struct, frozen=True, kw_only=True):

@@ -100,7 +100,8 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     ``check_keys`` lists the checks that the playbook had then, and ``failed_check`` is the name
     with which an unhealthy ``reason`` begins. Earlier releases did not store them.
     ``cause`` and ``is_unreachable`` are as in ``health_checked``. A verdict ``is_awaited`` if it
-    only stands in for the first one.
+    only stands in for the first one. A healthy one ``is_closed`` if nothing has failed, but the
+    screen was dark because of its ``screen_hours``.
     """
 
     verdict: Verdict
@@ -113,10 +114,13 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     cause: str = ""
     is_unreachable: bool = False
     is_awaited: bool = False
+    is_closed: bool = False
 
     def withdrawn(self, reason: str) -> Health:
         """Return the verdict as unknown, because what was found no longer counts."""
-        return replace(self, verdict="unknown", reason=reason, cause="", is_unreachable=False)
+        return replace(
+            self, verdict="unknown", reason=reason, cause="", is_unreachable=False, is_closed=False
+        )
 
 
 class _LegacyDrift(msgspec.Struct):
@@ -368,11 +372,15 @@ class _Summary:
             return  # the checks had values that the target has not been given yet
         if event.partial and event.verdict in ("healthy", None):
             return  # the checks that were left out may still fail
-        if event.verdict is None:
+        keys = history.started_checks.get(run.playbook)
+        if (closed := event.closed_check) and event.verdict in ("healthy", None):
+            health[run.playbook] = Health(
+                "healthy", closed.message, event.ts, run.run_id, run.playbook, keys, is_closed=True
+            )
+        elif event.verdict is None:
             health.pop(run.playbook, None)
         else:
             verdict = Health(event.verdict, event.reason, event.ts, run.run_id, run.playbook)
-            keys = history.started_checks.get(run.playbook)
             failed = (c.name for c in event.checks if c.verdict == "unhealthy" and not c.ignored)
             health[run.playbook] = replace(
                 verdict,

@@ -192,7 +192,7 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     gallery: Gallery | None = None  # keeps the latest picture of each screen
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
-    may_wake_screen: bool = True  # false in a console's refresh that nobody asked for
+    may_wake_screen: bool = True  # false in watch, and in a refresh that nobody asked for
     call_builtin: RunBuiltin = _no_builtins  # for plugins
 
 
@@ -206,6 +206,7 @@ class PipelineHooks(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     seconds_left: Callable[[], float] = lambda: float("inf")  # until the task's timeout
     item_output: Callable[[int], Output] | None = None
     has_own_timeout: bool = False  # from the playbook, unlike the default of a health check
+    is_health_check: bool = False
 
 
 class SharedTrip(NamedTuple):

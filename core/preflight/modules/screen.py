@@ -59,7 +59,8 @@ screenshots. If a capture fails, so does the task, and the health is unknown. A 
 30 seconds to answer, without `retries`, or else the task's `timeout`.
 
 Outside a kiosk's [`screen_hours`](../../guides/opening-hours.md), the task wakes the
-screen for five minutes, without sound.
+screen for five minutes, without sound. In `watch` and in home's automatic refreshes, it
+[leaves the screen dark](../../guides/opening-hours.md#closed-or-dark-by-mistake).
 
 A frame above 0.4 MB travels as a JPEG of full size, if the target can make a smaller one.
 A passing check usually takes one frame, or four with `motion`.
@@ -90,7 +91,7 @@ from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import ControllerPath, bind, invalid, source_file
-from preflight.modules.capture import MAX_BYTES, capture
+from preflight.modules.capture import MAX_BYTES, DarkScreenError, capture
 from preflight.parsing.nested import texts_in
 from preflight.project.settings import Duration, parse_duration
 from preflight.system import packed
@@ -155,7 +156,14 @@ class _Picture(NamedTuple):
 
 class ScreenModule:
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
-        params = _bind(args)
+        try:
+            return await self._judge(_bind(args), ctx)
+        except DarkScreenError as exc:
+            if ctx.pipeline.is_health_check:
+                raise
+            return CheckResult(needs_change=False, message=f"not judged: {exc.message}")
+
+    async def _judge(self, params: ScreenParams, ctx: TaskContext) -> CheckResult:
         _expect_pillow()
         display = params.display or (ctx.render(_DEFAULT_DISPLAY) if ctx.render else "")
         pictures = [await _load_picture(name, ctx) for name in texts_in(params.like)]
@@ -275,6 +283,8 @@ async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Pictur
                 may_wake=ctx.run.may_wake_screen,
             )
         return await asyncio.to_thread(_measure, data, pictures, ctx)
+    except DarkScreenError:
+        raise
     except PreflightError as exc:
         # As a timeout, it would be a finding about the screen.
         reason = Reason.TARGET_ERROR if exc.reason is Reason.TIMEOUT else exc.reason

@@ -217,6 +217,8 @@ class CommandModule:
             warning = script_warning(line.decode(errors="replace"))
             if kind == b"missing" and ctx.unapplied:
                 raise ModuleError(warning.text)
+            if warning.name == Warn.SCREEN_DARK and ctx.unapplied:
+                continue  # the pending changes may correct the hours or the time zone
             ctx.warn(warning)
 
     def record(self, result: ExecResult, ctx: TaskContext) -> None:

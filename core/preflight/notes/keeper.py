@@ -197,7 +197,7 @@ class NoteKeeper:
         ends_soak: bool,
     ) -> Note:
         """Only a target that a rollout changes has a result from before."""
-        if self._changed_by:
+        if self._changed_by or health.closed_check:  # a dark screen proves no repair
             return note
         in_rollout = health.phase != "before" and "before" in earlier
         if health.verdict in ("unhealthy", "unknown"):

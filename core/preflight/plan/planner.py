@@ -18,6 +18,7 @@ from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.variables import parse_override
+from preflight.project.watch import Hours
 from preflight.templating.ansible_names import mentioned_facts
 
 _FACTS = re.compile(r"\b(facts|env)\b")
@@ -71,6 +72,7 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     in_waves: bool = False
     runs_all_checks: bool = False  # and not only those up to the first unhealthy one
     in_pass: bool = False  # of watch: its health checks come first, and no barrier waits for it
+    watch_hours: list[Hours] = []  # set in the runs that may find a screen dark
 
     @property
     def all_tasks(self) -> list[TaskSpec]:

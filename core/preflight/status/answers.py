@@ -27,6 +27,7 @@ class Condition(StrEnum):
     UNKNOWN = "unknown"  # its health checks could not tell
     NOT_SEEN = "not_seen"
     ONLINE = "online"  # it answers, and no health check has run
+    CLOSED = "closed"  # it is dark because of its screen_hours, and nothing else is wrong
     HEALTHY = "healthy"
 
     @property
@@ -81,7 +82,7 @@ def condition_of(status: TargetStatus) -> Condition:
     if status.app_that_is_down is not None:
         return Condition.APP_DOWN
     if health is not None:
-        return Condition(health.verdict)
+        return Condition.CLOSED if health.is_closed else Condition(health.verdict)
     return Condition.ONLINE if status.reachable else Condition.NOT_SEEN
 
 

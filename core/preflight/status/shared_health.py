@@ -26,7 +26,7 @@ async def superseded_health(
     passed_at: dict[Hashable, str] = {}
     for name, identities in checks.items():
         health = history.last_healthy.get(name, history.health[name])  # an older cache has none
-        if health.verdict == "healthy":
+        if health.verdict == "healthy" and not health.is_closed:
             for key in identities.keys() & set(health.check_keys or ()):
                 passed_at[identities[key]] = max(health.at, passed_at.get(identities[key], ""))
     superseded: list[str] = []

@@ -220,7 +220,9 @@ def _is_still_held(halt: HaltNotice, playbook: str, assessment: Assessment) -> b
 
 def _worst(verdicts: Sequence[Health]) -> Health | None:
     """Return the worst verdict of any playbook, and of equal ones the oldest."""
-    return min(verdicts, key=lambda each: (_SEVERITY[each.verdict], each.at), default=None)
+    return min(
+        verdicts, key=lambda it: (_SEVERITY[it.verdict], not it.is_closed, it.at), default=None
+    )
 
 
 def fleet_status(

@@ -137,6 +137,7 @@ class Warn(StrEnum):
     PASSWORD_NOT_COMPARED = auto()
     PROFILE_FOLDER_TAKEN = auto()
     SCREEN_CHECK_TOO_SHORT = auto()
+    SCREEN_DARK = auto()
     SCRIPT_ERROR_IGNORED = auto()
     SERVICE_NEVER_STARTS = auto()
     SERVICE_STILL_STARTS = auto()

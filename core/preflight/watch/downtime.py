@@ -18,7 +18,16 @@ import msgspec
 
 from preflight.project.inventory.hosts import Host
 from preflight.project.watch import Hours, WatchConfig
-from preflight.watch.history import DAY_S, KEPT_DAYS, NOT_KNOWN, UP, History, Machine, Stretch
+from preflight.watch.history import (
+    CLOSED,
+    DAY_S,
+    KEPT_DAYS,
+    NOT_KNOWN,
+    UP,
+    History,
+    Machine,
+    Stretch,
+)
 
 Span: TypeAlias = tuple[int, int]
 """A start and an end, in Unix time. Lists of them are in order, and do not overlap."""
@@ -63,19 +72,22 @@ class Timeline(NamedTuple):
 
     def during(self, period: Span) -> Downtime:
         up_s, outages, down = 0, list[Outage](), list[tuple[list[Span], str]]()
+        closed_s = 0
         for span, verdict in self._verdicts_in(period):
             if verdict == UP:
                 up_s += _seconds(_within(self.counted, span))
                 if down:
                     outages.append(_outage(down, has_recovered=True))
                     down = []
+            elif verdict == CLOSED:
+                closed_s += _seconds(_within(self.counted, span))
             elif verdict != NOT_KNOWN and (spans := _within(self.counted, span)):
                 down.append((spans, verdict))
         if down:
             is_over = any(at >= period[1] and verdict == UP for at, verdict in self.verdicts)
             outages.append(_outage(down, has_recovered=is_over))
         down_s = sum(outage.down_s for outage in outages)
-        unknown_s = _seconds(_within(self.opened, period)) - up_s - down_s
+        unknown_s = _seconds(_within(self.opened, period)) - up_s - down_s - closed_s
         return Downtime(up_s, down_s, unknown_s, outages)
 
     def _verdicts_in(self, period: Span) -> Iterator[tuple[Span, str]]:

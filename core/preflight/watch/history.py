@@ -32,8 +32,8 @@ KEPT_DAYS = 400
 DAY_S = 86400
 MIN_HOLD_S = 90 * 60
 
-UP, NOT_KNOWN = "up", "unknown"
-"""Every other verdict is the cause of an outage."""
+UP, NOT_KNOWN, CLOSED = "up", "unknown", "closed"
+"""``CLOSED`` is by a kiosk's ``screen_hours``. Every other verdict is the cause of an outage."""
 
 
 class Stretch(NamedTuple):

@@ -82,6 +82,7 @@ class Observation:
     def __init__(self) -> None:
         self.examined: dict[str, Finding | None] = {}
         self.has_newer_commit = False  # than this checkout, so its drift cannot be judged
+        self.is_dark = False  # because of its screen_hours, which hides the screen checks
         self.is_partial = False  # so all that it has not examined is hidden
         self._hidden: set[str] = set()  # each with all causes below it
         self._with_health: set[str] = set()  # the playbooks with no health check left to run
@@ -227,7 +228,7 @@ class Observation:
         outcomes = {check.key: check for check in event.checks}
         self._with_health.add(playbook)
         causes = health_causes(playbook, specs)
-        has_failure = event.verdict in ("unhealthy", "unknown")
+        has_failure = event.verdict in ("unhealthy", "unknown") or event.closed_check
         for spec in specs:
             paths = causes[spec.key]
             cause = paths[0]
@@ -237,7 +238,10 @@ class Observation:
                 self._hidden.add(cause)
 
     def _add_check(self, check: CheckOutcome, cause: str, paths: Sequence[str]) -> None:
-        if check.verdict == "healthy" or check.items:
+        if check.is_closed:
+            self.is_dark = True
+            self._hidden.add(cause)
+        elif check.verdict == "healthy" or check.items:
             for path in paths:
                 self.passed(path)
         elif not check.ignored:

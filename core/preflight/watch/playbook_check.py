@@ -25,7 +25,7 @@ from preflight.events import (
 )
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.pins import pin_problems
-from preflight.project.inventory.loader import host_selector
+from preflight.project.inventory.loader import Project, host_selector
 from preflight.status.playbooks import (
     always_pending,
 )
@@ -46,7 +46,7 @@ def as_pass(
 ) -> Prepared:
     """Return a playbook's run as a check of ``targets``. Raises :class:`ConfigError`."""
     plans = [
-        replace(plan, runs_all_checks=True, in_pass=True)
+        replace(with_hours(plan, prepared.project), runs_all_checks=True, in_pass=True)
         for plan in prepared.plans
         if plan.host.name in targets
     ]
@@ -68,6 +68,12 @@ def as_pass(
     if plans and (problems := find_errors(prepared)):
         raise ConfigError(problems)
     return prepared
+
+
+def with_hours(plan: TargetPlan, project: Project) -> TargetPlan:
+    """Add the hours in which a dark screen is a fault, unless they may be invalid."""
+    hours = project.watch.hours_of(plan.host.name, plan.host.groups)
+    return plan if project.watch_problems else replace(plan, watch_hours=hours)
 
 
 def _without_tasks(plan: TargetPlan) -> TargetPlan:

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from preflight.project.inventory.loader import Project
 from preflight.system.atomic import replace
 from preflight.watch.history import (
+    CLOSED,
     NOT_KNOWN,
     UP,
     History,
@@ -52,6 +53,8 @@ def verdict_of(outcome: Outcome, *, was_up: bool) -> str:
         return "display absent, off or frozen"
     if kinds & {"no_login", "unknown"} or outcome.status in ("busy", "not_set_up", "cancelled"):
         return NOT_KNOWN
+    if outcome.is_dark:
+        return CLOSED
     return UP if was_up or outcome.status != "checking" else NOT_KNOWN
 
 

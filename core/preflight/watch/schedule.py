@@ -50,6 +50,7 @@ class Outcome(NamedTuple):
     failed_check: str = ""  # the first one, if it is unhealthy
     is_display_down: bool = False
     no_network: bool = False  # on the watcher's side
+    is_dark: bool = False  # because of its screen_hours, and that is no fault
 
 
 class Schedule:
@@ -178,6 +179,7 @@ class Schedule:
             next(failed, ""),
             is_display_down=any(it.is_display_down for it in findings),
             no_network=any(it.no_network for it in findings),
+            is_dark=latest.observation.is_dark,
         )
 
     def _tell_status(self, hosts: Sequence[Host], options: SurveyOptions) -> None:

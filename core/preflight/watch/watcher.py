@@ -128,6 +128,8 @@ class _Setup(msgspec.Struct, frozen=True):
 
 def _report(name: str, outcome: Outcome) -> TargetReport:
     problems = outcome.problems
+    if outcome.is_dark and outcome.status == "ok" and not problems:
+        return TargetReport(name, "closed", state=State.IN_ORDER)
     return TargetReport.of(name, problems[0].kind if problems else outcome.status, problems)
 
 
@@ -286,7 +288,8 @@ class Watcher:
             behind=_behind(observations),
         )
         self._errors, shared.errors = [], []
-        self._record(hosts, observations, report, now)
+        closed = {name for name, outcome in outcomes.items() if outcome.status == "closed"}
+        self._record(hosts, observations, closed, report, now)
         self._save(report)
         await asyncio.gather(*(self._deliver(name, report) for name in self._state.outbox))
         if error := record_pass(project, outcomes, int(now), request.every_s):
@@ -303,10 +306,11 @@ class Watcher:
         self,
         hosts: Sequence[Host],
         observations: dict[str, Observation],
+        closed: set[str],
         report: PassReport,
         now: float,
     ) -> None:
-        """Count the pass for the alerts."""
+        """Count the pass for the alerts. ``closed`` targets are outside their ``watch.hours``."""
         project = self._setup.project
         config = project.watch
         # Passes from cron cannot be counted without the file, so the first bad one has to alert.
@@ -314,9 +318,8 @@ class Watcher:
             config = msgspec.structs.replace(config, alert_after=1)
         self._has_made_pass = True
 
-        closed = {target.name for target in report.targets if target.status == "closed"}
         for target in report.targets:
-            if target.status == "closed":
+            if target.name in closed:
                 observations.pop(target.name, None)
             elif target.status == "not_set_up":  # whatever was watched there is gone
                 observations[target.name] = Observation()

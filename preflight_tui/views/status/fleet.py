@@ -35,6 +35,7 @@ CONDITION_LOOKS = {
     Condition.UNKNOWN: ("?", "warning"),
     Condition.NOT_SEEN: ("·", "muted"),
     Condition.ONLINE: ("✓", "ok"),
+    Condition.CLOSED: ("·", "muted"),
     Condition.HEALTHY: ("✓", "ok"),
 }
 """The symbol and the style of each condition."""
@@ -246,6 +247,8 @@ def reasons_for(
         more = f" (and {len(others)} more)" if others else ""
         is_cut = is_brief and first.cause is Cause.FAILED
         reasons.append(f"ignored: {_detail(first) if is_cut else describe(first, now) + more}")
+    if condition_of(status) is Condition.CLOSED and status.measured_health:
+        reasons.append(status.measured_health.reason)
     reasons = [*dict.fromkeys(one_line(reason) for reason in reasons if reason)]
     if limit is not None and len(reasons) > limit:
         reasons[limit:] = [pluralize(len(reasons) - limit, "more reason")]

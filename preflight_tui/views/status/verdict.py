@@ -38,7 +38,8 @@ def verdict_of(status: TargetStatus, shot: Screenshot | None) -> Verdict:
         return Verdict(0, "✗", configuration.word, "error")
     if shot and shot.flat_colour:
         return Verdict(1, "!", _BLANK, "warning")
-    if shot and shot.error:  # as on a server, so the machine keeps its symbol
+    if shot and shot.error and condition is not Condition.CLOSED:
+        # As on a server, so the machine keeps its symbol.
         return Verdict(3, symbol, _BLOCKED if shot.is_blocked else _NO_PICTURE, "muted")
     if configuration in (Configuration.RUNNING, Configuration.PAUSED):
         return Verdict(4, "◕", configuration.word, "muted")
@@ -48,7 +49,8 @@ def verdict_of(status: TargetStatus, shot: Screenshot | None) -> Verdict:
 def stale_since(status: TargetStatus, now: float) -> str:
     """Return when a machine's health was found, or nothing if it is fresh or not shown."""
     condition = condition_of(status)
-    times = [health.at for health in status.measured_verdicts if health.verdict == condition]
+    verdict = "healthy" if condition is Condition.CLOSED else condition
+    times = [health.at for health in status.measured_verdicts if health.verdict == verdict]
     if condition is Condition.APP_DOWN and status.apps:
         times = [status.apps.asked_at]
     # One playbook can prove a machine unhealthy, but it takes all to prove it healthy.

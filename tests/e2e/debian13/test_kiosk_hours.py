@@ -6,6 +6,7 @@ import time
 from contextlib import chdir
 
 import pytest
+import yaml
 
 from preflight.plugins.discovery import PluginSearch
 from preflight.records.gallery import Gallery
@@ -121,6 +122,43 @@ def test_only_a_check_or_a_request_wakes_the_screen(tmp_path, machine):
         end_the_wake()
     run(tmp_path, "preflight screenshot")
     end_the_wake()
+
+
+@pytest.mark.tier("ci")
+def test_darkness_is_closed_unless_the_watcher_has_it_open(tmp_path, machine):
+    def watch(code):
+        return json.loads(run(tmp_path, "preflight watch screen.yml --output json", code))
+
+    machine.run(NIGHT)
+    assert "the screen is dark until" in apply(tmp_path, screen_hours=HOURS)
+    machine.wait_for(IS_DARK, "kiosk")
+    health = [
+        {"screen": {}, "register": "seen", "retries": 100},
+        {"assert": {"that": "not seen.failed"}},
+        {"screen": {}, "for_each": [1]},
+    ]
+    playbook = {"targets": ["first"], "health": health}
+    (tmp_path / "screen.yml").write_text(json.dumps(playbook))
+    refresh(tmp_path, kind="health")
+    assert "first closed" in " ".join(run(tmp_path, "preflight status").split())
+
+    (tmp_path / "screen.yml").write_text(json.dumps(playbook | {"tasks": [{"screen": {}}]}))
+    assert watch(0)["targets"] == [
+        {"name": "first", "status": "closed", "problems": [], "state": "in_order"}
+    ]
+    (status,) = json.loads(run(tmp_path, "preflight status --exit-code --output json"))
+    assert (status["condition"], status["state"]) == ("closed", "in_order")
+
+    config = tmp_path / "preflight.yml"
+    hours = {"hours": {"all": {"timezone": "UTC", "open": HOURS}}}
+    config.write_text(json.dumps(yaml.safe_load(config.read_text()) | {"watch": hours}))
+    refresh(tmp_path, kind="health")
+    assert "first unhealthy" in " ".join(run(tmp_path, "preflight status").split())
+    (problem,) = watch(1)["targets"][0]["problems"]
+    assert problem["kind"] == "unhealthy"
+    assert "+12), but watch.hours say that it is open" in problem["detail"]
+    assert "its own watch.hours" in problem["detail"]
+    machine.run(f"{IS_DARK} && test ! -e {WOKEN}", "kiosk")
 
 
 def test_without_hours_nothing_is_switched(tmp_path, machine):

@@ -3,6 +3,7 @@
 #
 #   hours.sh          follows the timetable for as long as the kiosk's session lasts
 #   hours.sh wake     shows the picture for a while, without sound. A capture runs it in that session
+#   hours.sh warn     tells an apply if it is outside the hours
 #   hours.sh remove   ends the hours, and waits for the session to restore the sound. For root
 #
 # It looks at the clock every few seconds, and sets no timer. So a boot, summer time, a corrected
@@ -132,6 +133,21 @@ follow() {
   done
 }
 
+# The timetable is sorted from Monday on. After its last line, the first is next.
+next_opening() {
+  awk -v now="$(date '+%u %H:%M')" '
+    NR == 1 { opening = $1 " " $2 }
+    { day = (index("MonTueWedThuFriSatSun", $1) + 2) / 3 }
+    (day " " $2) > now { opening = $1 " " $2; exit }
+    END { print opening }' $timetable
+}
+
+warn() {
+  is_closed || return 0
+  echo "preflight-warning: screen_dark: the screen is dark until $(next_opening), by its screen_hours." \
+    "The machine's time is $(date '+%a %F %H:%M %Z'): if that is wrong, set its time zone or clock" >&2
+}
+
 # Only the session has access to the sound cards.
 remove() {
   account=''
@@ -152,5 +168,6 @@ remove() {
 case $1 in
   '') follow ;;
   wake) wake ;;
+  warn) warn ;;
   remove) remove ;;
 esac

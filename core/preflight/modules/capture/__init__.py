@@ -17,11 +17,17 @@ MAX_BYTES = 32 * 1024 * 1024
 JPEG_ABOVE_BYTES = 400_000
 ANSWER_WITHIN_S = 30
 # The scripts' exit codes, which the top of capture.sh explains.
-_NO_ACCESS, _FROZEN, _DOWN, _ABSENT, _NO_ANSWER = 3, 5, 6, 7, 8
+_NO_ACCESS, _FROZEN, _DOWN, _ABSENT, _NO_ANSWER, _DARK = 3, 5, 6, 7, 8, 9
 
 
 class NoAnswerError(TargetError):
     """The display did not answer in time. Retries would multiply the wait."""
+
+    may_retry = False
+
+
+class DarkScreenError(TargetError):
+    """A kiosk is dark because of its ``screen_hours``, which retries would not outlast."""
 
     may_retry = False
 
@@ -130,6 +136,8 @@ def _output(result: ExecResult) -> bytes:
         hint = result.error_text.strip() or "it may be frozen"
         message = f"the display did not answer within {ANSWER_WITHIN_S} s, so {hint}"
         raise NoAnswerError(message, Reason.TIMEOUT).with_parts(_parts(result))
+    if result.exit_code == _DARK:
+        raise DarkScreenError(result.error_text.strip()).with_parts(ErrorParts(is_dark=True))
     if result.exit_code:
         raise TargetError(
             result.error_text.strip() or f"the capture exited with code {result.exit_code}"

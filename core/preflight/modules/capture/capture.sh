@@ -11,6 +11,7 @@
 #   6  the display is switched off, unplugged, locked or frozen
 #   7  like 3, but no display server is listening for any account
 #   8  the time ran out, and a tool may be at fault
+#   9  a kiosk is dark because of its screen_hours, and was not woken
 
 has() { command -v "$1" >/dev/null 2>&1; }
 fail() { printf '%s\n' "$2" >&2; exit "$1"; }
@@ -132,7 +133,17 @@ send_when_complete() {
   printf %s "$picture" | base64 -d
 }
 
+# Given an unknown command, the hours.sh of any release only defines its functions.
+is_closed() { sh -c '. "$0" && is_closed' /etc/preflight/kiosk/hours.sh none 2>/dev/null; }
+
+fail_if_dark() {
+  [ "$PREFLIGHT_WAKE" != 1 ] && [ -e "$path/preflight-darkened" ] || return
+  fail 9 "the screen is dark outside its screen_hours (the machine's time: $(unset TZ; date '+%a %F %H:%M %Z'))"
+}
+
 wake_kiosk() {
+  # Within its hours, the screen is either just coming on, or has failed to. Trying tells which.
+  if [ -e "$path/preflight-darkened" ] && ! is_closed; then PREFLIGHT_WAKE=1; fi
   [ "$PREFLIGHT_WAKE" = 1 ] && [ -e /etc/preflight/kiosk/timetable ] && [ -e "$path/preflight-kiosk.pid" ] || return
   trial /etc/preflight/kiosk/hours.sh wake
 }
@@ -159,6 +170,7 @@ capture_wlroots() {
   wake_kiosk
   trial grim -t ppm - # other failures are explained below
   if has_only_fallback; then
+    fail_if_dark # a TV in standby can look unplugged
     display_is_down "the screen is switched off or unplugged"
     return
   fi
@@ -169,6 +181,7 @@ capture_wlroots() {
   fi
   { error=$(in_session grim - 2>&1 >&9); } 9>&1 && exit
   is_listening || return
+  fail_if_dark
   if owners_process kwin_wayland >/dev/null; then
     cause="KDE on Wayland cannot be captured: use its X11 session, GNOME or labwc"
     return
@@ -177,9 +190,7 @@ capture_wlroots() {
   case $error in
     *'no wl_output'*) display_is_down "the screen is switched off or unplugged" ;;
     *'failed to copy output'*)
-      if [ "$PREFLIGHT_WAKE" != 1 ] && [ -e "$path/preflight-darkened" ]; then
-        cause="the screen is dark outside its screen_hours"
-      elif in_session wlopm 2>/dev/null | grep -q ' off$'; then display_is_down "the screen is switched off"
+      if in_session wlopm 2>/dev/null | grep -q ' off$'; then display_is_down "the screen is switched off"
       else display_is_down "the screen gives no picture, so it may be switched off: $error"
       fi
       ;;

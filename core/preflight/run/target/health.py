@@ -28,6 +28,7 @@ from preflight.events import (
 from preflight.events.masking import truncate
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
+from preflight.project.watch import Hours
 from preflight.run.context import TargetContext, discard_lines
 from preflight.run.state.digests import canonical_json
 from preflight.run.sudo.asker import postpone_timeout
@@ -40,6 +41,9 @@ DEFAULT_TIMEOUT_S = 300.0
 _MAX_MESSAGE_CHARS = 500
 # Before a change there is no restart to wait for, but one slip must not put a target last.
 _MAX_RETRIES_BEFORE = 1
+# Around opening and closing, two clocks that are two minutes apart must raise no alert.
+_CLOCK_MARGIN_S = 180
+_DARK_ADVICE = "correct its clock, time zone or screen_hours, or give it its own watch.hours"
 # Any other failure is about the check itself, and says nothing about the target.
 _FINDINGS = (Reason.UNHEALTHY, Reason.ASSERTION_FAILED, Reason.TIMEOUT)
 
@@ -85,10 +89,12 @@ async def evaluate_health(
         if context.control.request_for(name) is not None:
             return None
         if outcome is not None:
+            outcome = judge_darkness(outcome, plan.watch_hours, time.time())
             outcomes.append(outcome)
             if outcome.verdict == "unhealthy" and not outcome.ignored and not runs_all:
                 break
-            if outcome.verdict != "healthy" and spec.key not in context.results:
+            has_result = spec.key in context.results and not outcome.is_closed
+            if outcome.verdict != "healthy" and not has_result:
                 undecided.add(spec.key)
     verdict, decisive = _combine(outcomes)
     return HealthChecked(
@@ -104,11 +110,20 @@ async def evaluate_health(
     )
 
 
+def judge_darkness(outcome: CheckOutcome, hours: Sequence[Hours], now: float) -> CheckOutcome:
+    """Turn a check that has found the kiosk closed into a fault, if ``hours`` say it is open."""
+    moments = (now + offset for offset in range(-_CLOCK_MARGIN_S, _CLOCK_MARGIN_S + 1, 60))
+    if outcome.is_closed and all(any(each.is_open(at) for each in hours) for at in moments):
+        message = f"{outcome.message}, but watch.hours say that it is open: {_DARK_ADVICE}"
+        return replace(outcome, verdict="unhealthy", message=message, is_closed=False)
+    return outcome
+
+
 def _combine(outcomes: Sequence[CheckOutcome]) -> tuple[Verdict | None, CheckOutcome | None]:
     """Return the verdict, and the check that keeps it from being healthy."""
     for verdict in ("unhealthy", "unknown"):
         for outcome in outcomes:
-            if outcome.verdict == verdict and not outcome.ignored:
+            if outcome.verdict == verdict and not (outcome.ignored or outcome.is_closed):
                 return verdict, outcome
     if any(outcome.verdict == "healthy" for outcome in outcomes):
         return "healthy", None
@@ -166,6 +181,9 @@ async def _run_check(
     )
     if phase == "before" and isinstance(task_run.failure, NotStartedError):
         return replace(outcome, message="its command is not on the target yet", is_premature=True)
+    failures = [each for each in finished_items.values() or finished if each.error]
+    if failures and all(each.error_parts and each.error_parts.is_dark for each in failures):
+        return replace(outcome, is_closed=True)
     if spec.for_each is None:
         return outcome
     entries = cast("list[Result]", task_run.result("ok").get("results", []))

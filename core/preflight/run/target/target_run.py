@@ -350,9 +350,10 @@ class TargetRun:
 
     @asynccontextmanager
     async def _target_context(self, target: Target, scope: Scope) -> AsyncGenerator[TargetContext]:
+        may_wake = self._context.may_wake_screen and not self._plan.in_pass
         async with self._context.open_modules(self.name, scope) as modules:
             yield TargetContext(
-                **asdict(self._context),
+                **asdict(replace(self._context, may_wake_screen=may_wake)),
                 host=self._plan.host,
                 tasks=self._plan.tasks,
                 target=target,

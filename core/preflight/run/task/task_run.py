@@ -376,6 +376,7 @@ class TaskRun:
             on_changed=self.report.note_change,
             seconds_left=self._seconds_left,
             has_own_timeout=self._spec.timeout is not None or self._context.check_has_own_timeout,
+            is_health_check=self._spec.is_health,
             item_output=self.report.output.for_item,
         )
 

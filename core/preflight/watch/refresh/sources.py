@@ -30,7 +30,7 @@ from preflight.status.shared_health import superseded_health
 from preflight.status.targets import TargetStatus, fleet_status
 from preflight.watch.applies import Applies
 from preflight.watch.imports import import_count
-from preflight.watch.playbook_check import errors_of_health
+from preflight.watch.playbook_check import errors_of_health, with_hours
 from preflight.watch.refresh.messages import Order, Orders
 
 
@@ -121,7 +121,7 @@ class Sources:
     def health_run(self, playbook: str, name: str) -> Engine:
         """Return the run of a playbook's health checks on one machine."""
         prepared = self._checks[playbook]
-        plans = [plan for plan in prepared.plans if plan.host.name == name]
+        plans = [with_hours(it, self.project) for it in prepared.plans if it.host.name == name]
         request = replace(prepared.request, targets=[host_selector(self.project, name)])
         vault = self._new_vault(dict(request.secret_vars))  # it masks for only one run
         prepared = replace(prepared, request=request, plans=plans, vault=vault)

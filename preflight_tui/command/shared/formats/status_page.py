@@ -73,7 +73,8 @@ def _judge(project: Project, status: TargetStatus, now: float) -> _Machine:
         return _Machine(status, "doubtful", condition.word, cause, at)
     if _is_old(at, now):
         return _Machine(status, "doubtful", "not checked lately", formerly, at)
-    return _Machine(status, "good", condition.word, cause, at)
+    tone = "quiet" if condition is Condition.CLOSED else "good"
+    return _Machine(status, tone, condition.word, cause, at)
 
 
 def _cause(status: TargetStatus) -> str:

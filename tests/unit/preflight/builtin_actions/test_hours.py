@@ -53,3 +53,26 @@ def test_generated_week(tmp_path, seed):
         text=True,
     )
     assert answers.split() == [str(hours.is_open(moment)) for moment in moments], hours
+
+
+@pytest.mark.parametrize(
+    ("day", "hour", "opening"),
+    [
+        (4, 12, "Tue 09:30"),
+        (5, 9, "Tue 09:30"),
+        (5, 12, ""),
+        (5, 18, "Fri 11:00"),
+        (10, 1, "Tue 09:30"),
+    ],
+)
+def test_warning_says_when_the_screen_comes_on(tmp_path, day, hour, opening):
+    now = datetime(2027, 1, day, hour, tzinfo=UTC)  # the 4th is a Monday
+    (tmp_path / "timetable").write_text("Tue 09:30 18:00\nFri 11:00 12:00\n")
+    script = f"{ASK}moment={now.timestamp():.0f}; warn 2>&1"
+    command = ["sh", "-c", script, SCRIPT, "nothing", "UTC"]
+    said = subprocess.check_output(command, cwd=tmp_path, input="", text=True)
+    if opening:
+        assert f"dark until {opening}," in said
+        assert f"{now:%F %H:%M} UTC" in said
+    else:
+        assert said == ""
