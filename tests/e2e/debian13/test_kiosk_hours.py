@@ -165,7 +165,9 @@ def test_without_hours_nothing_is_switched(tmp_path, machine):
     machine.run(NIGHT)
     apply(tmp_path, screen_hours=HOURS)
     machine.wait_for(IS_DARK, "kiosk")
-    apply(tmp_path, screen_hours=[])
+    assert "is dark until" in apply(tmp_path, screen_hours=HOURS)
+    # A rollout's first check still finds the old hours.
+    assert "is dark until" not in apply(tmp_path, screen_hours=[], flags="--waves 1 --soak 0")
     machine.wait_for("! pgrep -x hours.sh")
     machine.run(f"{IS_LIT}; wlopm --off '*'", "kiosk")
     assert "switched off" in run(tmp_path, "preflight screenshot", 1)

@@ -339,7 +339,7 @@ tasks:
         - sh
         - -c
         - |
-          [ ! -e /etc/preflight/kiosk/timetable ] || /etc/preflight/kiosk/hours.sh warn
+          [ ! -e /etc/preflight/kiosk/timetable ] || /etc/preflight/kiosk/hours.sh report
           "$0" is-started 2>/dev/null && exit
           ! systemctl -q is-active display-manager ||
             echo "preflight-warning: desktop_will_close: the desktop will close, with any unsaved work: 'state: absent' brings it back" >&2

@@ -3,7 +3,7 @@
 #
 #   hours.sh          follows the timetable for as long as the kiosk's session lasts
 #   hours.sh wake     shows the picture for a while, without sound. A capture runs it in that session
-#   hours.sh warn     tells an apply if it is outside the hours
+#   hours.sh report   tells an apply if it is outside the hours
 #   hours.sh remove   ends the hours, and waits for the session to restore the sound. For root
 #
 # It looks at the clock every few seconds, and sets no timer. So a boot, summer time, a corrected
@@ -142,7 +142,7 @@ next_opening() {
     END { print opening }' $timetable
 }
 
-warn() {
+report() {
   is_closed || return 0
   echo "preflight-warning: screen_dark: the screen is dark until $(next_opening), by its screen_hours." \
     "The machine's time is $(date '+%a %F %H:%M %Z'): if that is wrong, set its time zone or clock" >&2
@@ -168,6 +168,6 @@ remove() {
 case $1 in
   '') follow ;;
   wake) wake ;;
-  warn) warn ;;
+  report) report ;;
   remove) remove ;;
 esac

@@ -68,7 +68,7 @@ def test_generated_week(tmp_path, seed):
 def test_warning_says_when_the_screen_comes_on(tmp_path, day, hour, opening):
     now = datetime(2027, 1, day, hour, tzinfo=UTC)  # the 4th is a Monday
     (tmp_path / "timetable").write_text("Tue 09:30 18:00\nFri 11:00 12:00\n")
-    script = f"{ASK}moment={now.timestamp():.0f}; warn 2>&1"
+    script = f"{ASK}moment={now.timestamp():.0f}; report 2>&1"
     command = ["sh", "-c", script, SCRIPT, "nothing", "UTC"]
     said = subprocess.check_output(command, cwd=tmp_path, input="", text=True)
     if opening:
