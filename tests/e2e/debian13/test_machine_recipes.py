@@ -55,9 +55,10 @@ def build(folder, name, text):
     path.write_text(text)
 
 
-def converge(folder):
+def converge(folder, *, is_dark=False):
     warnings = [line for line in run(folder, APPLY).splitlines() if "warning:" in line]
-    assert [line for line in warnings if "host_not_verified" not in line] == []
+    others = [line for line in warnings if "host_not_verified" not in line]
+    assert ["screen_dark" in line for line in others] == ([True] if is_dark else []), others
     run(folder, CHECK)
 
 
@@ -111,7 +112,7 @@ def test_resolution_keeps_the_rotation_and_waits_for_the_morning(tmp_path, machi
     machine.wait_for(IS_DARK, "kiosk")
     machine.run("pkill -STOP -x hours.sh")  # it would hide a wake, by darkening the screen again
     write(tmp_path, tasks, recipe("[health, resolution]"), resolution="1024x768")
-    converge(tmp_path)
+    converge(tmp_path, is_dark=True)
     machine.wait_for(IS_DARK, "kiosk")
     machine.run(f"{DAY}; pkill -CONT -x hours.sh")
     wait_for_size("768 1024")
