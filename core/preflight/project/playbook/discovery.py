@@ -12,14 +12,13 @@ from preflight.project.root import CONFIG_NAME
 _MAX_DEPTH = 3
 _HEAD_BYTES = 256 * 1024
 _SKIPPED_FOLDERS = ("actions", "fetched", "group_vars", "host_vars", "node_modules", "venv")
-_PLAYBOOK_KEY = re.compile(rb"""(?:^|[\r\n]|[{,]\s*)["']?(tasks|import|health|targets)["']?\s*:""")
+_PLAYBOOK_KEY = re.compile(rb"""(^|[\r\n]|[{,]\s*)["']?(tasks|import)["']?\s*:""")
 _TARGETS = re.compile(r"^targets *:(.*(?:\n(?:[ \t#-].*|$))*)", re.MULTILINE)
 
 
 def find_playbooks(project: Path) -> list[Path]:
     """List the YAML files that have ``tasks`` or ``import``, or are directly in ``playbooks``.
 
-    ``health`` counts too, but only beside ``targets``: other programs use that key as well.
     Hidden folders, actions and nested projects are skipped. A folder without ``preflight.yml`` may
     be a home directory, so only its ``playbooks`` subfolder is searched.
     """
@@ -60,6 +59,4 @@ def _is_playbook(path: Path) -> bool:
             head = strip_bom(file.read(_HEAD_BYTES))
     except OSError:
         head = b""
-    keys = set(_PLAYBOOK_KEY.findall(head))
-    has_work = b"tasks" in keys or b"import" in keys or keys >= {b"health", b"targets"}
-    return has_work or path.parent.name == "playbooks"
+    return path.parent.name == "playbooks" or _PLAYBOOK_KEY.search(head) is not None
