@@ -36,14 +36,13 @@ def ask(app: Console) -> None:
     grid, outline = store.grid, store.outline
     target, name = grid.rows[row].target, grid.rows[row].name
     answers = _task_answers(app, row, column) if column >= 0 else []
-    # Of the answers that stop the same tasks, only the first is listed.
+    # Of the answers that stop the same tasks, only one is listed.
     has_more_tasks = column < 0 or len(outline.cells) > 1
-    answers.append(
-        _answer(app, "cancel.target", f"Cancel all of {name}", target, is_listed=has_more_tasks)
-    )
-    answers.append(
-        _answer(app, "cancel.run", "Cancel the whole run", "", is_listed=len(grid.rows) > 1)
-    )
+    has_more = has_more_tasks, len(grid.rows) > 1
+    answers += [
+        _answer(app, "cancel.target", f"Cancel all of {name}", target, is_listed=all(has_more)),
+        _answer(app, "cancel.run", "Cancel the whole run", "", is_listed=any(has_more)),
+    ]
     task = grid.columns[column].key if column >= 0 else ""
 
     def question() -> list[Parts]:
