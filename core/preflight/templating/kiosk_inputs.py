@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 from preflight.parsing.addresses import parse_address
 from preflight.parsing.nested import as_list, as_str
 from preflight.parsing.written_hours import read_hours
-from preflight.templating.values import as_text
 
 NO_EXTENSION = re.compile(r"--incognito$|--disable-extensions($|-except)")
 _CONTENT = ("url", "site_folder", "media_folder")
@@ -37,6 +36,8 @@ def kiosk_problems(inputs: Mapping[str, object]) -> _Problems:
 
 def screen_periods(hours: object) -> tuple[list[str], str]:
     """Return the standard periods of ``screen_hours``, or else none and the problem with it."""
+    from preflight.templating.values import as_text  # slow import
+
     written = as_str(hours).strip() or [str(as_text(each)) for each in as_list(hours)]
     if not isinstance(hours, (str, list)):
         return [], "write a list or text, such as 'tue-sun 09:30-18:00'"
