@@ -190,12 +190,14 @@ async def test_a_double_click_enlarges_the_selected_tile():
     async with open_app(FixedHome("fleet-3", Options())) as ui:
         await ui.press("v")
         await ui.until(lambda: len(ui.app.screen.query("Tile")) == 3)
+        await ui.until(lambda: ui.app.screen.query("Tile").first().region)
+        x, y = ui.app.screen.query("Tile").first().region.offset
         for kind in [events.MouseDown, events.MouseUp] * 2:
-            event = mouse(kind, 10, 5)
+            event = mouse(kind, x + 3, y + 3)
             event.time = 0
             ui.app.post_message(event)
             await ui.pilot.pause()
-        assert len(ui.app.screen.query("Tile")) == 1
+        await ui.until(lambda: len(ui.app.screen.query("Tile")) == 1)
 
 
 async def test_a_selection_may_lie_outside_a_pane_that_has_shrunk():
