@@ -139,10 +139,11 @@ def test_packages_errors_and_lost_files_are_not_folded_away():
 
 
 @pytest.mark.tier("quick")
-def test_only_a_whole_check_says_that_nothing_restarts():
+def test_only_a_whole_check_says_that_the_screen_stays():
     lines = with_result(record_lines("drift"), "start-the-session-afresh", status="ok")
     assert "Nothing restarts." in report(lines)
-    assert "restart" not in report([line for line in lines if b'"target_finished"' not in line])
+    for whole in (lines, record_lines("page")):
+        assert "restart" not in report([line for line in whole if b'"target_finished"' not in line])
 
 
 async def test_review_summary_and_diff_have_the_same_description():

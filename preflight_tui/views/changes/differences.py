@@ -195,7 +195,9 @@ class Differences:
             if self._kiosk_step(event.task):
                 folders = event.params["src"].rstrip("/\\"), event.params["dest"]
                 self._folders[event.target, event.task] = folders
-        elif isinstance(event, TargetFinished) and event.status == "ok":
+        elif isinstance(event, TargetFinished) and not (
+            event.counts.failed or event.counts.cancelled
+        ):
             self.completed.add(event.target)
 
     def groups(self) -> list[Difference]:

@@ -93,8 +93,9 @@ class KioskChange:
         if _SERVICE in self._new_files and effect == _RESTART:
             effect = _TAKEOVER
         machines = {machine for group in self._groups for machine in group.targets}
-        if effect == _NO_EFFECT and not (machines and machines <= self._differences.completed):
-            return ""  # a step that has not run may restart it
+        is_complete = machines and machines <= self._differences.completed
+        if not is_complete and effect not in (_RESTART, _TAKEOVER):
+            return ""  # a step that has not run may restart the whole screen
         return effect[self._differences.is_apply]
 
 
