@@ -134,7 +134,7 @@ def test_packages_errors_and_lost_files_are_not_folded_away():
     assert "no net" in text
     assert "packages removed: a, b, c, d, e, f, g, h, i\n    packages added: mpv\n" in text
     assert "Install fonts and drivers: ignored: no net" in markdown(lines)
-    assert "- site/5\n    and 14 more, 14 removed\n" in text
+    assert "- site/5\n    and 14 more, of which 14 removed\n" in text
     assert "40 deletions in all" in text
 
 

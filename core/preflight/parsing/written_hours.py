@@ -56,7 +56,10 @@ def _standard(written: str) -> str:
     period, has_am_or_pm = _TWELVE_HOUR_TIME.subn(_on_24_hour_clock, text)
     if re.match(PERIOD, period) and not (has_am_or_pm and _EITHER_HALF_OF_DAY.search(text)):
         return period
-    fix = "use the 24-hour clock, or am and pm, as in 'mon-fri 09:00-17:00; sat,sun 10am-2pm'"
+    fix = (
+        "write only the days' names and then two times, each on the 24-hour clock or with am or "
+        "pm, as in 'mon-fri 09:00-17:00; sat,sun 10am-2pm'"
+    )
     if re.search(r"closed|\boff\b", text):
         fix = "list only the days that are open"
     raise ValueError(f"{written!r} is not a period: {fix}")

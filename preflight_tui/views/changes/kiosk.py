@@ -6,6 +6,7 @@ The report, Markdown, the review, the summary and the key ``d`` all show these l
 from __future__ import annotations
 
 import sys
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
@@ -21,7 +22,7 @@ from preflight_tui.views.text.wording import join_names, pluralize
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
 _FILE_MODULES = ("file", "file_line")
 _OWN_MODULES = (*_FILE_MODULES, "shell", "assert", "debug")
-_PACKAGE_VERBS = {"-": "removed", "+": "added", "~": "updated"}
+_VERBS = {"-": "removed", "+": "added", "~": "updated"}
 _MAX_PACKAGES = 6
 _SERVICE = "/etc/systemd/system/preflight-kiosk.service"
 _RESTART = "The screen restarts.", "The screen restarted."
@@ -119,7 +120,7 @@ def _machine_changes(group: Difference) -> Iterator[str]:
     if group.kiosk_step in _REMOVALS:
         yield _REMOVALS[group.kiosk_step]
     elif group.module == "system_package" and group.changes:
-        for sign, verb in _PACKAGE_VERBS.items():
+        for sign, verb in _VERBS.items():
             if names := [change.path for change in group.changes if _sign(change) == sign]:
                 limit = len(names) if sign == "-" else _MAX_PACKAGES
                 yield f"packages {verb}: {join_names(names, limit)}"
@@ -147,8 +148,11 @@ def _file_lines(changes: Sequence[Change], limit: int) -> list[Parts]:
         shown, rest = shown[:limit], shown[limit:] + rest
     lines = list(map(_file_line, shown))
     if rest:
-        removed = sum(change.after is None for change in rest)
-        text = f"and {count_changes(rest)} more" + (f", {removed} removed" if removed else "")
+        signs = Counter(_sign(change) for change in rest if not change.omitted)
+        counts = ", ".join(f"{count} {_VERBS[sign]}" for sign, count in signs.items())
+        text = f"and {count_changes(rest)} more" + (f", of which {counts}" if counts else "")
+        if counts and signs.total() < len(rest):
+            text += ", at least"  # the diff itself was cut
         lines.append([(text, "muted")])
     return lines
 

@@ -144,7 +144,8 @@ next_opening() {
 
 report() {
   is_closed || return 0
-  echo "preflight-warning: screen_dark: the screen is dark until $(next_opening), by its screen_hours." \
+  echo "preflight-warning: screen_dark: the screen is dark until $(next_opening), by its screen_hours," \
+    "except for five minutes after a screen check." \
     "The machine's time is $(date '+%a %F %H:%M %Z'): if that is wrong, set its time zone or clock" >&2
 }
 
