@@ -123,7 +123,7 @@ def _counts(call: Call, task: TaskSpec) -> bool:
 
 def _kiosk_faults(call: Call, known: dict[str, object]) -> Iterator[_Fault]:
     """Yield the kiosk's problems that the ``known`` inputs decide."""
-    if call.tasks[0].module != "assert":  # the tags leave out the step that would refuse them
+    if call.tasks[0].key != f"{call.action.key}/check-the-inputs":  # the tags leave it out
         return
     stand_ins = {name: each.default for name, each in call.action.inputs.known.items()}
     if (url := call.given.get("url")) and not url.depends_on_target:
