@@ -66,11 +66,14 @@ class RemoteControl(Protocol):
 class Stopped(Exception):
     """The body of a :class:`Scope` was cancelled through the run control and has unwound."""
 
-    def __init__(self, request: CancelRequest, outcome: Outcome, result: object = None) -> None:
+    def __init__(
+        self, request: CancelRequest, outcome: Outcome, result: object = None, detail: str = ""
+    ) -> None:
         super().__init__(f"cancelled by {request.by}")
         self.request = request
         self.outcome = outcome
         self.result = result
+        self.detail = detail
 
 
 class Scope:
@@ -86,6 +89,8 @@ class Scope:
         self.request: CancelRequest | None = None
         self.outcome: Outcome = "answered"
         self.result: object = None
+        self.detail = ""
+        """A suffix for the task's message, which may explain why the work did not end."""
         self.is_confirmed = True
         """False if cancelled work may still be running on the target."""
         self._control = control
@@ -126,7 +131,7 @@ class Scope:
         if kind is None and external_cancels:
             raise asyncio.CancelledError
         if kind is not None and issubclass(kind, asyncio.CancelledError) and not external_cancels:
-            raise Stopped(request, self.outcome, self.result) from exc
+            raise Stopped(request, self.outcome, self.result, self.detail) from exc
 
     def deliver(self, request: CancelRequest) -> None:
         """Cancel the body once. A kill request also ends the grace period."""

@@ -26,6 +26,12 @@ def find_cause(stderr: Sequence[str]) -> str:
     return cause
 
 
+def quote_stderr(lines: Sequence[str]) -> str:
+    """Return the suffix of a message that quotes these lines, if there are any."""
+    label = "; stderr: " if len(lines) == 1 else "; stderr:\n"
+    return label + "\n".join(lines) if lines else ""
+
+
 def without_stderr(error: str, parts: ErrorParts | None) -> str:
     """Return an error without the stderr that it quotes, unless that is a single line."""
     return parts.summary if parts and "\n" in parts.stderr else error

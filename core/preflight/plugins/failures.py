@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from preflight.errors import ErrorParts, PluginError, Reason
-from preflight.plugins.crash_cause import find_cause
+from preflight.plugins.crash_cause import find_cause, quote_stderr
 from preflight.plugins.exec_errors import env_failure_reason, is_python
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, PARSE_ERROR, TOO_LARGE, RpcError
 from preflight.plugins.rpc.state import MessageTooLargeError
@@ -148,6 +148,5 @@ def _with_stderr(
         summary=summary if lines else "",
         stderr="\n".join(lines),
     )
-    label = "; stderr: " if len(lines) == 1 else "; stderr:\n"
-    error = PluginError(reason, summary + label + parts.stderr if lines else summary)
+    error = PluginError(reason, summary + quote_stderr(lines))
     return error if parts == ErrorParts() else error.with_parts(parts)

@@ -19,6 +19,7 @@ from preflight.interfaces.target import NO_SHELL, STOP_TIMEOUT_S, Become
 from preflight.plugins import timeouts
 from preflight.plugins.cancellation import cancel_call
 from preflight.plugins.connection import PluginConnection
+from preflight.plugins.crash_cause import quote_stderr
 from preflight.plugins.descriptors import become_refusal
 from preflight.plugins.exec_errors import BUSY_RETRY_DELAYS_S, is_busy
 from preflight.plugins.failures import crash_error, response_error
@@ -165,6 +166,10 @@ class Session:
         except asyncio.CancelledError:
             timeout = self.connection.settings.cancel_grace + STOP_TIMEOUT_S
             await run_shielded(cancel_call(self.connection, call, ctx), within_s=timeout)
+            # A plugin whose worker thread has died may still answer the cancel of a timeout.
+            by_timeout = ctx.scope.request and ctx.scope.request.by == "timeout"
+            if by_timeout or ctx.scope.outcome == "killed":
+                ctx.scope.detail = quote_stderr(self.connection.tail.excerpt_since_mark)
             raise
         return call.response.result()
 

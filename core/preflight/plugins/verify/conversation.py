@@ -163,6 +163,7 @@ class Conversation:
         self.task_progress: list[Frame] = []
         self.rejects_operations = False  # while the plugin ignores a cancel
         self.served: list[int] = []  # the signature of each operation
+        self.has_timed_out = False  # in the latest wait for a frame
         self._target = target
         self._monitor = monitor
         self._limit = limit
@@ -258,6 +259,7 @@ class Conversation:
 
         Operations before it are served. Raises :class:`ConformanceError` if the process ends.
         """
+        self.has_timed_out = False
         deadline = time.monotonic() + timeout
         while (remaining := deadline - time.monotonic()) > 0:
             try:
@@ -271,6 +273,7 @@ class Conversation:
                 return frame
             if is_op(frame):
                 self.serve(frame)
+        self.has_timed_out = True
         return None
 
     def serve_until_response(
@@ -286,6 +289,7 @@ class Conversation:
     def listen(self, seconds: float) -> None:
         """Read unsolicited frames for a while."""
         self.read_until(lambda frame: False, seconds)
+        self.has_timed_out = False  # no frame was due
 
     def serve(self, op: Frame) -> None:
         """Perform an operation on the target and respond to it."""

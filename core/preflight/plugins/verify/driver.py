@@ -13,6 +13,8 @@ from collections import deque
 from collections.abc import Generator, Mapping, Sequence
 from typing import IO
 
+from preflight.events.masking.excerpts import excerpt_of_end
+from preflight.plugins.crash_cause import quote_stderr
 from preflight.plugins.exec_errors import BUSY_RETRY_DELAYS_S, is_busy
 from preflight.system import pipes
 from preflight.system.process_groups import GroupLeader
@@ -21,7 +23,8 @@ _CHUNK_BYTES = 64 * 1024
 _MAX_LINE_BYTES = 256 * 1024 * 1024  # stop reading at a longer line
 _MAX_UNREAD_BYTES = 64 * 1024 * 1024  # apply backpressure beyond this
 _LINE_COST = 64  # memory overhead per line, in bytes
-_TAIL_BYTES = 4096  # stderr kept for error messages
+_TAIL_BYTES = 64 * 1024  # more than is quoted, so that a secret is masked before it is cut
+_QUOTED_CHARS = 4096
 _QUOTED_LINES = 10
 _KILL_S = 5.0
 _POLL_S = 0.01
@@ -64,8 +67,10 @@ class Driver:
         self.kill()
 
     @property
-    def stderr(self) -> str:
-        return self._tail.decode("utf-8", "replace").strip()
+    def quoted_stderr(self) -> str:
+        """The end of stderr, as the suffix of a message."""
+        text = excerpt_of_end(self._tail.decode("utf-8", "replace").strip(), _QUOTED_CHARS)
+        return quote_stderr(text.splitlines()[-_QUOTED_LINES:])
 
     def write(self, data: bytes) -> None:
         """Write as much as possible now, and the rest during later reads."""
@@ -112,10 +117,7 @@ class Driver:
         status = (
             f"it exited with status {code}" if code >= 0 else f"it was killed by signal {-code}"
         )
-        stderr = self.stderr.splitlines()[-_QUOTED_LINES:]
-        if len(stderr) > 1:
-            return "\n".join([f"{status}; stderr:", *stderr])
-        return f"{status}; stderr: {stderr[0]}" if stderr else status
+        return status + self.quoted_stderr
 
     def leftovers(self, timeout: float) -> list[int]:
         """Return the group's processes still alive after ``timeout``. Empty without ``/proc``."""

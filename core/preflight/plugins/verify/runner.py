@@ -195,19 +195,25 @@ def _evaluate(
     except NotApplicableError as exc:
         return Verdict(requirement=requirement, status="n/a", seen=f"{exc}{kit.caveat}")
     except ConformanceError as exc:
-        if requirement.id in (LIVENESS_ID, BASELINE_ID) and kit.generated:
+        silent = [each for each in kit.conversations[-1:] if each.has_timed_out]
+        is_plain_call = requirement.id in (LIVENESS_ID, BASELINE_ID)
+        stderr = silent[0].driver.quoted_stderr if silent else ""
+        clues = kit.caveat + stderr if silent or is_plain_call else ""
+        if is_plain_call and kit.generated:
             flags = " and ".join(f"--{name}" for name in kit.generated)
-            message = f"{exc}, with {kit.generated_note}: specify {flags}"
+            message = f"{exc}, with {kit.generated_note}: specify {flags}{clues}"
             return Verdict(
                 requirement=requirement, status="n/a", seen=message, is_inconclusive=True
             )
         if requirement.concerns_target_state and kit.caveat:
-            message = f"{exc}{kit.caveat}"
+            message = f"{exc}{kit.caveat}{stderr}"
             return Verdict(
                 requirement=requirement, status="n/a", seen=message, is_inconclusive=True
             )
         frames = exc.frames or (kit.conversations[-1].log.frames if kit.conversations else [])
-        return Verdict(requirement=requirement, status="failed", seen=str(exc), frames=frames)
+        return Verdict(
+            requirement=requirement, status="failed", seen=f"{exc}{clues}", frames=frames
+        )
     seen = kit.generated_note if requirement.id == BASELINE_ID else ""
     return Verdict(requirement=requirement, status="passed", seen=seen)
 

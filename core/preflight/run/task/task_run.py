@@ -250,12 +250,12 @@ class TaskRun:
             description = f"exceeded its timeout of {self._spec.timeout:g} s"
             if stop.outcome == "lost":
                 description += ", and may still be running: its end could not be confirmed"
-            return self._failed(PreflightError(Reason.TIMEOUT, description))
+            return self._failed(PreflightError(Reason.TIMEOUT, description + stop.detail))
         outcome = _cancel_outcome(stop, has_changed=self.report.has_changed)
         return self.report.finished(
             "cancelled",
             reason=Reason.TIMEOUT if by_timeout else Reason.CANCELLED,
-            message=f"{outcome} ({_cancel_cause(stop)})",
+            message=f"{outcome} ({_cancel_cause(stop)}){stop.detail}",
         )
 
     async def _run_if_enabled(self, cancel_scope: CancelScope) -> Status:
