@@ -232,18 +232,21 @@ class Dependencies:
         if is_path or not DESTINATION_PARAM.search(keys[-1]):
             for path in filter(packed.exists if is_path else packed.isfile, paths):
                 self._add_whole(path)
-                if is_declared and self._logins.include(path):
+                if is_declared:
                     self._warn_of_login(task, name, path)
 
     def _warn_of_login(self, task: TaskSpec, name: str, path: Path) -> None:
-        """Name each file once, however many tasks use its plugin."""
-        if path in self._named_logins:
+        """Name each possible login once, however many tasks use its plugin."""
+        is_ignored = self._logins.include(path)
+        if path in self._named_logins or not (is_ignored or self._logins.is_outside(path)):
             return
+        finding = f"Git ignores {name}" if is_ignored else f"your repository does not have {name}"
         text = (
-            f"Git ignores {name}, in the config of plugin {task.module}, but a bundle holds it "
+            f"{finding}, in the config of plugin {task.module}, but a bundle holds it "
             "unencrypted: if it is a login, guard the bundle, or give its full path on the target"
         )
         warning = task.warning(Warn.PLUGIN_LOGIN_BUNDLED.saying(text))
+        warning.is_advisory = not is_ignored  # 0.12.0 staged such a file under any policy
         self.warnings.append(warning)
         if not warning.is_waived:
             self._named_logins.add(path)

@@ -59,6 +59,7 @@ from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.plugin_sources import is_command_line
 from preflight.project.playbook.roles import with_overrides
 from preflight.project.playbook.targets import PlaybookTargets
+from preflight.project.playbook.used_vars import reads_variable
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.settings import Settings
@@ -298,7 +299,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         lint_warnings = lint_playbook(
             self.playbook, own_facts=self.project.facts, secrets=self.vault.names
         )
-        return [*project_warnings(self.project), *self.retry_warnings, *warnings, *lint_warnings]
+        variables = self.plans[0].vars if self.plans else self.playbook.vars
+        of_project = project_warnings(
+            self.project, lambda column: reads_variable(self.playbook, variables, column)
+        )
+        return [*of_project, *self.retry_warnings, *warnings, *lint_warnings]
 
     # Names that earlier releases used.
     remarks = warnings

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from preflight.errors import TargetUnreachable
 from preflight.project.inventory.hosts import HostEntry
 from preflight.project.inventory.loader import Project
 from preflight.warnings import NamedWarning
 
 
-def project_warnings(project: Project) -> list[NamedWarning]:
+def project_warnings(
+    project: Project, is_read: Callable[[str], bool] = lambda column: False
+) -> list[NamedWarning]:
     """Return the project's own warnings, and one for each column that only seems to set a login."""
     by_column: dict[str, NamedWarning] = {}
     for cell in project.login_cells:
         if cell.column not in by_column and not _ssh_config_may_set(cell.field, cell.host):
             by_column[cell.column] = cell.warning
-    return [*project.warnings, *by_column.values()]
+    return [*project.warnings, *(by_column[name] for name in by_column if not is_read(name))]
 
 
 def _ssh_config_may_set(field: str, host: HostEntry) -> bool:

@@ -68,7 +68,7 @@ def kiosk_mistakes(calls: Sequence[Call]) -> Iterator[Mistake]:
     for kiosk in kiosks:
         content = {name: kiosk.given[name] for name in KIOSK_CONTENT if name in kiosk.given}
         is_empty = all(each.is_known and each.value in (None, "") for each in content.values())
-        if kiosk.tasks and content and is_empty:
+        if kiosk.tasks and content and is_empty and not any(map(_may_run_own_app, calls)):
             yield Mistake(kiosk.action, tuple(content), is_certain=bool(kiosk.runs))
         if kiosk.tasks and (hours := kiosk.given.get("screen_hours")) and hours.is_known:
             periods, _ = screen_periods(hours.value)
@@ -78,6 +78,14 @@ def kiosk_mistakes(calls: Sequence[Call]) -> Iterator[Mistake]:
         for call in calls:
             if call.action.ref in _RIVALS and call.tasks and call.runs:
                 yield Mistake(call.action)
+
+
+def _may_run_own_app(call: Call) -> bool:
+    if call.action.ref != "preflight/linux-app" or call.runs is False:
+        return False
+    known = {name: each.value for name, each in call.given.items() if each.is_known}
+    has_command = known.get("command", "command" in call.given)
+    return bool(has_command) and known.get("state") not in ("stopped", "absent")
 
 
 def is_present(kiosk: Call) -> bool:

@@ -35,7 +35,7 @@ from preflight.project.playbook.model import (
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
 from preflight.project.playbook.task_texts import TaskTexts
-from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
+from preflight.project.playbook.used_vars import Text, mentioned_names, reads_variable, texts_of
 from preflight.project.variables import OVERRIDE_FORMS, value_at
 from preflight.system.listing import first_few
 from preflight.templating import ansible_names
@@ -57,6 +57,8 @@ _MEANINGS = {
     "facts": "what the target reports",
     "target": "the inventory entry",
 }
+# Projects had variables of these names before the kiosk had such inputs.
+_LATER_KIOSK_INPUTS = ("site_folder", "media_folder", "screen_hours")
 _GROUPS = re.compile(r"target\W+groups|group_names")
 
 
@@ -635,9 +637,11 @@ def hidden_vars(
         for name, default in action.inputs.defaults.items():
             if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
                 continue
-            hosts = [plan.host for plan in plans if _hides(action, name, plan)]
-            if not hosts:
+            hiding = [plan for plan in plans if _hides(action, name, plan)]
+            may_be_own = action.ref == KIOSK and name in _LATER_KIOSK_INPUTS
+            if not hiding or (may_be_own and reads_variable(playbook, hiding[0].vars, name)):
                 continue
+            hosts = [plan.host for plan in hiding]
             if name in from_flags:
                 hidden = f"-e {name}"
             elif owner := next((h for h in hosts if name in merge_vars(project, h, {}, ())), None):

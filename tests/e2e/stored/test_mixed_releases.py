@@ -441,6 +441,15 @@ def test_login_is_bundled_with_a_warning(computer, player):
     assert not bundle.exists()
 
 
+@pytest.mark.tier("ci")
+def test_file_from_outside_is_named_but_not_refused(computer, player):
+    laptop = with_login(computer(TODAY), player)
+    (laptop.folder / "token").rename(laptop.folder.parent / "cms.key")
+    laptop.edit("site.yml", ': "token"', ': "../cms.key"')
+    laptop.set_error("plugin_login_bundled")
+    assert "does not have ../cms.key" in laptop.run("stage", "site.yml")
+
+
 def with_edit_after_the_first_wave(laptop, player):
     edit = sh(f"test ! -e {player}/a || echo untested > {laptop.folder}/ca.pem")
     health = [{"name": "Edit", **edit}]

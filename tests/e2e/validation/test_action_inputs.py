@@ -129,6 +129,38 @@ def test_empty_content(site, inputs, code):
     assert ("kiosk_content_empty" in validate(site, code=code)) == bool(code)
 
 
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize(
+    ("inputs", "blank"),
+    [({}, "lobby"), ({"state": "stopped"}, "lobby, cafe"), ({"command": ""}, "lobby, cafe")],
+)
+def test_content_may_be_empty_where_an_own_app_runs(site, inputs, blank):
+    inputs = {"name": "quiz", "username": "kiosk", "command": "quiz"} | inputs
+    app = {"uses": "preflight/linux-app", "with": inputs, "when": "target.name == 'cafe'"}
+    site.playbook(kiosk(url="{{ page | default('') }}"), app)
+    assert f"empty url on {blank}, which" in validate(site, code=2)
+
+
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize("is_read", [True, False])
+def test_column_that_the_playbook_reads_is_its_own(site, is_read):
+    site.write(
+        "screens.csv",
+        "name,address,ssh_config,user,site_folder,media_folder,screen_hours,rotate\n"
+        "cafe,127.0.0.1,false,a,b,c,d,90\n",
+    )
+    site.write(
+        "a.j2", "{{ user ~ site_folder ~ films ~ screen_hours ~ rotate }}" if is_read else "user"
+    )
+    reader = {"file": {"dest": "/tmp/a", "content_template": "a.j2"}}
+    site.playbook(kiosk(url=MENU), reader, vars={"films": "{{ media_folder }}"})
+    unread = set() if is_read else {"user", "site_folder", "media_folder", "screen_hours"}
+    assert set(re.findall(r"the (?:column|variable) '(\w+)'", validate(site))) == {
+        "rotate",
+        *unread,
+    }
+
+
 @pytest.mark.tier("ci", name="browser")
 @pytest.mark.parametrize(
     ("name", "inputs"),

@@ -96,6 +96,18 @@ def mentioned_names(variables: Mapping[str, object], texts: Iterable[Text]) -> s
     return None if () in seen else {chain[0] for chain in seen}
 
 
+def reads_variable(playbook: Playbook, variables: Mapping[str, object], name: str) -> bool:
+    """Return whether a task names a variable, directly or through other ``variables``."""
+    values = every_value(dict(variables), playbook.tasks)
+    for task in playbook.tasks:
+        texts = [*texts_of(task), *map(Text, texts_in(playbook.plugins.get(task.module)))]
+        if template := read_template(task, playbook):
+            texts.append(Text(template[1], task.item_names, _input_names(task.action), file=True))
+        if name not in task.reads.values() and name in (mentioned_names(values, texts) or ()):
+            return True
+    return False
+
+
 def link_results(playbook: Playbook) -> Playbook:
     """Return the playbook with each task's ``reads`` filled in and added to its dependencies.
 

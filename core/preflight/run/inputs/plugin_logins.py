@@ -13,6 +13,7 @@ from pathlib import Path
 
 from preflight.project.root import CONFIG_NAME, project_of
 from preflight.sources.git_ignored import would_ignore
+from preflight.system.git import work_tree_of
 
 
 class PluginLogins:
@@ -29,6 +30,12 @@ class PluginLogins:
             return False
         # Where Git ignores the whole project, its answer says nothing about this file.
         return not all(map(self._is_ignored, self._project_files))
+
+    def is_outside(self, path: Path) -> bool:
+        """Return whether a file really lies outside the repository, or a project that has none."""
+        project = self._project_files[1].parent.resolve()
+        top = work_tree_of(project) or project
+        return os.path.isfile(path) and not path.resolve().is_relative_to(top)
 
 
 @lru_cache(maxsize=32)

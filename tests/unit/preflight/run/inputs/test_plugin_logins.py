@@ -44,3 +44,14 @@ def test_file_that_becomes_tracked_counts_from_the_next_run(project):
     subprocess.run(["git", "add", "-f", token], cwd=project, check=True)
     assert logins_of_run(playbook, 1).include(token)
     assert not logins_of_run(playbook, 2).include(token)
+
+
+def test_outside_follows_links_and_ends_at_the_repository(project, tmp_path_factory):
+    elsewhere = tmp_path_factory.mktemp("keys")
+    (elsewhere / "key").touch()
+    (project / "linked").symlink_to(elsewhere)
+    logins = PluginLogins(project / "site.yml")
+    for path in (elsewhere / "key", project / "linked/key"):
+        assert logins.is_outside(path)
+        assert not logins.include(path)
+    assert not logins.is_outside(project.parent / ".gitignore")
