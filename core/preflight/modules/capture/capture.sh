@@ -35,25 +35,43 @@ wayland_sockets() {
   done
 }
 
+# Print "FILE:NAME=value" for the variables in these environ files. A newline in a value becomes a
+# space, so that no process can forge a line about another.
+variables_in() {
+  if grep -qz . /proc/self/comm; then
+    grep -azHE '^((WAYLAND_)?DISPLAY|XAUTHORITY|XDG_RUNTIME_DIR|HOME)=' "$@" | tr '\0\n' '\n '
+  else # BusyBox may lack -z
+    for file; do { tr '\0\n' '\n ' <"$file"; echo; } | sed "s|^|$file:|"; done
+  fi
+}
+
+# A desktop has dozens of processes, so all are read together.
 # Displays with a host name, as from SSH forwarding, show another machine and are skipped.
 clients() {
-  for file in $(grep -ls DISPLAY= /proc/[0-9]*/environ); do
-    tr '\0\n' '\n ' <"$file" | awk -F= -v owner="$(owner_of "${file%/*}")" '
-      { env[$1] = substr($0, length($1) + 2) }
-      END {
-        sub(/\.0$/, "", env["DISPLAY"])
-        if (!env["XAUTHORITY"]) env["XAUTHORITY"] = env["HOME"] "/.Xauthority"
-        if (env["WAYLAND_DISPLAY"] ~ /^[A-Za-z][A-Za-z0-9_.-]*$/)
-          print env["WAYLAND_DISPLAY"] "|" owner "|" env["XDG_RUNTIME_DIR"]
-        else if (env["DISPLAY"] ~ /^:[0-9]+$/)
-          print env["DISPLAY"] "|" owner "|" env["XAUTHORITY"]
-      }'
-  done
+  files=$(grep -ls DISPLAY= /proc/[0-9]*/environ)
+  [ -n "$files" ] || return
+  for file in $files; do set -- "$@" "${file%/*}"; done
+  # shellcheck disable=SC2086 # the names have no spaces
+  { stat -c '%n:%u:%g' "$@"; variables_in $files; } | awk -F '[:=]' '
+    $1 !~ /environ$/ { owner[$1 "/environ"] = $2 ":" $3; next }
+    { env[$1, $2] = substr($0, length($1 $2) + 3) }
+    END {
+      for (file in owner) {
+        x11 = env[file, "DISPLAY"]; wayland = env[file, "WAYLAND_DISPLAY"]
+        sub(/\.0$/, "", x11)
+        authority = env[file, "XAUTHORITY"]
+        if (!authority) authority = env[file, "HOME"] "/.Xauthority"
+        if (wayland ~ /^[A-Za-z][A-Za-z0-9_.-]*$/)
+          print wayland "|" owner[file] "|" env[file, "XDG_RUNTIME_DIR"]
+        else if (x11 ~ /^:[0-9]+$/)
+          print x11 "|" owner[file] "|" authority
+      }
+    }'
 }
 
 # The session's owner chose these values, so root uses them with that owner's rights.
 in_session() {
-  if [ "$(id -u)" = 0 ] && setpriv --version >/dev/null 2>&1; then
+  if [ -n "$can_switch_user" ]; then
     set -- setpriv --reuid "${owner%:*}" --regid "${owner#*:}" --clear-groups "$@"
   fi
   case $display in
@@ -208,6 +226,8 @@ others_are_signed_in() {
 }
 
 LC_ALL=C; export LC_ALL
+can_switch_user=
+if [ "$(id -u)" = 0 ] && setpriv --version >/dev/null 2>&1; then can_switch_user=1; fi
 servers=$(x_servers 2>/dev/null | sort -t: -k2n)
 sessions=$({ printf '%s\n' "$servers"; wayland_sockets; clients; } 2>/dev/null | sort -u)
 # Never fall back to a second X server, which would show something other than the kiosk.
