@@ -530,6 +530,7 @@ class _Assessor:
         """Return what a run found on today's basis, or else why there is no such evidence."""
         playbook, inputs, key = task.playbook, task.inputs, task.inputs.spec.key
         definition = playbook.bases.definition(inputs)
+        playbook.share_sources(inputs)
         outdated: Uncertainty | None = None
         for basis, entry in self._by_definition.get(definition, ()):
             today = await playbook.bases.to_compare(inputs, plan.host, basis)

@@ -57,9 +57,14 @@ class LoadedPlaybook:
             partial(module_inputs, discovery=prepared.discovery, configs=playbook.plugins)
         )
         self._files_with_targets = {file.path for file in playbook.files if file.targets}
+        self._first_inputs: dict[str, TaskInputs] = {}
 
     def inputs(self, task: TaskSpec, scope: Scope) -> TaskInputs:
         return TaskInputs(task, scope, self._modules(task.module), self.prepared.playbook.path)
+
+    def share_sources(self, inputs: TaskInputs) -> None:
+        """Let a task examine each of its sources only once, for all targets."""
+        inputs.share_sources(self._first_inputs.setdefault(inputs.spec.key, inputs))
 
     def names(self, target: str) -> bool:
         """Return whether the ``targets`` of the playbook or of an import include a target."""

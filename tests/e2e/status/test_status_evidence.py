@@ -9,6 +9,7 @@ import shutil
 import signal
 import sys
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 from msgspec.structs import replace
@@ -16,7 +17,10 @@ from msgspec.structs import replace
 from preflight.history.past_runs import project_runs
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
+from preflight.project.inventory.loader import find_project
 from preflight.records.last_seen import LastSeenRecorder
+from preflight.run.inputs import task_inputs
+from preflight.status.assessment import assess
 from preflight.status.assessment_process import assess_in_child
 from preflight.status.targets import fleet_status, pending_changes
 from tests.support.command import PLUGINS, RunningCommand, preflight
@@ -358,3 +362,16 @@ def test_the_files_of_d2946b7_open(tmp_path):
     site.apply("-t", "applied,drifted")
     assert verdict(site, "applied") == verdict(site, "drifted") == (0, {})
     assert verdict(site, "off") == (None, {"missed": ["greeting"]})
+
+
+def test_a_source_is_examined_once_for_all_targets_and_again_in_each_call(site, monkeypatch):
+    site.targets("a", "b")
+    site.playbook({"file": {"dest": "{{ target.name }}", "src": "page.j2"}})
+    site.apply()
+    project, hashed = find_project(site.folder), AsyncMock(wraps=task_inputs.hash_source)
+    monkeypatch.setattr(task_inputs, "hash_source", hashed)
+    hosts = [Host(name=name) for name in "ab"]
+    targets = fleet_status(site.folder, hosts, project_runs(site.folder))
+    for calls in (1, 2):
+        asyncio.run(assess(project, targets, PluginSearch(beside=site.folder)))
+        assert hashed.call_count == calls

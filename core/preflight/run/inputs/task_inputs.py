@@ -273,6 +273,10 @@ class TaskInputs:
                 self._snapshots[name] = await self.digest(name)
         return self._snapshots[name]
 
+    def share_sources(self, other: TaskInputs) -> None:
+        """Use what the same task reads for another target. Not for a run, which must see edits."""
+        self._snapshots, self._template_texts = other._snapshots, other._template_texts
+
     def template_text(self, name: str) -> str | None:
         """Return :meth:`read_template` as of the first call."""
         if name not in self._template_texts:
