@@ -281,7 +281,7 @@ class Store:
                 if self._builtins is not None:
                     self.plugins.planned(event, self._builtins)
             case RolloutPlanned():
-                self.grid.rollout_planned(event)
+                self.grid.rollout_planned(event, self.waves.outcome.called)
             case TargetWaiting():
                 self.grid.target_waiting(event)
             case TargetReady():

@@ -109,6 +109,7 @@ class Runner:
             from preflight.run.rollout.driver import Rollout
 
             concurrency = max(1, options.concurrency)
+            has_barrier = any(task.barrier for plan in plans for task in plan.tasks)
             self._rollout = Rollout(
                 options.rollout,
                 self._runs,
@@ -116,6 +117,7 @@ class Runner:
                 context,
                 concurrency,
                 is_retry=bool(options.retry_of),
+                must_start_together=has_barrier or options.fail_fast,
                 halted_changes=options.halted_changes,
             )
 

@@ -81,7 +81,9 @@ class Waves:
         match event:
             case RolloutPlanned():
                 self.planned = event
+                begun = [wave for wave in self.waves if wave.state != "waiting"]  # a head start
                 self._set_waves(event.waves)
+                self.waves[: len(begun)] = begun
             case WaveChanged():
                 self.current = event.wave - 1
                 while len(self.waves) < event.wave:
@@ -285,7 +287,7 @@ class Waves:
         return [("", [(title, "bold")]), *rows] if rows else []
 
     def is_in_a_wave(self, target: str) -> bool:
-        return target in self.wave_of and not self.is_looking
+        return target in (self.wave_of if self.planned else self.outcome.called)
 
     def _target_line(self, target: str, width: int) -> Parts:
         symbol, style, text = "·", "muted", ""

@@ -294,10 +294,10 @@ class Grid:
         self.rows[number].was_offline = True
         self.dirty.add(number)
 
-    def rollout_planned(self, event: RolloutPlanned) -> None:
+    def rollout_planned(self, event: RolloutPlanned, begun: set[str]) -> None:
         """Show the targets that a rollout has looked at as waiting for their waves."""
         for wave in event.waves:
-            for number in map(self.row_of, wave.targets):
+            for number in (self.row_of(name) for name in wave.targets if name not in begun):
                 if self.rows[number].status == "running":
                     self.rows[number].status = "waiting"
                     self.dirty.add(number)

@@ -57,6 +57,20 @@ def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
     assert "nothing is left to retry" in site.run("retry")
 
 
+@pytest.mark.tier("full", "2")
+@pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
+def test_a_notice_passes_a_slow_check_and_an_open_halt(site, flags):
+    slow = "[ {{ target.name }}-{{ value }} != c-notice ] || until [ -e b ]; do sleep 0.05; done"
+    health = [LOOK, {"shell": {"script": slow}, "timeout": "20s"}]
+    site.playbook(WRITE, health=health, vars={"value": "bad"}, rollout={"waves": [1, "rest"]})
+    site.apply(code=1)
+    notice = "-e", "value=notice", "--waves", "rest", "--soak", "0", *flags
+    output = site.apply(*notice, "-t", "!a")
+    assert output.index("wave 1 starts: b") < output.index("2 to change in 1 wave")
+    site.apply(*notice, "-t", "a")
+    assert values(site) == ["notice"] * 3
+
+
 def test_the_fix_reaches_the_whole_halted_wave(site):
     look = {"shell": {"script": "! grep -q bad {{ target.name }} || test {{ target.name }} = a"}}
     site.playbook(WRITE, {**sh("true"), "barrier": True}, health=[look], vars={"value": "bad"})

@@ -2,7 +2,7 @@
 
 The five rules, and where each is decided:
 
-1. All targets are checked first: :mod:`.turn`.
+1. All targets are checked first: :mod:`.turn`. The exception is in :mod:`.head_start`.
 2. Each change goes to one target first: :mod:`.proof` within a rollout, and :mod:`.held_changes`
    across rollouts. :mod:`.changes` and :mod:`.versions` tell which changes are the same.
 3. Targets that are already unhealthy go last: :mod:`.waves`.

@@ -33,6 +33,7 @@ from preflight.notes.answers import BlameAbsent
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import Answer, FirstCheckResult, Sources, Stage, TaskChange
 from preflight.run.rollout.halt_rules import entries_about, goes_first
+from preflight.run.rollout.head_start import HeadStart
 from preflight.run.rollout.held_changes import HeldChanges, free_to_change
 from preflight.run.rollout.judging import Judge, describe
 from preflight.run.rollout.members import (
@@ -70,6 +71,7 @@ class Rollout:
         concurrency: int,
         *,
         is_retry: bool,
+        must_start_together: bool,
         halted_changes: BlameAbsent | None,
     ) -> None:
         self._halted_changes = halted_changes
@@ -100,6 +102,9 @@ class Rollout:
         policy = context.warning_gate.policy
         self._is_strict = has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
         self._must_wait = policy.is_error(Warn.BROKEN_TARGET_ABSENT)
+        self._head_start: HeadStart | None = None  # until the first wave ends
+        if is_all_at_once(plan) and not must_start_together:
+            self._head_start = HeadStart(self._members, concurrency, plan.max_failed)
         self._wave = 0
         self._is_paused = False
         self._is_health_current = True  # no target has ended since all were last checked
@@ -125,7 +130,7 @@ class Rollout:
 
     async def _roll_out(self) -> None:
         members = self._members
-        if not await self._until(lambda: not members.count(State.CHECKING)):
+        if not await self._call_ready_until(lambda: not members.count(State.CHECKING)):
             return
         refused = sorted(m.name for m in members if m.status == "refused" and m.is_resumed)
         if refused and self._is_retry:  # rule 5: an apply can begin there
@@ -140,6 +145,7 @@ class Rollout:
             reason = f"this change broke {names}, which is not selected: {advice}"
             self._halt(reason, waits_for=self._unselected_halts)
             return
+        await self._finish_head_start()
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
             needs = {member: member.first_check.needs for member in queue}
@@ -153,6 +159,33 @@ class Rollout:
                 self._halt(self._judge.describe_held(held, chain(*needs.values())))
         if not self._is_over and not self._is_health_current:
             await self._watcher.check_all(members.having(*WATCHED))
+
+    def _ready(self) -> list[Member]:
+        return self._head_start.ready() if self._head_start and not self._is_paused else []
+
+    async def _call_ready_until(self, is_done: Callable[[], bool]) -> bool:
+        """Like ``_until``, but meanwhile call the targets that get a head start."""
+        while await self._until(lambda: is_done() or bool(self._ready())) and not is_done():
+            self._wave = 1
+            self._call(self._plan.waves[0], self._ready())
+        return not self._is_over
+
+    async def _finish_head_start(self) -> None:
+        """Run the rest of a wave that began during the first check, then apply the limit."""
+        members, has_begun = self._members, self._wave > 0
+
+        def has_ended() -> bool:
+            is_busy = members.count(*IN_ROUND, State.IN_DOUBT) or self._is_blocked()
+            return not (is_busy or self._ready())
+
+        if has_begun:
+            await self._call_ready_until(has_ended)
+        self._head_start = None
+        self._update()
+        if has_begun and not self._is_over:
+            self._pass_round()
+            passed = [member for member in members if member.state is State.PASSED]
+            self._emit_wave(self._plan.waves[0], "passed", passed)
 
     async def _recall_earlier_halts(self) -> None:
         """Find the targets that other checkouts broke, and the changes that broke absent ones."""
@@ -208,10 +241,7 @@ class Rollout:
             self._halt("background tasks of several targets wait for each other's changes")
             return
         self._barriers.restart_with(member.name for member in called)
-        for member in called:
-            members.move(member, State.CALLED)
-            self._turns[member.name].set()
-        self._emit_wave(wave, "running", called)
+        self._call(wave, called)
         if left := [member.name for member in waiting if member.state is not State.CALLED]:
             names = first_few(left, _MAX_NAMES)
             summary = f"{names} must wait, since each change goes to one target first"
@@ -221,9 +251,20 @@ class Rollout:
             self._emit_wave(wave, "soaking", members.having(State.SOAKING))
             await self._soak()
         if not self._is_over:
-            for member in members.having(State.SOAKING):
-                members.move(member, State.PASSED)
-                self._proof.passed(member)
+            self._pass_round()
+
+    def _call(self, wave: PlannedWave, called: Sequence[Member]) -> None:
+        if self._head_start:
+            self._head_start.called.update(called)
+        for member in called:
+            self._members.move(member, State.CALLED)
+            self._turns[member.name].set()
+        self._emit_wave(wave, "running", called)
+
+    def _pass_round(self) -> None:
+        for member in self._members.having(State.SOAKING):
+            self._members.move(member, State.PASSED)
+            self._proof.passed(member)
 
     async def _soak(self) -> None:
         """Check the round about ten times, then all changed targets. A pause prolongs the soak."""
@@ -258,7 +299,8 @@ class Rollout:
     def _is_blocked(self) -> bool:
         """Return whether a pause or an open question keeps further targets from beginning."""
         count = self._members.count
-        return count(State.IN_DOUBT) > 0 or (self._is_paused and count(*WAITING, *IN_ROUND) > 0)
+        is_asking = count(State.IN_DOUBT) > 0 and not self._head_start  # which has its own rule
+        return is_asking or (self._is_paused and count(*WAITING, *IN_ROUND) > 0)
 
     @property
     def _is_over(self) -> bool:
@@ -391,7 +433,10 @@ class Rollout:
             return
         if not self._control.has_console:
             self._judge.fail_doubts()
-        if reason := self._judge.reason_to_halt(self._proof, self._plan.max_failed):
+        reason = self._judge.reason_to_halt(self._proof, self._plan.max_failed)
+        # A head start holds targets back by itself. Its halt comes later, since only the first
+        # check tells whether any target is left to spare, and which must note the held change.
+        if reason and not self._head_start:
             self._halt(reason)
         else:
             self._emit_state()
@@ -425,7 +470,9 @@ class Rollout:
 
     def _emit_plan(self) -> None:
         members = self._members
-        waves = WaveFormer(self._plan, members.count(*WAITING)).all_waves(self._queue())
+        called = self._head_start.called if self._head_start else ()
+        to_change = [each for each in members if each.state is State.QUEUED or each in called]
+        waves = WaveFormer(self._plan, members.count(*WAITING)).all_waves(to_change)
         in_order = [each.name for each in members if each.first_check.is_up_to_date]
         offline = [m.name for m in members if m.status == "unreachable" or m.state is State.OFFLINE]
         self._emit(RolloutPlanned(waves=waves, in_order=in_order, offline=offline))

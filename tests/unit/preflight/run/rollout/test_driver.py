@@ -143,10 +143,11 @@ class Fleet:
         overrides = options.pop("plan", {})
         plans = [replace(plan, **overrides) for plan in plans]
         concurrency, unproven = options.pop("concurrency", 32), options.pop("unproven", ())
+        fail_fast = options.pop("fail_fast", False)
         wanted = RolloutOptions(waves=waves, **{"soak": "1ms", **options})
         self.plan = plan_waves(wanted, project, NAMES[:count], unproven)
         run = RunOptions(playbook="site", version="0", concurrency=concurrency, rollout=self.plan)
-        self.runner = Runner(plans, context, run)
+        self.runner = Runner(plans, context, replace(run, fail_fast=fail_fast))
 
     def is_(self, name, *kinds):
         return self.kinds.get(name) in kinds
@@ -392,6 +393,71 @@ async def test_a_halt_spares_the_members_that_wait_for_a_slot(project):
     fleet = Fleet(project, "rest", dict.fromkeys(NAMES, "blank"), count=12, concurrency=2, soak=0)
     assert await fleet.run() == 1
     assert len(fleet.changed) <= 2
+
+
+def delay_login(monkeypatch, fleet, name, kind, **fields):
+    """Keep a machine from answering until there is such an event."""
+    may_answer, connect = asyncio.Event(), Machine.__aenter__
+    fleet.on(kind, may_answer.set, **fields)
+
+    async def connect_late(machine):
+        if machine.name == name:
+            await may_answer.wait()
+            await yield_to_loop(200)
+        return await connect(machine)
+
+    monkeypatch.setattr(Machine, "__aenter__", connect_late)
+
+
+@pytest.mark.parametrize("quick", ["well", "was blank", "blank", "fails", "no capture"])
+@pytest.mark.parametrize("slow", ["well", "was blank", "offline", "converged"])
+async def test_all_at_once_neither_waits_for_a_slow_target_nor_drops_it(
+    project, monkeypatch, slow, quick
+):
+    fleet = Fleet(project, "rest", {"k0": slow, "k1": quick}, count=2, soak=0)
+    delay_login(monkeypatch, fleet, "k0", TargetJudged, target="k1")
+    code = 0 if {slow, quick} <= {"well", "converged"} else 1
+    changed = ["k1"] if slow in ("offline", "converged") else ["k1", "k0"]
+    assert (await fleet.run(), fleet.changed, fleet.states) == (code, changed, [])
+    (planned,) = fleet.recorder.of(RolloutPlanned)
+    assert [set(wave.targets) for wave in planned.waves] == [set(changed)]
+    (passed,) = fleet.recorder.of(WaveChanged, state="passed")
+    assert passed.targets == [name for name in NAMES if fleet.is_(name, "well")]
+
+
+async def test_all_at_once_does_not_wait_for_a_question_about_another_target(project, monkeypatch):
+    fleet = Fleet(project, "rest", {"k1": "no capture"}, count=2, soak=0)
+    delay_login(monkeypatch, fleet, "k0", RolloutChanged, state="asking")
+    fleet.on(TargetJudged, lambda: fleet.control.steer("accept"), target="k0")
+    with fleet.control.attended():
+        assert (await fleet.run(), fleet.changed) == (1, ["k1", "k0"])
+
+
+@pytest.mark.parametrize("option", ["barrier", "fail_fast"])
+async def test_all_at_once_may_have_to_check_all_first(project, monkeypatch, option):
+    fleet = Fleet(project, "rest", count=2, soak=0, **{option: True})
+    delay_login(monkeypatch, fleet, "k0", HealthChecked, target="k1")
+    assert (await fleet.run(), fleet.rounds) == (0, ["1: k0 k1"])
+
+
+async def test_a_halt_after_a_head_start_knows_all_that_wait(project, monkeypatch):
+    fleet = Fleet(project, "rest", dict.fromkeys(NAMES, "blank"), concurrency=2, soak=0)
+    delay_login(monkeypatch, fleet, "k0", TargetJudged)
+    assert (await fleet.run(), len(fleet.changed), fleet.states) == (1, 2, ["halted"])
+    assert follow_rollout(fleet.recorder.events).queued == set(NAMES[:6])
+
+
+async def test_a_sick_target_gets_no_head_start_that_would_halt_the_others(project):
+    fleet = Fleet(project, "rest", {"k0": "was blank"}, count=12, concurrency=2, soak=0)
+    assert (await fleet.run(), len(fleet.changed), fleet.states) == (1, 12, [])
+
+
+async def test_a_pause_holds_a_head_start(project, monkeypatch):
+    fleet = Fleet(project, "rest", count=2, soak=0)
+    delay_login(monkeypatch, fleet, "k0", RolloutChanged, state="paused")
+    fleet.on(TargetJudged, lambda: fleet.control.steer("pause"))
+    fleet.on(RolloutPlanned, lambda: fleet.control.steer("halt"))
+    assert (await fleet.run(), fleet.rounds) == (130, ["1: k1"])
 
 
 async def test_targets_that_come_online_still_go_in_waves(project):

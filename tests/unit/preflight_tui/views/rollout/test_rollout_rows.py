@@ -8,6 +8,7 @@ from preflight.events import (
     RolloutPlanned,
     RunStarted,
     TargetFinished,
+    WaveChanged,
 )
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.rollout.waves import Waves
@@ -39,3 +40,17 @@ def test_a_target_that_an_earlier_run_changed_is_not_called_untouched():
             TargetFinished(target=name, status="not_started", counts=Counts(), reason="halted")
         )
     assert waves.halt_lines()[1:] == ["left as an earlier run changed them: a", "untouched: b"]
+
+
+def test_a_wave_that_began_before_the_plan_keeps_running():
+    wave = PlannedWave(name="rest", kind="rest", targets=["a", "b"])
+    scene, store = Scene(), Store(EngineClock())
+    store.waves.plan = RolloutPlan(waves=[wave])
+    scene.start(["a", "b"], [("Page", "file")])
+    scene.emit(WaveChanged(wave=1, name="rest", state="running", targets=["a"]))
+    scene.contact("a")
+    scene.contact("b")
+    scene.emit(RolloutPlanned(waves=[wave]))
+    store.feed_all(scene.lines)
+    assert [row.status for row in store.grid.rows] == ["running", "waiting"]
+    assert [each.state for each in store.waves.waves] == ["running"]
