@@ -14,17 +14,17 @@ The checkout that ran the rollout can derive the same entry from its record.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from enum import Enum, auto
-from functools import cached_property, partial
+from functools import partial
 
 from msgspec.structs import replace
 
+from preflight import __version__
 from preflight.control import Stopped
+from preflight.engine.change_digests import ChangeDigests, offline_inputs
 from preflight.engine.note_settings import recorded_origin
 from preflight.engine.preparation import Prepared, plan_request
-from preflight.engine.run_config import basis_digests, module_inputs, plugin_digests
 from preflight.errors import PreflightError
 from preflight.events import Basis, RunStarted
 from preflight.events.warning_gate import warning_event
@@ -34,28 +34,18 @@ from preflight.notes.halts import MAX_HALTS, with_halts, with_repairs
 from preflight.notes.keeper import NoteKeeper
 from preflight.notes.storage import Halt, Note, Origin, Run
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.scopes import Scopes
+from preflight.project.playbook.builtin_steps import BuiltinSteps
 from preflight.records.run_folders import list_runs
 from preflight.run.context import RunContext
 from preflight.run.inputs.task_basis import BasisDigests
-from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.halt_rules import entries_about, goes_first, open_entries
 from preflight.run.rollout.outcome import RolloutOutcome, follow_rollout
 from preflight.run.rollout.planning import halt_not_noted
-from preflight.run.state.digests import Digests
 from preflight.run.sudo.asker import postpone_timeout
 from preflight.system.open_files import connections_that_fit
-from preflight.templating.scope import Scope
 
 _VISIT_TIMEOUT_S = 15.0
-
-
-class _Form(Enum):
-    """Which files a halt's digest covers, besides those that params name."""
-
-    CURRENT = auto()  # those in a plugin's config, except logins
-    OF_0_11 = auto()  # logins too
-    BEFORE_0_11 = auto()  # none of a config, but Finder's files in folders
+_OF_OTHER_RELEASE = "unknown"  # in place of a digest that a record cannot give
 
 
 class HaltedChanges:
@@ -65,12 +55,12 @@ class HaltedChanges:
         self._prepared = prepared
         self._bases = bases  # with this checkout's key, as in its records
         self._plans = {plan.host.name: plan for plan in prepared.plans}
-        self._keyless = Digests(b"")
-        self._digests: dict[tuple[str, frozenset[str], _Form], str] = {}
+        self._steps = BuiltinSteps.of(prepared.playbook.main_tasks)
+        self._digests = ChangeDigests(prepared, self._steps)
         self._notes: Mapping[str, EarlierRollouts] = {}  # as a rollout's first check found them
         self._held: list[Halt] = []  # the entries among those that still hold a change
 
-    async def are_edited(self, name: str, halts: list[Halt]) -> list[bool]:
+    async def are_edited(self, name: str, halts: list[Halt]) -> list[bool | None]:
         """Tell for each entry of the machine ``name`` whether today's change is another one."""
         return [await self._is_edited(name, halt) for halt in halts]
 
@@ -92,8 +82,11 @@ class HaltedChanges:
         hosts = (*(plan.host for plan in prepared.plans), *prepared.unselected_hosts)
         absent = {host.name for host in hosts} - notes.keys()
         halts = [halt for halt in self._held if halt.target in absent]
+        noted = {halt.key for note in notes.values() for halt in note.halts}
         for name, run, outcome in last_changes(prepared.project.folder, prepared.playbook, silent):
             recorded = await self._of_record(run, outcome)
+            # Where the record cannot be compared, the notes know better.
+            recorded = [h for h in recorded if h.digest != _OF_OTHER_RELEASE or h.key not in noted]
             halts += [halt for halt in recorded if halt.target == name and halt.digest]
         awaited = [halt for halt in open_entries(notes) if halt.target in absent]
         return Blame(
@@ -182,6 +175,7 @@ class HaltedChanges:
                 continue
             # The tasks that have changed it again are in this run's own entry.
             if suspects := tasks.difference(handlers, outcome.applied.get(name, ())):
+                tasks = self._digests.with_file_readers(self._plans[name], tasks)
                 digest = await self._digest_to_store(name, tasks)
                 halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
                 halts.append(replace(halt, origin=origin))
@@ -210,19 +204,22 @@ class HaltedChanges:
             suspects = halt.suspects.difference(outcome.applied.get(name, ()))
             if suspects and halt.key not in known:
                 own = halt.digest and await self._digest_to_store(name, halt.tasks)
-                if own and await self._matches(halt.digest, name, halt.tasks):
+                is_old = self._digests.depends_on_release(halt.digest, halt.tasks)
+                if is_old or (own and await self._matches(halt.digest, name, halt.tasks)):
                     own = halt.digest  # an older release's may differ from ours for the same values
                 entries.append(replace(halt, suspects=suspects, own_digest=own, has_gone_on=False))
         return entries
 
     async def _of_record(self, started: RunStarted, outcome: RolloutOutcome) -> list[Halt]:
         run, origin = Run(started.run_id, started.ts), recorded_origin(self._prepared, started)
-        halts = await self._halts(run, origin, outcome)
-        if halts and started.plugin_digests != self._plugins:
+        halts = await self._halts(run, origin, outcome, started.version)
+        if halts and started.plugin_digests != self._digests.native_builds:
             return [replace(halt, digest="") for halt in halts]
         return halts
 
-    async def _halts(self, run: Run, origin: Origin | None, outcome: RolloutOutcome) -> list[Halt]:
+    async def _halts(
+        self, run: Run, origin: Origin | None, outcome: RolloutOutcome, version: str = __version__
+    ) -> list[Halt]:
         """Return a halt for each machine that ``run`` broke. It has no digest if edited since."""
         handlers = {task.key for task in self._prepared.playbook.tasks if task.on_change}
         halts: list[Halt] = []
@@ -239,13 +236,27 @@ class HaltedChanges:
                     tasks |= earlier.tasks
                     suspects |= earlier.suspects - plan.skipped_by_tag
             if suspects:
-                is_same = not await is_edited(self._prepared, plan, self._bases, applied)
-                digest = await self._digest_to_store(name, tasks) if is_same else ""
+                tasks = self._digests.with_file_readers(plan, tasks)
+                suspects = self._steps.today(suspects) - handlers
+                if not await is_edited(self._prepared, plan, self._bases, applied):
+                    digest = await self._digest_to_store(name, tasks)
+                elif await is_edited(self._prepared, plan, self._bases, applied, version):
+                    digest = ""
+                else:
+                    digest = _OF_OTHER_RELEASE
                 halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
                 halts.append(replace(halt, origin=origin))
         return halts
 
-    async def _is_edited(self, name: str, halt: Halt) -> bool:
+    async def _is_edited(self, name: str, halt: Halt) -> bool | None:
+        """Return ``None`` if an upgrade may be the only difference, and the halt has not ended."""
+        if not await self._differs(name, halt):
+            return False
+        if halt.is_repaired or halt.has_gone_on:
+            return True
+        return None if self._digests.depends_on_release(halt.digest, halt.tasks) else True
+
+    async def _differs(self, name: str, halt: Halt) -> bool:
         """A machine that was to get the broken one's very values goes by its own variables.
 
         To repair only the broken machine, with a variable of its own, then releases no other.
@@ -258,46 +269,15 @@ class HaltedChanges:
         return not await self._matches(halt.digest, machine, halt.tasks)
 
     async def _matches(self, digest: str, name: str, tasks: frozenset[str]) -> bool:
-        """An entry does not say which release wrote it, so all forms of the digest count."""
-        for form in _Form:
-            if digest == await self._digest(name, tasks, form):
-                return True
-        return False
+        return await self._digests.matches(digest, self._plans[name], tasks)
 
     async def _digest_to_store(self, name: str, tasks: frozenset[str]) -> str:
-        """The form before 0.11.0 lacks the config's files, so a plugin's writes release nothing."""
-        each_task = _offline_inputs(self._prepared, self._plans[name], tasks)
-        written = [await inputs.written_config() for _, inputs in each_task]
-        return await self._digest(name, tasks, _Form.BEFORE_0_11 if any(written) else _Form.CURRENT)
-
-    async def _digest(self, name: str, tasks: frozenset[str], form: _Form) -> str:
-        """Return a digest of tasks that is the same in any checkout, whatever its key or folder."""
-        key = name, tasks, form
-        if key not in self._digests:
-            plan, parts = self._plans[name], list[str]()
-            for _, inputs in _offline_inputs(self._prepared, plan, tasks):
-                files = inputs.param_sources()
-                if form is not _Form.BEFORE_0_11:
-                    files |= inputs.config_sources(with_logins=form is _Form.OF_0_11)
-                basis = await self._keyless_bases.of(inputs, plan.host, files)
-                if form is _Form.BEFORE_0_11:
-                    basis = await self._keyless_bases.with_finder_files(inputs, basis)
-                parts += [basis.task, basis.variables, basis.sources]
-            self._digests[key] = self._keyless.of_value([parts, self._plugins])
-        return self._digests[key]
-
-    @cached_property
-    def _keyless_bases(self) -> BasisDigests:
-        return basis_digests(self._prepared, self._keyless)
-
-    @cached_property
-    def _plugins(self) -> dict[str, str]:
-        return plugin_digests(self._prepared)
+        return await self._digests.to_store(self._plans[name], tasks)
 
     def _has_known_sources(self, name: str, outcome: RolloutOutcome) -> bool:
         """The digest misses a source whose name needs the machine, and so would miss its fix."""
         applied = outcome.applied[name]
-        for key, inputs in _offline_inputs(self._prepared, self._plans[name], applied):
+        for key, inputs in offline_inputs(self._prepared, self._plans[name], applied):
             # A basis lacks the files of a config that were written during its run. It has the
             # logins if a cluster's worker could not ask Git.
             config = inputs.config_sources(with_logins=True)
@@ -339,21 +319,21 @@ async def _tell(plan: TargetPlan, context: RunContext, edit: Callable[[Note], No
 
 
 async def is_edited(
-    prepared: Prepared, plan: TargetPlan, bases: BasisDigests, applied: Mapping[str, Basis]
+    prepared: Prepared,
+    plan: TargetPlan,
+    bases: BasisDigests,
+    applied: Mapping[str, Basis],
+    version: str = __version__,
 ) -> bool:
-    """Return whether a task, or what it reads, differs from when a recorded run ``applied`` it."""
+    """Return whether a task, or what it reads, differs from when a recorded run ``applied`` it.
+
+    If that run had another ``version``, the steps of built-in actions are left out.
+    """
+    if version != __version__:
+        steps = BuiltinSteps.of(prepared.playbook.tasks)
+        applied = {key: basis for key, basis in applied.items() if not steps.action_of(key)}
     today: dict[str, Basis] = {}
-    for key, inputs in _offline_inputs(prepared, plan, applied):
+    for key, inputs in offline_inputs(prepared, plan, applied):
         basis = await bases.to_compare(inputs, plan.host, applied[key])
         today[key] = replace(basis, login=applied[key].login)  # a new address fixes nothing
     return today != applied
-
-
-def _offline_inputs(
-    prepared: Prepared, plan: TargetPlan, keys: Collection[str]
-) -> Iterator[tuple[str, TaskInputs]]:
-    playbook, scopes = prepared.playbook, Scopes(Scope(vars=plan.vars, target=plan.host.names()))
-    for task in playbook.tasks:
-        if task.key in keys:
-            module = module_inputs(task.module, prepared.discovery, playbook.plugins)
-            yield task.key, TaskInputs(task, scopes.of(task), module, playbook.path)

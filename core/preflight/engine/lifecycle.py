@@ -535,8 +535,10 @@ class Engine:
         plans = {plan.host.name: plan for plan in prepared.plans if plan.host.name in retry.passed}
         if edited := [
             name
-            for name, _, outcome in last_changes(prepared.project.folder, prepared.playbook, plans)
-            if await is_edited(prepared, plans[name], bases, outcome.applied[name])
+            for name, run, outcome in last_changes(
+                prepared.project.folder, prepared.playbook, plans
+            )
+            if await is_edited(prepared, plans[name], bases, outcome.applied[name], run.version)
         ]:
             self.warn_at_start(left_behind(edited))
 

@@ -20,6 +20,7 @@ from preflight.notes.changes import ChangeNote, ChangeSettings
 from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import Origin, Run
 from preflight.project.checkout import read_checkout
+from preflight.project.playbook.builtin_steps import BuiltinSteps
 from preflight.project.rollout import RolloutOptions
 from preflight.records.run_folders import is_script_in, runs_folder
 from preflight.request import load_request
@@ -59,6 +60,7 @@ def note_settings(
         changing_tasks=frozenset(task.key for task in playbook.main_tasks if not task.read_only),
         handlers=handlers,
         definitions={key: definitions[key] for key in handlers},
+        builtin_steps=BuiltinSteps.of(playbook.main_tasks),
         has_waves=has_waves,
         has_fleet=prepared.has_fleet,
         may_write=not request.dry_run,

@@ -28,7 +28,7 @@ from preflight.notes.settings import NoteSettings
 from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.plugins.descriptors import DescriptorCache, may_become
-from preflight.plugins.discovery import Discovery
+from preflight.plugins.discovery import DiscoveredPlugin, Discovery, platform_of
 from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.own_files import own_digests
 from preflight.plugins.pool import PluginPool
@@ -207,6 +207,14 @@ def plugin_digest(path: Path) -> str:
     return hashlib.sha256(canonical_json([digest, files])).hexdigest() if files else digest
 
 
+def _builds_digest(plugin: DiscoveredPlugin) -> str:
+    paths = {build.path for build in (plugin, *plugin.builds)}
+    if len(paths) == 1:
+        return ""
+    builds = sorted((platform_of(path), plugin_digest(path)) for path in paths)
+    return hashlib.sha256(canonical_json(builds)).hexdigest()
+
+
 def module_inputs(
     name: str, discovery: Discovery, configs: Mapping[str, Mapping[str, object]]
 ) -> ModuleInputs:
@@ -224,6 +232,7 @@ def module_inputs(
         config_paths=plugin.config_paths,
         run_began_at=plugin.run_began_at,
         own_digests=partial(own_digests, plugin.path),
+        builds_digest=partial(_builds_digest, plugin),
         effects=plugin_effects,
     )
 

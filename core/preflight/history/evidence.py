@@ -104,6 +104,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     is_tolerated: bool = False
     has_run: bool = False
     waits: bool | None = None
+    version: str = ""  # of preflight; stored since 0.13
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -130,6 +131,7 @@ class Run(NamedTuple):
     keys: frozenset[str]
     plugin_digests: Mapping[str, str]
     is_pass: bool = False
+    version: str = ""
 
 
 def with_plugin(basis: Basis, digest: str) -> Basis:
@@ -313,6 +315,7 @@ def _entry_for(run: Run, event: TaskStarted | TaskFinished) -> Evidence:
         at=event.ts,
         run_id=run.run_id,
         basis=event.basis,
+        version=run.version,
     )
 
 

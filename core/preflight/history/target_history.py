@@ -257,7 +257,13 @@ class _Reader:
         names = {name.strip() for text in request.targets or ["all"] for name in text.split(",")}
         self.groups = names.difference(started.targets)  # with "all"
         self.run = Run(
-            past.run_id, started.mode, playbook, keys, started.plugin_digests, is_pass(past.folder)
+            past.run_id,
+            started.mode,
+            playbook,
+            keys,
+            started.plugin_digests,
+            is_pass(past.folder),
+            started.version,
         )
         self.started = started
         self.ended_at = (

@@ -60,5 +60,8 @@ BlameAbsent: TypeAlias = Callable[
     Awaitable[Blame],
 ]
 """Finds the tasks that broke absent targets: see ``HaltedChanges.blame_absent``."""
-AreEdited: TypeAlias = Callable[[str, list[Halt]], Awaitable[list[bool]]]
-"""Tells for each of a target's entries whether today's playbook has another change."""
+AreEdited: TypeAlias = Callable[[str, list[Halt]], Awaitable[list[bool | None]]]
+"""Tells for each of a target's entries whether today's playbook has another change.
+
+``None`` means that an upgrade hides the answer. Such a change stays held.
+"""

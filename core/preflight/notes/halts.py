@@ -52,6 +52,16 @@ def earlier_rollouts(note: Note, handlers: Mapping[str, list[str]]) -> EarlierRo
     )
 
 
+def with_todays_steps(settings: NoteSettings, note: Note) -> Note:
+    """Let a suspect that is another release's step stand for its built-in action."""
+    entries: list[Halt] = []
+    for halt in note.halts:
+        steps = settings.builtin_steps.today(halt.suspects)
+        eligible = halt.suspects | settings.changing_tasks.difference(settings.handlers)
+        entries.append(replace(halt, suspects=steps & eligible))
+    return replace(note, halts=tuple(entries))
+
+
 def was_broken(note: Note) -> bool:
     """Return whether a rollout broke the target, and it has passed no soak since."""
     return bool(note.broken_at or (note.broken_by and note.unproven_at))

@@ -240,7 +240,7 @@ class NoteKeeper:
 
     def _take_over(self, text: str) -> Note:
         """Take over the target's note if another run has written it, and return the current one."""
-        stored = decode_note(text)
+        stored = halts.with_todays_steps(self._settings, decode_note(text))
         if stored in (Note(), self._stored):  # unreadable, or nothing new
             return self._note
         if stored.runs and (last := stored.runs[-1]) != self._run:

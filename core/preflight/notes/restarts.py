@@ -84,15 +84,17 @@ def _due_from_others(settings: NoteSettings, found: Note) -> list[Due]:
     """Return what other controllers have left due. For our own runs, the state file decides.
 
     If a handler has since been renamed or removed, today's handlers of its cause are due instead.
+    An unknown step of a built-in action stands for that action.
     """
     entries: list[Due] = []
+    today = settings.builtin_steps.today
     for due in found.due:
         if due.run in settings.known_runs:
             continue
-        if due.handler in settings.handlers:
-            entries.append(due)
-        else:
-            entries += [replace(due, handler=key) for key in _handlers_of(settings, due.cause)]
+        handlers = today([due.handler]).intersection(settings.handlers) or {
+            key for cause in today([due.cause]) for key in _handlers_of(settings, cause)
+        }
+        entries += [replace(due, handler=key) for key in sorted(handlers)]
     return entries
 
 

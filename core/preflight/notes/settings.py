@@ -7,6 +7,7 @@ import msgspec
 from preflight.events import Basis
 from preflight.notes.answers import Stop
 from preflight.notes.storage import Halt, Origin, Run
+from preflight.project.playbook.builtin_steps import BuiltinSteps
 
 
 class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
@@ -29,6 +30,7 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     changing_tasks: frozenset[str] = frozenset()
     handlers: dict[str, list[str]] = {}  # with their causes
     definitions: dict[str, str] = {}  # the digest of each handler as it is written
+    builtin_steps: BuiltinSteps = BuiltinSteps()
     has_waves: bool = False
     has_soak: bool = False
     has_fleet: bool = False  # it has several targets, and so could have waves

@@ -11,7 +11,7 @@ import msgspec
 from preflight.plan.review_formats import VERSION, Format
 
 _FINGERPRINT = re.compile(
-    r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)(?:\.v(\d))?(w?)(b?)(?::([\w-]*):([\w-]*):?(\w*))?"
+    r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)(?:\.v(\d+))?(w?)(b?)(?::([\w-]*):([\w-]*):?(\w*))?"
     r"(?::([0-9a-f]+))?((?:\+\w+=\w+)*)"
 )
 

@@ -14,7 +14,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
-VERSION = 9
+VERSION = 10
 
 # An approval binds every field of a task, of its actions and of its host, except these.
 EXEMPT_IN_TASK = frozenset(
@@ -52,6 +52,7 @@ class Format(NamedTuple):
     lfs_content: bool  # the content that a Git LFS pointer stands for, and not its own text
     config_files: bool  # those that a plugin declares in its config
     finder_files: bool  # such as .DS_Store in a source folder, which the apply then copies
+    all_builds: bool  # a plugin's builds for all platforms, and not only the one that runs
 
     @classmethod
     def of(cls, version: int) -> Format:
@@ -67,6 +68,7 @@ class Format(NamedTuple):
             lfs_content=version >= 8,
             config_files=version >= 9,
             finder_files=version <= 8,
+            all_builds=version >= 10,
         )
 
     def warnings(self) -> list[NamedWarning]:

@@ -45,6 +45,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight import __version__
 from preflight.errors import ConfigError, PreflightError, Problem, Reason
 from preflight.events import Basis, LastChange, NewerCommit
 from preflight.events.from_text.messages import is_waiting
@@ -56,7 +57,7 @@ from preflight.history.evidence import (
     legacy_identity,
     with_plugin,
 )
-from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
+from preflight.history.findings import EDITS, Assessment, Cause, PendingTask, Uncertainty
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.actions import BUILTIN_PREFIX
@@ -420,7 +421,7 @@ class _Assessor:
         for entry in reversed(ledger.evidence.values()):
             if entry.basis is not None:
                 self._by_definition.setdefault(entry.basis.task, []).append((entry.basis, entry))
-        self._examined_keys = {(entry.playbook, entry.key) for entry in ledger.evidence.values()}
+        self._latest = {(entry.playbook, entry.key): entry for entry in ledger.evidence.values()}
         self._last_write_step = max((write.step for write in ledger.writes.values()), default=0)
         dead = [step for run_id, step in ledger.unfinished_applies().items() if run_id not in live]
         self._last_dead_apply_step = max(dead, default=0)
@@ -542,9 +543,23 @@ class _Assessor:
         identity = definition, playbook.locations[key]
         if without_basis := self._ledger.evidence.get(legacy_identity(playbook.name, key)):
             return _Verdict(identity, without_basis, is_pending=True)
-        key_has_evidence = (playbook.name, key) in self._examined_keys
+        key_has_evidence = (playbook.name, key) in self._latest
         uncertainty = outdated or _why_no_evidence(task, key_has_evidence=key_has_evidence)
+        if uncertainty.cause in EDITS and (entry := self._from_before_upgrade(task)):
+            detail = "it last ran with another release of preflight"
+            uncertainty = replace(_because(Cause.UNVERIFIED, entry), detail=detail)
         return _Verdict(identity, uncertainty=uncertainty)
+
+    def _from_before_upgrade(self, task: _Task) -> Evidence | None:
+        """Return another release's evidence, if its built-in steps may be all that differs."""
+        name, spec = task.playbook.name, task.inputs.spec
+        if entry := self._latest.get((name, spec.key)):
+            return entry if spec.builtin_action and entry.version != __version__ else None
+        # A task without evidence counts as an edit if the keys have changed, as by a new step.
+        steps = (each for each in task.playbook.plans[self._target].tasks if each.builtin_action)
+        entries = filter(None, (self._latest.get((name, step.key)) for step in steps))
+        entry = max(entries, key=lambda each: each.step, default=None)
+        return entry if entry and entry.version != __version__ else None
 
     def _with_latest_run(self, verdict: _Verdict, attempt: Attempt | None) -> Uncertainty | None:
         """Return the uncertainty of a task that is not up to date.

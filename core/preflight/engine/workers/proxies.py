@@ -46,9 +46,9 @@ class Caller:
             future.set_result(reply.result)
 
 
-async def are_edited(main: Caller, target: str, halts: list[Halt]) -> list[bool]:
+async def are_edited(main: Caller, target: str, halts: list[Halt]) -> list[bool | None]:
     """The ``AreEdited`` of a worker, which lacks the plans of unselected targets."""
-    return cast("list[bool]", await main.ask(Call("are_edited", target, halts=halts)))
+    return cast("list[bool | None]", await main.ask(Call("are_edited", target, halts=halts)))
 
 
 class RemoteState:

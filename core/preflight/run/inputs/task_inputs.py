@@ -73,6 +73,7 @@ class ModuleInputs(NamedTuple):
     config_paths: tuple[str, ...] = ()
     run_began_at: float = float("inf")  # in Unix time
     own_digests: Callable[[], Mapping[str, str]] = dict
+    builds_digest: Callable[[], str] = str  # of the builds for all platforms, if it has several
     is_command: bool = False  # its params are the user's code
     only_waits: bool = False
     check_sources: tuple[str, ...] = ()

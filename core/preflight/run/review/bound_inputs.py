@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
+from pathlib import Path
 from typing import Self
 
 from msgspec.structs import replace
@@ -107,8 +108,7 @@ class BoundInputs:
         text = hasher.digest(spec.params, spec.for_each, become, variables, secrets, self.sources)
         self.digests = [*self._definition(None), text]
         if (executable := inputs.module.executable) is not None:
-            own_files = await run_in_thread(inputs.module.own_digests)
-            program = await hash_source(executable)
+            program, own_files = await self._plugin_files(executable)
             self.digests.append(hasher.digest(program, own_files, inputs.module.config))
         self._name_parts(secrets)
         return self
@@ -184,12 +184,19 @@ class BoundInputs:
         config = render(module.config, self._context.scope.tracking_secrets(secrets))
         if secrets:
             self._hasher.needs_key = True
-        own_files = await run_in_thread(module.own_digests)
-        self.plugin = [self._hasher.digest(await hash_source(module.executable), config)]
+        program, own_files = await self._plugin_files(module.executable)
+        self.plugin = [self._hasher.digest(program, config)]
         if own_files and self._binds.plugin_files:
             self.plugin.append(value_digest(own_files))
         elif own_files:
             warn(not_covered(f"the modules of plugin {self._inputs.spec.module}"))
+
+    async def _plugin_files(self, executable: Path) -> tuple[str, Mapping[str, str]]:
+        """Return the digests of a plugin's program and own files. That of all builds has both."""
+        module = self._inputs.module
+        if self._binds.all_builds and (builds := await run_in_thread(module.builds_digest)):
+            return builds, {}
+        return await hash_source(executable), await run_in_thread(module.own_digests)
 
     def _name_parts(self, secrets: Mapping[str, object]) -> None:
         spec, variables = self._inputs.spec, self._used_variables(self._texts())

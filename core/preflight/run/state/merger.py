@@ -147,6 +147,11 @@ class StateMerger:
                         other.forget(tasks)
                     removed.append(tasks)
         with_work = [(key, task) for key, task in each_once(removed) if not task.read_only]
+        # If a built-in action keeps other steps, a release has removed this one, and not the user.
+        action_of = self._handlers.builtin_steps.action_of
+        kept = (key for key, it in stored.tasks.items() if key in self._tasks and not it.read_only)
+        actions = set(map(action_of, kept)) - {""}
+        with_work = [(key, task) for key, task in with_work if action_of(key) not in actions]
         if not with_work:
             return []
         return [removal_warning(self._playbook, with_work, forgotten_by=forgotten_by)]

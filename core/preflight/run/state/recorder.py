@@ -125,6 +125,7 @@ class StateRecorder:
         self._read_only = read_only
         self._foresees = foresees
         self._foreseen: set[str] = set()  # the targets that have had those warnings
+        self._announced: set[tuple[str, str]] = set()  # each target with its lines on what is due
         self._key_problem = key_problem
         self._progress: defaultdict[str, TargetProgress] = defaultdict(TargetProgress)
         self._unsaved: dict[str, None] = {}  # an ordered set of targets
@@ -285,8 +286,15 @@ class StateRecorder:
             handler, cause = progress.implied_triggers.pop()
             progress.triggers.add((handler, cause))
             progress.maybe_changed.add(cause)
-            summary = f"{handler} is due: {cause} was changed before this run"
-            self._emit(Diagnostic(target=target, level="info", summary=summary))
+            due, changed = (
+                self._handlers.builtin_steps.action_of(k) or k for k in (handler, cause)
+            )
+            summary = f"{due} is due: {changed} was changed before this run"
+            if due == changed:
+                summary = f"a restart of {due} is due from an earlier run"
+            if (target, summary) not in self._announced:
+                self._announced.add((target, summary))
+                self._emit(Diagnostic(target=target, level="info", summary=summary))
 
     def _update_triggers(self, event: TaskFinished | ItemFinished) -> None:
         handlers = self._handlers.by_cause.get(event.task)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 
 from preflight.plan.review import Fingerprint, Review
+from preflight.project.playbook.builtin_steps import BuiltinSteps
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
 from preflight.run.state.model import PlaybookState, Trigger
@@ -22,6 +23,7 @@ def keeps_due_items(task: TaskSpec) -> bool:
 class Handlers:
     def __init__(self, tasks: Sequence[TaskSpec], digests: Digests) -> None:
         self._tasks = {task.key: task for task in tasks if task.on_change}
+        self.builtin_steps = BuiltinSteps.of(tasks)
         self._definitions = {
             key: digests.of_value(
                 [task.module, task.params, task.for_each]
@@ -80,7 +82,8 @@ class Handlers:
         added = [key for key in self._tasks if key not in state.tasks and key not in state.due]
         if identical:
             return [max(identical, key=lambda key: (key in listeners, key in added))]
-        return [key for key in listeners if key in added]
+        of_its_action = self.builtin_steps.today([trigger.handler]).intersection(self._tasks)
+        return sorted(of_its_action) or [key for key in listeners if key in added]
 
 
 def approved_causes(

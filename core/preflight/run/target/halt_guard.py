@@ -36,7 +36,7 @@ class HaltGuard:
         self._context = context
         self._settings = context.notes or NoteSettings()
         self._policy = context.warning_gate.policy
-        self._is_edited: dict[Halt, bool] = {}
+        self._is_edited: dict[Halt, bool | None] = {}
         self._has_advised = self._has_objected = False
 
     async def load(self) -> None:
@@ -97,7 +97,7 @@ class HaltGuard:
         done = {task for task, status in statuses.items() if status in ("ok", "skipped")}
         if self._context.review is not None:  # it skips what was not approved
             done = {task for task in done if statuses[task] == "ok"}
-        same = [halt for halt, is_edited in self._is_edited.items() if not is_edited]
+        same = [halt for halt, is_edited in self._is_edited.items() if is_edited is False]
         await self._context.note.release(same, done - self._plan.skipped_by_tag)
 
     def notices(self, changes: Collection[str]) -> list[HaltNotice]:
@@ -136,7 +136,7 @@ class HaltGuard:
         has_waves, has_fleet = self._settings.has_waves, self._settings.has_fleet
         for halt, is_edited in self._is_edited.items():
             if decision := decide(
-                halt, changes, is_edited=is_edited, has_waves=has_waves, has_fleet=has_fleet
+                halt, changes, is_edited=bool(is_edited), has_waves=has_waves, has_fleet=has_fleet
             ):
                 yield halt, decision
 
@@ -145,10 +145,14 @@ class HaltGuard:
     ) -> WarningError | None:
         names = self._names(halt.suspects.intersection(changes)).values()
         tasks = first_few([f"'{name}'" for name in dict.fromkeys(names)], _MAX_NAMES)
-        text = (
-            f"the change {tasks} is held, because its rollout stopped at {halt.target}: "
-            "fix or revert it, or roll it out in waves"
-        )
+        text = f"the change {tasks} is held, because its rollout stopped at {halt.target}"
+        if self._is_edited[halt] is None:
+            text += (
+                " under another release of preflight: even a fix stays held, until a rollout in "
+                f"waves leaves {halt.target} healthy, or passes without it"
+            )
+        else:
+            text += ": fix or revert it, or roll it out in waves"
         name, is_advisory = Warn.ROLLOUT_STOPPED, decision.response == "advise"
         if not self._has_objected:
             self._emit(NamedWarning(name, text, is_advisory=is_advisory))

@@ -144,6 +144,8 @@ async def _edit_since(
         return ""
     before = task.basis
     now = await bases.to_compare(resolve(task.spec), plan.host, before)
+    if task.spec.builtin_action and (now.task, now.sources) != (before.task, before.sources):
+        return "its inputs, its files or preflight's version have changed since"
     if now.task != before.task:
         return "it has been edited since"
     if now.variables != before.variables:
