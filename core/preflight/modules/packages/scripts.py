@@ -28,18 +28,25 @@ if [ "$manager" = apt ]; then
   grep -qsE '^Status: .* (reinstreq|half-|unpacked)' "$database/status" && report broken
 fi
 unreadable() { printf '%s\n' "$output" >&2; exit 1; }
+ask_dpkg() {
+  format='package=${db:Status-Abbrev}|${Version}|'"$1"'\n'
+  shift
+  { output=$(dpkg-query -W -f "$format" -- "$@" 2>&1 >&3); } 3>&1
+  [ $? -le 1 ] || unreadable  # 1 is for an unknown package
+}
+together=
 for name; do
   if [ "$manager" = apt ]; then
-    format='package=${db:Status-Abbrev}|${Version}|'"$name"'\n'
-    output=$(dpkg-query -W -f "$format" -- "$name" 2>&1)
-    [ $? -le 1 ] || unreadable  # 1 is for an unknown package
+    # Each query reads the whole database. Only a name that dpkg would spell otherwise gets its own.
+    case $name in *[[:upper:]:]*) ask_dpkg "$name" "$name" ;; *) together="$together $name" ;; esac
   else
     format='package=ii |%{EPOCH}:%{VERSION}-%{RELEASE}.%{ARCH}|'"$name"'\n'
     # rpm also says "not installed" after it has failed to open its database.
     output=$(rpm -q --qf "$format" -- "$name" 2>&1) || case $output in *error:*) unreadable ;; esac
+    printf '%s\n' "$output"
   fi
-  printf '%s\n' "$output"
 done
+[ -z "$together" ] || ask_dpkg '${Package}' $together
 exit 0
 """
 

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from preflight.errors import ModuleError, Reason
+from preflight.modules.packages.scripts import query_script
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.modules import Workbench
 from tests.support.waiting import default_timeout
@@ -37,6 +38,19 @@ async def test_installs_packages_in_one_call(bench: Workbench, archive: DebArchi
     assert [change.path for change in first.changes] == ["pfone", "pftwo"]
     assert archive.calls("install") == 1
     assert [line for _, line in bench.lines if "pfone" in line]
+
+
+async def test_plain_names_share_one_query(bench, archive, tmp_path):
+    for name in ("pfone", "pftwo"):
+        archive.publish(name, "1.0")
+    await bench.apply("system_package", packages=["pfone", "pftwo"])
+    counter = f'dpkg-query() {{ echo >>{tmp_path}/queries; command dpkg-query "$@"; }}\n'
+    script = counter + query_script(["pfone", "unknown", "pftwo", "pfone:all"])
+    found = await bench.target.exec('bash -c "$SCRIPT"', env={"SCRIPT": script})
+    assert sorted(found.text.splitlines()[1:]) == [
+        f"package=ii |1.0|{name}" for name in ("pfone", "pfone:all", "pftwo")
+    ]
+    assert (tmp_path / "queries").read_text() == "\n" * 2
 
 
 async def test_an_empty_list_changes_nothing_unless_there_is_other_work(bench, archive):
