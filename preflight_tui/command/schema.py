@@ -101,6 +101,8 @@ def _expand_ignore_case(pattern: str) -> str:
 def _task_schema() -> _Schema:
     """Return the schema of a task, with a property for each built-in module."""
     schema = _with_descriptions(schema_of(RawTask), "tasks")
+    # Only built-in actions use this key. As a pattern it is valid, but editors do not suggest it.
+    schema["patternProperties"] = {"^_check_ahead$": {"type": "boolean"}}
     for name, builtin in BUILTINS.items():
         module_schema = schema_of(builtin.params)
         _describe_params(module_schema, params_of(builtin.params))

@@ -55,4 +55,7 @@ def relocate(task: TaskSpec, move: Callable[[Path], Path]) -> TaskSpec:
     inner = None
     for action in reversed(list(task.actions)):  # the outermost first
         inner = msgspec.structs.replace(action, file=moved(action.file), outer=inner)
-    return msgspec.structs.replace(task, file=moved(task.file), action=inner)
+    # A copy of a built-in action counts as the user's, and earlier releases lack check_ahead.
+    return msgspec.structs.replace(
+        task, file=moved(task.file), action=inner, check_ahead=msgspec.UNSET
+    )

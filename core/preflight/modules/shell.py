@@ -274,7 +274,17 @@ class ShellModule(CommandModule):
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""
-        return await ctx.exec(in_session(_script(params), ctx.become), env=env, stream=True)
+        script = in_session(_script(params), ctx.become)
+        # Only the guard of a built-in action gets here with a batch. A NUL must fail it alone.
+        if ctx.batch is not None and "\0" not in "".join(env.values()):
+            exports = "".join(f"export {name}={shlex.quote(text)}\n" for name, text in env.items())
+            if isinstance(answer := await ctx.batch.join(exports + script), ExecResult):
+                for line in answer.text.splitlines():
+                    ctx.output("out", line)
+                for line in answer.error_text.splitlines():
+                    ctx.output("err", line)
+                return answer
+        return await ctx.exec(script, env=env, stream=True)
 
 
 def validate_env(env: dict[str, Scalar]) -> None:

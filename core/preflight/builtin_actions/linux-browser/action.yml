@@ -64,6 +64,7 @@ tasks:
 
   # A later task may install it, or it may be only in the account's PATH.
   - name: Look for {{ browser }}
+    _check_ahead: true
     read_only: true
     ignore_errors: true
     shell:
@@ -80,6 +81,7 @@ tasks:
 
   # A later task may create it.
   - name: Look for the account
+    _check_ahead: true
     when: username != ''
     read_only: true
     ignore_errors: true
@@ -94,6 +96,7 @@ tasks:
 
   # A later task may write it.
   - name: Look for the page
+    _check_ahead: true
     when: url is match('(file://)?/[^%]*$')
     read_only: true
     ignore_errors: true
@@ -166,6 +169,7 @@ tasks:
       args: [-c, *restart, sh, guard]
 
   - name: Turn off welcome screens
+    _check_ahead: true
     shell:
       cmd: sh
       env: {BROWSER: "{{ browser }}"}
@@ -213,6 +217,7 @@ tasks:
 
   # Chromium skips a policy that it cannot read, so the file's group limits it to the account.
   - name: Set whether the browser remembers what was typed
+    _check_ahead: true
     shell:
       cmd: sh
       env:
@@ -274,6 +279,7 @@ tasks:
       content_template: page-keeper/manifest.json.j2
 
   - name: Make Chromium take this version of the extension
+    _check_ahead: true
     when: *has_keeper
     shell:
       cmd: sh
@@ -313,6 +319,7 @@ tasks:
       args: [-c, *restart, sh, apply]
 
   - name: Start a stopped browser
+    _check_ahead: true
     shell:
       cmd: /usr/local/bin/preflight-app
       args: [start, browser]

@@ -90,8 +90,9 @@ tasks:
           if [ "$APP" = player ] && grep -qsxE '0x(8086|1002)' /sys/class/drm/renderD*/device/vendor; then
             extras="$extras va-driver-all" # for the GPUs of Intel and AMD
           fi
+          known=$(dpkg-query -Wf ' ${Package}=${db:Status-Status} ' $extras 2>/dev/null)
           for package in $extras; do
-            dpkg-query -Wf '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed || echo "lacks $package"
+            case $known in *" $package=installed "*) ;; *) echo "lacks $package" ;; esac
           done
 
           case $APP in
@@ -284,6 +285,7 @@ tasks:
       mode: "0640"
 
   - name: Remove the page
+    _check_ahead: true
     when: state == 'present' and url ~ site_folder == ''
     shell:
       cmd: &control /etc/preflight/kiosk/control.sh

@@ -18,6 +18,7 @@ inputs:
 
 tasks:
   - name: Find the desktop
+    _check_ahead: true
     read_only: true
     register: found
     shell:
@@ -117,6 +118,7 @@ tasks:
       script: 'echo "preflight-missing: desktop_missing: no desktop is installed, so the screen will show a login or a shell: use preflight/linux-kiosk" >&2'
 
   - name: Look for the chosen desktop
+    _check_ahead: true
     when: desktop != ''
     read_only: true
     ignore_errors: true
@@ -132,6 +134,7 @@ tasks:
           echo "preflight-missing: desktop_missing: $PROGRAM is not installed, so nothing will appear on the screen: check desktop: $DESKTOP" >&2
 
   - name: Look for what starts it
+    _check_ahead: true
     when: [found.stdout is defined, "found.stdout not in ['none', 'labwc-kiosk']"]
     read_only: true
     ignore_errors: true
@@ -166,6 +169,7 @@ tasks:
         + (['unclutter-xfixes'] if hide_pointer else []) }}
 
   - name: Look for unclutter
+    _check_ahead: true
     when: [hide_pointer, found.stdout is defined, found.stdout == 'x11']
     read_only: true
     ignore_errors: true
@@ -178,6 +182,7 @@ tasks:
           echo "preflight-missing: pointer_stays_visible: neither unclutter-xfixes nor unclutter is installed, so the pointer stays visible" >&2
 
   - name: Turn off GNOME's welcome screens
+    _check_ahead: true
     when: not screen # linux-screen shows nothing that they could cover
     shell:
       cmd: sh

@@ -210,6 +210,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     changed_when: str | bool | None = None
     failed_when: str | bool | None = None
     read_only: bool = False
+    check_ahead: bool | msgspec.UnsetType = msgspec.UNSET  # see run/task/own_guards.py
     always: bool = False
     config_files: list[str] | msgspec.UnsetType = msgspec.UNSET  # unset keeps it out of a bundle
     hosts_file: str | msgspec.UnsetType = msgspec.UNSET

@@ -14,7 +14,7 @@ from preflight.errors import Problem
 from preflight.parsing.nested import KeyPath, as_dict, as_list, as_str, texts_with_paths
 from preflight.parsing.source import Source
 from preflight.project.playbook.ansible import module_hint
-from preflight.project.playbook.model import Builtins, TaskSpec
+from preflight.project.playbook.model import Builtins, TaskSpec, is_builtin_action
 from preflight.project.playbook.raw import (
     TASK_KEYS,
     BecomeFields,
@@ -108,6 +108,9 @@ class StepReader:
     def _step(self, base: KeyPath, raw: dict[str, object]) -> Step:
         inline = self._module_keys(raw)
         fields = {key: value for key, value in raw.items() if key not in inline}
+        file = Path(self._source.file)
+        # A user's copy of a built-in action still loads, but its guards wait for their turn.
+        check_ahead = fields.pop("_check_ahead", None) is True and is_builtin_action(file.parent)
         params_key = inline[0] if inline else "params"
         builtin = self._builtins.get(inline[0] if inline else as_str(fields.get("module")))
         if base[0] == "health" and builtin is not None and builtin.is_command:
@@ -166,7 +169,8 @@ class StepReader:
             changed_when=_join_conditions(parsed.changed_when),
             failed_when=_join_conditions(parsed.failed_when),
             read_only=parsed.read_only or (builtin is not None and builtin.read_only),
-            file=Path(self._source.file),
+            check_ahead=check_ahead or msgspec.UNSET,
+            file=file,
             line=self._source.position(base)[0],
         )
         if spec.handles_result and module:

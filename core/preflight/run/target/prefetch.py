@@ -9,7 +9,7 @@ the results of an earlier batch, or in the *next checks*, which have travelled w
 - All, if the task was skipped, or needed nothing but a batchable check.
 - After a change: the checks that travelled with it, and the results outside its
   :attr:`CheckResult.footprint`. In practice, those are new files, new folders and registry values.
-- None after anything else, such as a wait, a ``read_only`` command or a failure. A barrier
+- None after anything else, such as a wait, a user's ``read_only`` command or a failure. A barrier
   discards them before it starts.
 
 The footprint of a command is everything. So once a check has found a command due, later batches end
@@ -18,7 +18,7 @@ with that command.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import chain, islice
 
@@ -36,6 +36,7 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.check_batching import (
     MAX_BATCH,
+    CheckedThrough,
     Outcome,
     Postponed,
     PreparedCheck,
@@ -45,6 +46,7 @@ from preflight.run.task.check_batching import (
     check_batch,
     request_of,
 )
+from preflight.run.task.own_guards import check_with_answer, fetch_answer
 from preflight.run.task.task_run import TaskRun, resolve_task
 
 _MIN_BATCH = 3  # a small batch after a change, since more changes are likely
@@ -67,6 +69,7 @@ class CheckPrefetcher:
         self._prefetched: dict[int, list[CheckResult]] = {}  # by task, one for each item
         self._postponed: set[int] = set()  # tasks that the last batch could not check at all
         self._resolved = resolved or {}
+        self._awaited_results = {spec.key for spec in plan.tasks if spec.register}
         self._due_commands: set[int] = set()  # as earlier checks found them; only a forecast
         self._batch_size = MAX_BATCH
         self._max_batch_size = MAX_BATCH
@@ -85,6 +88,7 @@ class CheckPrefetcher:
     def task_ended(self, index: int, task_run: TaskRun, status: Status) -> None:
         """Discard the answers that a task may have outdated. Its status alone does not tell."""
         spec, context = self._plan.tasks[index], self._context
+        self._awaited_results.discard(spec.key)
         is_apply = not (context.dry_run or context.only_checks)
         if is_apply and status not in ("ok", "changed", "skipped"):
             self.invalidate()
@@ -95,6 +99,8 @@ class CheckPrefetcher:
         elif task_run.has_started and (
             not self._is_batchable(spec) or (spec.on_change and is_apply)
         ):
+            if status == "skipped" and not spec.throttle and task_run.is_switched_off():
+                return  # a loop starts even if it skips every item
             # It may have waited while the machine changed. That is no reason for smaller batches.
             self._prefetched.clear()
             self._next_checks = None
@@ -146,7 +152,7 @@ class CheckPrefetcher:
         for position, own in islice(self._upcoming(index, MAX_BATCH, MAX_BATCH, ctx), 1):
             if position not in self._prefetched and position not in self._postponed:
                 checks = chain(own, *self._batched_with(position, own).values())
-                return await request_of([_quiet(check, _ignore) for check in checks])
+                return await request_of([check.quiet() for check in checks])
         return None
 
     async def _check_single(self, index: int, prepared: PreparedCheck) -> CheckResult:
@@ -169,6 +175,8 @@ class CheckPrefetcher:
         outcomes: Sequence[Outcome] | None = self._prefetched.pop(index, [])
         if len(outcomes) == len(batch) and not any(each.ctx.after_failure for each in batch):
             self._used += 1
+            if self._plan.tasks[index].check_ahead is True:
+                outcomes = [await check_with_answer(batch[0], *_results(outcomes))]
         elif index in self._postponed:
             outcomes = [await check_alone(prepared) for prepared in batch]
         else:
@@ -191,7 +199,7 @@ class CheckPrefetcher:
         noisy: set[int] = set()
         checks = list(batch)
         for position, ahead in upcoming.items():
-            checks += (_quiet(check, partial(_note, noisy, position)) for check in ahead)
+            checks += (check.quiet(partial(_note, noisy, position)) for check in ahead)
         if len(checks) == 1 and known is None:
             return None
         if (outcomes := await check_batch(checks, known)) is None:
@@ -223,13 +231,13 @@ class CheckPrefetcher:
     ) -> Iterator[tuple[int, list[PreparedCheck]]]:
         """Yield the checks of the ``count`` tasks after ``index``, while there is ``room``.
 
-        They end at a due command, or a task that cannot be batched. Errors are left for each task
-        to report when it runs.
+        They end at a due command, or a task that cannot be batched. A task that is known to be
+        skipped neither ends them nor counts. Errors are left for each task to report when it runs.
         """
         review = TaskReview()  # the task's own review comes in its turn
         review.is_enforced = ctx.review.is_enforced
-        for position in range(index + 1, min(index + 1 + count, len(self._plan.tasks))):
-            if position - 1 in self._due_commands:
+        for position in range(index + 1, len(self._plan.tasks)):
+            if not count or position - 1 in self._due_commands:
                 return
             spec = self._plan.tasks[position]
             if spec.barrier:  # even one that this target skips
@@ -237,18 +245,20 @@ class CheckPrefetcher:
             # If an on_change task does run, it discards all answers.
             if spec.key in self._plan.skipped_by_tag or spec.on_change:
                 continue
-            if not self._is_batchable(spec):
-                return
-            if position not in self._resolved:
+            if position not in self._resolved and self._has_its_results(spec):
                 self._resolved[position] = resolve_task(self._context, spec)
             task_run = TaskRun(
                 self._context,
                 spec,
                 position,
-                inputs=self._resolved[position],
+                inputs=self._resolved.get(position),
                 unapplied=ctx.unapplied,
                 review=review,
             )
+            if not self._is_batchable(spec):
+                if task_run.is_switched_off():  # if it runs after all, it discards all answers
+                    continue
+                return
             try:
                 checks = list(islice(task_run.prepare_checks(ctx.scope), room + 1))
             except PreflightError:
@@ -256,7 +266,13 @@ class CheckPrefetcher:
             room -= len(checks)
             if room < 0 or any(check.ctx.become != ctx.become for check in checks):
                 return
+            if spec.check_ahead is True:
+                checks = [
+                    replace(each, module=CheckedThrough(each.module, fetch_answer))
+                    for each in checks
+                ]
             if checks:
+                count -= 1
                 yield position, checks
 
     def _is_due(self, index: int, results: Sequence[CheckResult]) -> bool:
@@ -264,22 +280,16 @@ class CheckPrefetcher:
         is_command = self._context.module_inputs(self._plan.tasks[index].module).is_command
         return is_command and any(result.needs_change for result in results)
 
+    def _has_its_results(self, spec: TaskSpec) -> bool:
+        return self._awaited_results.isdisjoint(spec.reads)
+
     def _is_batchable(self, spec: TaskSpec) -> bool:
-        must_wait = spec.barrier or spec.throttle or spec.reads
+        must_wait = spec.barrier or spec.throttle or not self._has_its_results(spec)
         return spec.timeout is None and not must_wait and can_batch(spec, self._context)
 
 
 def _results(outcomes: Iterable[Outcome]) -> list[CheckResult]:
     return [outcome for outcome in outcomes if isinstance(outcome, CheckResult)]
-
-
-def _quiet(check: PreparedCheck, on_message: Callable[..., None]) -> PreparedCheck:
-    """Return a check whose warnings and output do not reach the operator."""
-    return replace(check, ctx=replace(check.ctx, on_warning=on_message, output=on_message))
-
-
-def _ignore(*_message: object) -> None:
-    pass
 
 
 def _note(noisy: set[int], position: int, *_message: object) -> None:

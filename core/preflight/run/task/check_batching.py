@@ -93,6 +93,14 @@ class PreparedCheck(msgspec.Struct, frozen=True, kw_only=True):
     async def check(self) -> CheckResult:
         return await self.module.check(self.args, self.ctx)
 
+    async def through(self, trip: SharedTrip | None) -> CheckResult:
+        """Check, and offer the queries to ``trip`` before they are sent."""
+        return await self.module.check(self.args, replace(self.ctx, batch=trip))
+
+    def quiet(self, on_message: Callable[..., None] = lambda *_: None) -> PreparedCheck:
+        """Return a check whose warnings and output do not reach the operator."""
+        return replace(self, ctx=replace(self.ctx, on_warning=on_message, output=on_message))
+
 
 Outcome = CheckResult | PreflightError
 Check = Callable[[PreparedCheck], Awaitable[CheckResult]]
@@ -125,6 +133,8 @@ class CheckedThrough:
 
 def can_batch(spec: TaskSpec, context: TargetContext) -> bool:
     """Return whether a task's checks may share a round trip with others."""
+    if spec.check_ahead is True:
+        return context.target.info.runtime_kind == "posix-shell"
     if spec.retries or spec.read_only or context.modules.is_plugin(spec.module):
         return False
     batchable = context.modules.requires(spec.module).batchable
@@ -231,9 +241,8 @@ async def _run_batch(
 
 
 async def _check_or_error(prepared: PreparedCheck, trip: SharedTrip | None) -> Outcome:
-    ctx = replace(prepared.ctx, batch=trip)
     try:
-        return await prepared.module.check(prepared.args, ctx)
+        return await prepared.through(trip)
     except PreflightError as exc:
         return exc
     except _PostponedError:

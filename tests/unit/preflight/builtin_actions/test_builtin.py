@@ -138,3 +138,25 @@ def test_project_action_cannot_use_the_builtin_prefix(tmp_path: Path) -> None:
     mine.write_text("tasks: []\n")
     with pytest.raises(ConfigError, match=r"cannot use actions/preflight/mine: .* move it to"):
         find_action("preflight/mine", tmp_path)
+
+
+def test_users_guard_waits_for_its_turn_despite_our_mark(tmp_path: Path) -> None:
+    log = tmp_path / "log"
+    guard = {"cmd": "false", "unless": ["sh", "-c", f"echo ran >>{log}"]}
+    tasks = [{"directory": {"path": str(tmp_path / "new")}}, {"shell": guard, "_check_ahead": True}]
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    (tmp_path / "site.yml").write_text(json.dumps({"tasks": tasks}))
+    assert preflight(tmp_path, "apply", "site.yml").code == 0
+    assert log.read_text() == "ran\n"
+
+
+def test_bundle_leaves_out_the_mark_of_our_guards(tmp_path: Path) -> None:
+    host = "{name: a, transport: local, platform: {os: linux, arch: amd64}}"
+    (tmp_path / "preflight.yml").write_text(f"inventory: {{hosts: [{host}]}}")
+    (tmp_path / "site.yml").write_text("tasks: [{uses: preflight/linux-screen}]")
+    outcome = preflight(tmp_path, "stage", "site.yml")
+    assert outcome.code == 0, outcome.err
+    with ZipFile(tmp_path / outcome.out.strip()) as bundle:
+        plans = [bundle.read(name) for name in bundle.namelist() if name.endswith(".json")]
+    assert any(b"Find the desktop" in plan for plan in plans)
+    assert not any(b"check_ahead" in plan for plan in plans)

@@ -368,3 +368,61 @@ async def test_waiting_loop_discards_the_results(tmp_path: Path, dry_run: bool) 
     waiting |= {"on_change": ["0"], "for_each": [1]}
     statuses, _ = await run(tmp_path, first, waiting, last, dry_run=dry_run)
     assert statuses == ["changed", "ok", "ok"]
+
+
+@pytest.fixture
+def satisfied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, object]:
+    """Return a task that finds the file ``a`` up to date."""
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    (tmp_path / "a").write_text("x")
+    return file_task(tmp_path / "a", "x")
+
+
+@pytest.mark.parametrize(
+    ("keys", "scripts"), [({}, 1), ({"for_each": [1, 2]}, 1), ({"barrier": True}, 2)]
+)
+async def test_skipped_tasks_cost_nothing_except_a_barrier(tmp_path, satisfied, keys, scripts):
+    skipped = [{"shell": {"cmd": "false"}, "when": "1 == 2", **keys}] * 35
+    expected = ["ok", *["skipped"] * 35, "ok"]
+    assert await run(tmp_path, satisfied, *skipped, satisfied) == (expected, scripts)
+
+
+async def test_task_joins_a_batch_once_its_results_are_there(tmp_path, satisfied):
+    first = satisfied | {"register": "first"}
+    reader = satisfied | {"when": "not first.changed", "reads": [0]}
+    assert await run(tmp_path, first, reader, reader, reader) == (["ok"] * 4, 2)
+    command = {"shell": {"script": f"rm {tmp_path}/a"}, "when": "not first.changed", "reads": [0]}
+    assert (await run(tmp_path, first, command, satisfied))[0] == ["ok", "changed", "changed"]
+
+
+async def test_own_guards_share_a_script_and_report_as_if_alone(tmp_path, satisfied):
+    text = "it's $(a) `text`"
+    warn = "echo 'preflight-warning: desktop_missing: none' >&2"
+    guards = [
+        {"shell": {"script": 'echo "$A"', "env": {"A": text}}, "read_only": True, "register": "a"},
+        {"shell": {"cmd": "false", "unless": ["sh", "-c", f'{warn}; [ -z "$A" ]']}},
+        {"shell": {"script": "echo broken; exit 3"}, "read_only": True, "ignore_errors": True},
+    ]
+    show = {"debug": {"msg": "{{ a.stdout }}"}, "reads": [1]}
+
+    async def report(**keys):
+        target, events = CountedTarget(), []
+        tasks = satisfied, *(guard | keys for guard in guards), show
+        finished = await run_tasks(target, tmp_path, *tasks, sink=events.append)
+        assert finished[-1].message == text
+        return target.exec_count - 1, (
+            [(each.status, each.message, each.error) for each in finished],
+            [(each.task, each.summary) for each in events if isinstance(each, Diagnostic)],
+            [(each.task, each.lines) for each in events if isinstance(each, TaskOutput)],
+        )
+
+    scripts, alone = await report()
+    assert scripts == 4
+    assert await report(check_ahead=True) == (1, alone)
+
+
+async def test_change_discards_the_answer_of_an_own_guard(tmp_path):
+    path = str(tmp_path / "new")
+    remove = {"cmd": "rm", "args": [path], "unless": ["test", "!", "-e", path]}
+    tasks = file_task(Path(path), ""), {"shell": remove, "check_ahead": True}
+    assert (await run(tmp_path, *tasks))[0] == ["changed", "changed"]
