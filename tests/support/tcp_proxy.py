@@ -6,12 +6,25 @@ import asyncio
 import contextlib
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
+from dataclasses import dataclass
 
 from tests.support.waiting import wait_forever
 
 
+@dataclass
+class Chain:
+    """The round trips behind the last data that each end of a connection has received."""
+
+    at_client: int = 0
+    at_server: int = 0
+
+
 class Proxy:
-    """Forwards to one port. ``turns`` counts round trips: client writes that follow a reply."""
+    """Forwards to one port. ``turns`` counts round trips: client writes that follow a reply.
+
+    Where requests overlap, ``chains`` is more exact: it has each connection's longest chain of
+    requests that could only be sent after the previous one's reply.
+    """
 
     def __init__(self, port: int, delay_s: float) -> None:
         self.port = 0
@@ -19,6 +32,7 @@ class Proxy:
         self.received_bytes = 0  # from the server, including bytes not yet forwarded
         self.cut_at: list[int] = []  # values of sent_bytes at which to cut, in ascending order
         self.turns = 0
+        self.chains: list[Chain] = []
         self.connections = 0
         self.on_sent = lambda: None  # called whenever the client's data comes in
         self.delay_s = lambda: delay_s  # in each direction; replace it for a delay that varies
@@ -29,7 +43,7 @@ class Proxy:
         self._client_sent_last = False
         self._outward, self._inward = asyncio.Event(), asyncio.Event()  # set while data may pass
         self.thaw()
-        self._writers: set[asyncio.StreamWriter] = set()
+        self._writers: dict[asyncio.StreamWriter, Chain] = {}
 
     def freeze(self) -> None:
         """Hold all data without closing the connections."""
@@ -66,26 +80,28 @@ class Proxy:
         except OSError:
             writer.transport.abort()
             return
-        self._writers |= {writer, server_writer}
+        self.chains.append(chain := Chain())
+        self._writers |= {writer: chain, server_writer: chain}
         try:
             async with asyncio.TaskGroup() as group:
                 group.create_task(self._forward(reader, server_writer, outward=True))
                 group.create_task(self._forward(server_reader, writer, outward=False))
         finally:
             for stream in (writer, server_writer):
-                self._writers.discard(stream)
+                del self._writers[stream]
                 stream.transport.abort()
 
     async def _forward(
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, *, outward: bool
     ) -> None:
         loop = asyncio.get_running_loop()
+        chain = self._writers[writer]
         flowing = self._outward if outward else self._inward
-        queue: asyncio.Queue[tuple[float, bytes]] = asyncio.Queue()
+        queue: asyncio.Queue[tuple[float, int, bytes]] = asyncio.Queue()
 
         async def send() -> None:
             while True:
-                due, data = await queue.get()
+                due, depth, data = await queue.get()
                 await asyncio.sleep(max(0.0, due - loop.time()))
                 await flowing.wait()
                 if not data:
@@ -94,6 +110,10 @@ class Proxy:
                     if writer.can_write_eof():
                         writer.write_eof()
                     return
+                if outward:
+                    chain.at_server = depth
+                else:
+                    chain.at_client = depth
                 writer.write(data)
                 try:
                     await writer.drain()
@@ -120,7 +140,8 @@ class Proxy:
                 else:
                     self.received_bytes += len(data)
                 self._client_sent_last = outward
-                queue.put_nowait((loop.time() + self.delay_s(), data))
+                depth = chain.at_client + 1 if outward else chain.at_server
+                queue.put_nowait((loop.time() + self.delay_s(), depth, data))
                 if not data:
                     return
 

@@ -1,0 +1,191 @@
+"""Count what the README's job costs: a website with linux-kiosk, over SSH with sudo.
+
+Run ``python -m tests.bench.kiosk [OLD]`` as root, where OLD is a checkout of another release. Each
+release gets a fresh Debian 13 lab. ``docs/internals/performance.md`` explains the counts.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import random
+import re
+import shutil
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from pathlib import Path
+
+from tests.support import debian13
+from tests.support.bench_run import DelayedLink
+
+ROOT = Path(__file__).resolve().parents[2]
+PLAYBOOK = """\
+become: true
+rollout: {waves: [1, 25%, rest], soak: 10s}
+health:
+  - name: The app stays up
+    shell: {cmd: preflight-app, args: [health, browser]}
+  - name: The screen is not blank
+    screen: {}
+tasks:
+  - name: Kiosk
+    uses: preflight/linux-kiosk
+    with: {site_folder: site}
+"""
+# Nothing waits for heartbeats or the control shell's notes, but the proxy would count them.
+PREFLIGHT = """
+from preflight_tui.__main__ import main_headless
+from preflight.targets.ssh import shell, target
+target.SshTarget.__init__.__kwdefaults__["heartbeat_s"] = 600.0
+shell._REGISTER_S = shell._REGISTER_SHORT_S = 3600
+main_headless()
+"""
+PRCTL, ACCT = {"x86_64": (157, 163), "aarch64": (167, 89)}[os.uname().machine]
+# Adopts a login's orphans (PR_SET_CHILD_SUBREAPER), so that they count as its descendants.
+REAPER = f"""
+open F, ">>/run/bench-logins"; print F "$$\\n"; close F;
+syscall({PRCTL}, 36, 1, 0, 0, 0); fork or exec @ARGV; close STDIN; close STDOUT; 1 while wait > 0
+"""
+
+
+class Machine(debian13.Debian13):
+    """A lab that counts the processes of its logins."""
+
+    def _serve_ssh(self) -> None:
+        sshd = [*self.enter, "perl", "-e", REAPER, "/usr/sbin/sshd", "-iE", "/var/log/sshd.log"]
+        env = debian13._ENVIRONMENT
+        with suppress(OSError):  # the listener was shut down
+            while True:
+                with self._listener.accept()[0] as client:
+                    client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    self._logins.append(
+                        subprocess.Popen(sshd, stdin=client, stdout=client, env=env)
+                    )
+
+    def start_counting(self) -> None:
+        """Accounting belongs to the lab's PID namespace, and ends with it."""
+        start = f'$f = "/run/bench-acct"; syscall({ACCT}, $f) == 0 or die $!'
+        self.run(f": >/run/bench-acct; : >/run/bench-logins; perl -e '{start}'")
+
+    def count_processes(self) -> int:
+        logins = [int(pid) for pid in (self.root / "run/bench-logins").read_text().split()]
+        for login in self._logins[-len(logins) :]:  # a process is recorded when it ends
+            with suppress(subprocess.TimeoutExpired):  # it has started an app
+                login.wait(5)
+        children = defaultdict(list)
+        records = (self.root / "run/bench-acct").read_bytes()
+        for pid, parent in struct.iter_unpack("16xII40x", records):  # struct acct_v3
+            children[parent].append(pid)
+
+        def descendants(pid: int) -> int:
+            return sum(1 + descendants(child) for child in children.pop(pid, ()))
+
+        return sum(map(descendants, logins))
+
+
+class Bench:
+    """A project with a site of 21 files, and its one machine."""
+
+    def __init__(self, machine: Machine, line: DelayedLink, home: Path, checkout: Path) -> None:
+        self.machine, self.line, self.project = machine, line, home / "project"
+        self.env = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8", "HOME": str(home)}
+        self.env["PYTHONPATH"] = f"{checkout}:{checkout}/core:{checkout}/plugins"
+        (self.project / "site").mkdir(parents=True)
+        self.run(preflight("init"))
+        host = machine.host("kiosk") | {"port": line.port, "timeout": "5m"}
+        config = self.project / "preflight.yml"
+        settings = config.read_text().partition("\ninventory:")[0]
+        config.write_text(f"{settings}\ninventory: {json.dumps({'hosts': [host]})}\n")
+        (self.project / "site.yml").write_text(PLAYBOOK)
+        for number in range(20):
+            text = random.Random(number).randbytes(2500).hex()
+            (self.project / f"site/asset-{number}.js").write_text(text)
+        self.write_page("Welcome")
+
+    def write_page(self, word: str) -> None:
+        page = f'<body style="background: #00c000"><h1>{word} to the museum</h1>\n'
+        (self.project / "site/index.html").write_text(page)
+
+    def run(self, command: list[str]) -> None:
+        done = subprocess.run(
+            command,
+            cwd=self.project,
+            env=self.env,
+            input="",
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+        if done.returncode:
+            sys.exit(done.stdout + done.stderr)
+
+    def count(self, title: str, command: list[str]) -> None:
+        chains = self.line.proxy.chains
+        chains.clear()
+        self.machine.start_counting()
+        self.run(command)
+        processes, trips = self.machine.count_processes(), sum(each.at_client for each in chains)
+        print(
+            f"  {title:<16} {len(chains)} logins {trips:4} round trips {processes:5} processes",
+            flush=True,
+        )
+
+
+def preflight(arguments: str) -> list[str]:
+    return [sys.executable, "-c", PREFLIGHT, *arguments.split()]
+
+
+@contextmanager
+def open_bench(checkout: Path) -> Iterator[Bench]:
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        Machine(Path(folder, "lab")) as machine,
+        closing(DelayedLink(machine.port, 100)) as line,
+    ):
+        machine.stand_in_for_systemd()
+        yield Bench(machine, line, Path(folder, "home"), checkout)
+
+
+def count_update(bench: Bench, command: list[str], word: str) -> None:
+    bench.run(command)
+    bench.count("unchanged", command)
+    bench.write_page(word)
+    bench.count("one edited word", command)
+
+
+def count_rsync(bench: Bench, rsync: str) -> None:
+    """Copy the site, and run one command. The lab has no rsync, so it borrows ours."""
+    root = bench.machine.root
+    shutil.copy(rsync, root / "usr/bin")
+    for library in re.findall(r"=> (/\S+)", subprocess.check_output(["ldd", rsync], text=True)):
+        if not os.path.lexists(copy := f"{root}{library}"):
+            shutil.copy(library, copy)
+    ssh = f"ssh -F none -p {bench.line.port} -i {bench.machine.key} -o StrictHostKeyChecking=no"
+    ssh += " -o UserKnownHostsFile=/dev/null -o IdentityAgent=none -l admin"
+    upload = f"rsync -a --delete -e '{ssh}' --rsync-path 'sudo rsync' site/ 127.0.0.1:/srv/rsync"
+    count_update(bench, ["sh", "-c", f"{upload} && {ssh} 127.0.0.1 sudo pgrep -x labwc"], "Return")
+
+
+def main() -> None:
+    """Measure and print."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("old", nargs="*", type=Path)
+    for checkout in (ROOT, *parser.parse_args().old):
+        with open_bench(checkout.resolve()) as bench:
+            print(checkout)
+            count_update(bench, preflight("apply site.yml --soak 0"), "Come")
+            bench.count("health", preflight("health site.yml"))
+            if checkout == ROOT and (rsync := shutil.which("rsync")):
+                print("rsync and one command")
+                count_rsync(bench, rsync)
+
+
+if __name__ == "__main__":
+    main()
