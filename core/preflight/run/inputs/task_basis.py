@@ -48,6 +48,7 @@ from preflight.templating.secret_names import secret_names
 _EXEMPT = frozenset(
     {"key", "name", "id", "file", "line", "tags", "known", "depends_on", "on_change", "reads"}
     | {"role", "hosts_file"}  # the variables and sources that they lead to have their own parts
+    | {"check_ahead"}  # it only saves round trips
 )
 _MAX_ITEMS = 1000  # of a loop, whose claims are recorded
 _TARGET = re.compile(r"\btarget\b")

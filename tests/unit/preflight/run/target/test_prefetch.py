@@ -12,6 +12,10 @@ from msgspec import structs
 
 from preflight.errors import TargetError
 from preflight.events import Diagnostic, ItemFinished, TaskFinished, TaskOutput
+from preflight.plan.review_formats import EXEMPT_IN_TASK
+from preflight.project.playbook.model import TaskSpec
+from preflight.run.inputs import task_basis
+from preflight.run.state.digests import significant_fields
 from preflight.run.target import prefetch
 from preflight.run.task import check_batching, task_run
 from tests.support.builtin_run import run_tasks
@@ -410,10 +414,11 @@ async def test_own_guards_share_a_script_and_report_as_if_alone(tmp_path, satisf
         tasks = satisfied, *(guard | keys for guard in guards), show
         finished = await run_tasks(target, tmp_path, *tasks, sink=events.append)
         assert finished[-1].message == text
+        output = [each for each in events if isinstance(each, TaskOutput)]  # grouped by time
         return target.exec_count - 1, (
             [(each.status, each.message, each.error) for each in finished],
             [(each.task, each.summary) for each in events if isinstance(each, Diagnostic)],
-            [(each.task, each.lines) for each in events if isinstance(each, TaskOutput)],
+            [(each.task, line) for each in output for line in each.lines],
         )
 
     scripts, alone = await report()
@@ -426,3 +431,10 @@ async def test_change_discards_the_answer_of_an_own_guard(tmp_path):
     remove = {"cmd": "rm", "args": [path], "unless": ["test", "!", "-e", path]}
     tasks = file_task(Path(path), ""), {"shell": remove, "check_ahead": True}
     assert (await run(tmp_path, *tasks))[0] == ["changed", "changed"]
+
+
+@pytest.mark.parametrize("exempt", [EXEMPT_IN_TASK, task_basis._EXEMPT], ids=["review", "basis"])
+def test_mark_of_an_own_guard_voids_no_stored_digest(exempt):
+    plain = TaskSpec(key="a", name="a", module="shell", params={})
+    marked = structs.replace(plain, check_ahead=True)
+    assert significant_fields(marked, exempt) == significant_fields(plain, exempt)
