@@ -6,8 +6,6 @@ import pytest
 
 from tests.support.site import Site
 
-pytestmark = pytest.mark.tier("full")
-
 SECRET = "hunter-4711-zebra"
 PARAMS = {"key": "secret:cms"}
 PLUGIN = """\
@@ -52,6 +50,7 @@ def test_verify_masks_stderr_before_it_cuts_it(site):
     assert "--answers" not in output
 
 
+@pytest.mark.tier("full")
 def test_verify_names_the_script_that_got_an_empty_answer(site):
     output = site.run("plugin", "verify", "mute", "--params", '{"key": "k"}', code=1)
     assert "ValueError: bad k" in output
