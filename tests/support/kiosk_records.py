@@ -21,7 +21,7 @@ FOLDER = Path(__file__).parents[1] / "tui/kiosk_records"
 _LOGIN = "http://staff:hunter2@127.0.0.1:28417/"
 
 
-def record_lines(name):
+def record_lines(name: str) -> list[bytes]:
     return lzma.decompress((FOLDER / f"{name}.ndjson.xz").read_bytes()).splitlines()
 
 
