@@ -137,7 +137,7 @@ def test_darkness_is_closed_unless_the_watcher_has_it_open(tmp_path, machine):
         {"assert": {"that": "not seen.failed"}},
         {"screen": {}, "for_each": [1]},
     ]
-    playbook = {"targets": ["first"], "health": health}
+    playbook = {"targets": ["first"], "health": health, "tasks": []}
     (tmp_path / "screen.yml").write_text(json.dumps(playbook))
     refresh(tmp_path, kind="health")
     assert "first closed" in " ".join(run(tmp_path, "preflight status").split())
