@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from preflight import __version__
 from preflight.events import NO_FACTS, ItemFinished, MessageFacts, TaskFinished, decode
 from preflight.events.from_text import messages
 from tests.support.command import preflight
@@ -72,7 +73,8 @@ def test_the_status_knows_a_waiting_task_also_from_an_older_history(tmp_path):
     site.playbook(TASKS["short"], TASKS["looks"] | {"name": "Looks"})
     site.run("check", "site.yml")
     today = preflight(tmp_path, "status").out
-    site.edit(".preflight/targets/history.json", 'code 3",true,false,true]', 'code 3",true,false]')
+    stored = f'code 3",true,false,true,"{__version__}"]'
+    site.edit(".preflight/targets/history.json", stored, 'code 3",true,false]')
     for status in (today, preflight(tmp_path, "status").out):
         assert "to apply" in status
         assert "Looks" not in status
