@@ -159,9 +159,9 @@ rotate_gnome() {
 [ $rotate:$gnome != 0:true ] || exit 0
 [ $rotate != 0 ] || [ -n "$WAYLAND_DISPLAY" ] || command -v xscreensaver >/dev/null || exit 0
 ! $gnome || wait_for_gnome
+uid=$(id -u)
 while session_lasts; do
-  [ -z "$WAYLAND_DISPLAY" ] || pkill -x -U "$(id -u)" swayidle
-  if pkill -x -U "$(id -u)" xscreensaver; then stop_x11_blanking; fi
+  if pkill -x -U "$uid" "xscreensaver${WAYLAND_DISPLAY:+|swayidle}" 2>/dev/null; then stop_x11_blanking; fi
   if [ $rotate != 0 ]; then
     if $gnome; then rotate_gnome
     elif [ -n "$SWAYSOCK" ]; then rotate_sway

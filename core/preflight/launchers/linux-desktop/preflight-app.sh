@@ -69,7 +69,7 @@ LOG_BYTES=2000000
 
 . /etc/preflight/session.sh
 self=/usr/local/bin/preflight-app apps=/etc/preflight/apps changed=/etc/preflight/changed
-verb=$1 name=$2 handover_from=''
+verb=$1 name=$2 handover_from='' marked=''
 app=$apps/$name state=$HOME/.local/state/preflight
 read -r boot </proc/sys/kernel/random/boot_id
 read -r machine 2>/dev/null </etc/machine-id # tells a container's apps from ours
@@ -81,11 +81,16 @@ log() { printf '%s preflight: %s\n' "$(date '+%F %T')" "$*"; }
 has() { command -v "$1" >/dev/null; }
 read_clock() { IFS=. read -r now _ </proc/uptime; }
 has_lasted() { [ $((now - $1)) -ge "$2" ]; } # since an uptime, for a number of seconds
-print_request() { cat "$app/request" 2>/dev/null || echo none; }
-has_new_request() { [ "$(print_request)" != "$served" ]; }
+read_request() { request=none; read -r request 2>/dev/null <"$app/request"; }
+has_new_request() { read_request; [ "$request" != "$served" ]; }
 
-# Anyone can write this file. It is empty for a moment while an apply does.
-print_token() { head -c 64 $changed 2>/dev/null | LC_ALL=C tr -cd 'A-Za-z0-9-'; }
+# Set $latest. Anyone can write this file. It is empty for a moment while an apply does.
+read_token() {
+  latest=''
+  read -r latest 2>/dev/null <$changed
+  case $latest in *[!A-Za-z0-9-]*) ;; *) [ ${#latest} -gt 64 ] || return 0 ;; esac
+  latest=$(head -c 64 $changed 2>/dev/null | LC_ALL=C tr -cd 'A-Za-z0-9-')
+}
 
 read_settings() {
   account='' folder='' program='' command_line='' wait_for='' probe='' probe_command='' stop_timeout=$CLOSE_S
@@ -124,19 +129,24 @@ is_alive() { kill -0 "$1" 2>/dev/null && read_process "$1"; }
 is_among() { case " $2 " in *[!0-9]"$1"[!0-9]*) ;; *) return 1 ;; esac; }
 send_signal() { for receiver in $2; do kill "-$1" "$receiver" 2>/dev/null; done; }
 
-# Print the app's mark or, with "probe", that of its probe.
-mark() {
-  sum=$(echo "$machine $name${1:+ $1}" | cksum)
-  echo $((${sum% *} % 1000000000 + 1000000000))
+# Set $mark to the app's mark or, with "probe", to that of its probe.
+find_mark() {
+  [ "$marked" != "$machine $name${1:+ $1}" ] || return 0
+  marked="$machine $name${1:+ $1}"
+  sum=$(echo "$marked" | cksum)
+  mark=$((${sum% *} % 1000000000 + 1000000000))
 }
 
-marked_with() {
-  grep -ls "^Max file locks  *$1 " /proc/[0-9]*/limits | while IFS=/ read -r _ _ pid _; do
-    if is_alive "$pid"; then echo "$pid"; fi
+# Print the processes that have $mark.
+print_marked() {
+  # shellcheck disable=SC2013 # the names have no spaces
+  for limits in $(grep -ls "^Max file locks  *$mark " /proc/[0-9]*/limits); do
+    limits=${limits#/proc/}
+    if is_alive "${limits%/*}"; then echo "${limits%/*}"; fi
   done
 }
 
-processes() { marked_with "$(mark)"; }
+processes() { find_mark; print_marked; }
 
 is_shell() {
   for shell in sh bash dash zsh; do
@@ -301,12 +311,13 @@ answers() {
     *[!0-9]*) host=$server ;;
     *) host=localhost port=$server ;;
   esac
-  bare_host=$(echo "$host" | tr -d '[]')
+  bare_host=${host#\[}
+  bare_host=${bare_host%\]}
   case $bare_host in localhost | 127.* | ::1 | 0.0.0.0 | "$(uname -n)") export no_proxy='*' ;; esac
   if [ "$address" = "$1" ]; then
     bash -c ': <"/dev/tcp/$0/$1"' "$bare_host" "$port"
   elif has curl; then
-    curl -qgks -m $((TRY_S > 1 ? TRY_S - 1 : 1)) -o /dev/null -w '%{http_code}' "$1" | grep -q '^[123]'
+    case $(curl -qgks -m $((TRY_S > 1 ? TRY_S - 1 : 1)) -o /dev/null -w '%{http_code}' "$1") in [123]*) ;; *) false ;; esac
   else
     path=${path%%#*}
     printf 'GET /%s HTTP/1.0\r\nHost: %s\r\n\r\n' "${path#/}" "$server" | case $1 in
@@ -369,7 +380,8 @@ follow_window() {
 # Kill what is left of a try, and return its exit code.
 end_probe() {
   ! is_alive "$probe_pid" || send_signal KILL "$probe_pid"
-  send_signal KILL "$(marked_with "$(mark probe)")"
+  find_mark probe
+  send_signal KILL "$(print_marked)"
   tried_pid=$probe_pid probe_pid=''
   [ -z "$tried_pid" ] || wait "$tried_pid" 2>/dev/null
 }
@@ -386,7 +398,8 @@ follow_probe() {
     esac
   fi
   has_lasted "$probe_tried" $TRY_S || return
-  setsid prlimit --locks="$(mark probe):" $self try-probe "$name" </dev/null >/dev/null 2>&1 7>&- 8>&- 9>&- &
+  find_mark probe
+  setsid prlimit --locks="$mark:" $self try-probe "$name" </dev/null >/dev/null 2>&1 7>&- 8>&- 9>&- &
   probe_pid=$! probe_tried=$now
 }
 
@@ -466,9 +479,8 @@ note_first_start() {
   echo "$served$token $first_start" 2>/dev/null >"$state/$name.first-start"
 }
 
-# A change to the machine may be the repair, so the app begins with a clean record. Takes the token.
+# A change to the machine may be the repair, so the app begins with a clean record. Call read_token first.
 follow_change() {
-  latest=$1
   [ "${latest:-$token}" != "$token" ] || return 0
   [ "$crashes" = 0 ] || log "the machine has changed, so earlier crashes no longer count"
   read_clock
@@ -517,7 +529,8 @@ schedule_restart() {
 open_terminal() {
   [ ! -t 7 ] || return 0
   exec 7>&1
-  keep_open="stty -opost; tty >&3; while kill -0 $$ 2>/dev/null; do sleep 1; done"
+  # tail waits without starting processes. The loop is for a tail that lacks --pid.
+  keep_open="stty -opost; tty >&3; tail --pid=$$ -f /dev/null 2>/dev/null; while kill -0 $$ 2>/dev/null; do sleep 1; done"
   terminal=$(
     exec 2>/dev/null 8>&- 9>&-
     { SHELL=/bin/sh script -qc "$keep_open" /dev/null 3>&1 >&7 & } | timeout 20 head -n 1
@@ -600,12 +613,12 @@ enter_session() {
 # --- The launcher, which runs as the account
 
 is_my_app() { read_settings "$app" && { [ -z "$account" ] || [ "$(id -un)" = "$account" ]; }; }
-has_launcher() { [ -e "$state/$name.lock" ] && ! flock -ns "$state/$name.lock" true; }
+has_launcher() { [ -e "$state/$name.lock" ] && ! flock -ns 0 <"$state/$name.lock"; }
 
 # Set $reports to the folder for the browser's reports. Another account could have taken its name.
 find_reports() {
   reports=/dev/shm/preflight-$(id -u)-$(stat -Lc %d-%i "$HOME") # containers may share /dev/shm
-  [ "$name" != browser ] || mkdir -m 700 "$reports" 2>/dev/null
+  [ "$name" != browser ] || [ -d "$reports" ] || mkdir -m 700 "$reports" 2>/dev/null
   if [ ! -O "$reports" ] || [ -L "$reports" ]; then reports=$state; fi
 }
 
@@ -662,7 +675,7 @@ watch_app() {
     read_clock
     # A crash from before a repair must not count after it. So read the token first, and accept it
     # only if the app still works. Otherwise "supervise" does, once the crash has been counted.
-    token_before_look=$(print_token)
+    read_token
     follow_page_crashes
     is_up || return
     [ ! -e "$PREFLIGHT_WAITING" ] || started=$now
@@ -676,7 +689,7 @@ watch_app() {
       follow_reports
     fi
     [ -z "$probe$probe_command" ] || follow_probe
-    has_stopped_working || follow_change "$token_before_look"
+    has_stopped_working || follow_change
   done
   log "$name $fault, so it is restarted"
   cause=$fault_cause
@@ -709,8 +722,9 @@ run_once() {
   log "starting $program"
   read_clock
   started=$now awaited=''
+  find_mark
   # In our process group, a script that cleans up with "kill 0" would end the launcher too.
-  setsid prlimit --locks="$(mark):" $self execute "$name" <>/dev/null >&7 2>&7 7>&- 8>&- 9>&- &
+  setsid prlimit --locks="$mark:" $self execute "$name" <>/dev/null >&7 2>&7 7>&- 8>&- 9>&- &
   command_pid=$!
   watch_app
   lasted=$((now - started))
@@ -730,7 +744,9 @@ is_server_ready() {
 
 # Takes the uptime of the sign-in, if that is what has started the launcher.
 supervise() {
-  served=$(print_request) signed_in=$1 token=$(print_token)
+  read_request
+  read_token
+  served=$request signed_in=$1 token=$latest
   delay=1 due=0 ticks=0 started=0 first_start='' reported='' awaited='' probe_pid='' forgiven=0 changed_at=0
   export PREFLIGHT_WAITING="$state/$name.waiting" # browser.sh creates it while it waits for its server
   export PREFLIGHT_RESTARTED="$state/$name.restarted"
@@ -743,7 +759,8 @@ supervise() {
     leave_with_session
     # Begin again with the current settings, and the current version of this file.
     if has_new_request; then exec $self supervise "$name"; fi
-    follow_change "$(print_token)"
+    read_token
+    follow_change
     report waiting "$awaited"
     # Root writes a request before it lifts a block, so look for one again.
     if ! is_blocked && [ "$now" -ge $due ] && is_server_ready && ! has_new_request; then run_once; else sleep 0.5; fi
@@ -790,12 +807,14 @@ END
 $record
 END
   case $phase in windowless | closed) phase=slow fault="has no window" ;; esac
-  latest=$(print_token) forgiven=${forgiven:-0}
+  read_token
+  forgiven=${forgiven:-0}
   if [ -z "$crashed" ]; then forget_crashes
   elif [ -z "$early_exits" ]; then early_exits=0
   elif [ "${latest:-$token}" != "$token" ]; then forgive_crashes # as the launcher is about to
   fi
-  [ "$served" = "$boot-$(print_request)" ]
+  read_request
+  [ "$served" = "$boot-$request" ]
 }
 
 # Judge a running browser by its extension's report: an uptime, a state since then, and any cause.
@@ -1085,8 +1104,10 @@ as_account() {
   task=$1
   shift
   find_account || return
-  home=$(getent passwd "$account" | cut -d: -f6)
-  "$@" setpriv --reuid="$account" --regid="$(id -g "$account")" --init-groups \
+  entry=$(getent passwd "$account") # name:password:uid:gid:comment:home:shell
+  group=${entry#*:*:*:} home=${entry#*:*:*:*:*:}
+  group=${group%%:*} home=${home%%:*}
+  "$@" setpriv --reuid="$account" --regid="$group" --init-groups \
     env -i HOME="$home" USER="$account" LOGNAME="$account" PATH=/usr/local/bin:/usr/bin:/bin $self "$task" "$name"
 }
 

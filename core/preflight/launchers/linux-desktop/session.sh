@@ -18,7 +18,14 @@ session_id() {
 
 # The id holds a local time, so a new time zone changes it. A launcher that began before 0.12.0 has no other.
 utc_session_id() (export TZ=UTC0 && session_id)
-session_lasts() { [ "$(utc_session_id)" = "${PREFLIGHT_UTC_SESSION-}" ] || [ "$(session_id)" = "$PREFLIGHT_SESSION" ]; }
+has_same_id() { [ "$(utc_session_id)" = "${PREFLIGHT_UTC_SESSION-}" ] || [ "$(session_id)" = "$PREFLIGHT_SESSION" ]; }
+
+# This is asked all day, so the id is worked out again only if the socket differs from the last time.
+session_lasts() {
+  socket_now=''
+  has_display && socket_now=$(stat -c '%i %y' "$socket") && [ "$socket_now" = "${socket_before-}" ] && return
+  has_same_id && socket_before=$socket_now
+}
 
 # Exit if the named script already runs in this session. The lock is on descriptor 9.
 claim_session() {

@@ -156,7 +156,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         lookups = (("user", self.owner, "id", "-u --"), ("group", self.group, "getent", "group"))
         lines: list[str] = []
         for kind, name, tool, args in lookups:
-            if name is None or name.isdigit():
+            if name is None or name.isdigit() or (kind, name) == ("user", "root"):
                 continue
             lines += [
                 f"name={shlex.quote(name)}",

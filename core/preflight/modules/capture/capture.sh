@@ -15,13 +15,12 @@
 
 has() { command -v "$1" >/dev/null 2>&1; }
 fail() { printf '%s\n' "$2" >&2; exit "$1"; }
-owner_of() { stat -c %u:%g "$1"; }
 
 # These functions print "display|uid:gid|path" for each session. The path is the runtime directory
 # for Wayland, and the authority file for X11.
 x_servers() {
   for file in $(grep -lsxE 'X|Xorg|Xvfb' /proc/[0-9]*/comm); do
-    tr '\0\n' '\n ' <"${file%/*}/cmdline" | awk -v owner="$(owner_of "$file")" '
+    tr '\0\n' '\n ' <"${file%/*}/cmdline" | awk -v owner="$(stat -c %u:%g "$file")" '
       /^:[0-9]+$/ { display = $0 }
       previous == "-auth" { path = $0 }
       { previous = $0 }
@@ -31,7 +30,7 @@ x_servers() {
 
 wayland_sockets() {
   for file in /run/user/*/wayland-*; do
-    [ ! -S "$file" ] || printf '%s|%s|%s\n' "${file##*/}" "$(owner_of "$file")" "${file%/*}"
+    [ ! -S "$file" ] || printf '%s|%s|%s\n' "${file##*/}" "$(stat -c %u:%g "$file")" "${file%/*}"
   done
 }
 
@@ -68,6 +67,8 @@ clients() {
       }
     }'
 }
+
+wayland_first() { awk '/^:/ { x11 = x11 $0 "\n"; next } { print } END { printf "%s", x11 }'; }
 
 # The session's owner chose these values, so root uses them with that owner's rights.
 in_session() {
@@ -117,7 +118,7 @@ is_absent() {
     :*) number=${PREFLIGHT_DISPLAY#:}; socket="\.X11-unix/X${number%.*}" ;;
     *) socket=${PREFLIGHT_DISPLAY##*/} ;;
   esac
-  ! printf '%s\n' "$servers" | grep -q "^${main_x:-none}|" || return
+  [ -z "$servers" ] || ! printf '%s\n' "$servers" | grep -q "^${main_x:-none}|" || return
   grep -qsE "/($socket)\$" /proc/net/unix
   [ $? = 1 ]
 }
@@ -228,8 +229,9 @@ others_are_signed_in() {
 LC_ALL=C; export LC_ALL
 can_switch_user=
 if [ "$(id -u)" = 0 ] && setpriv --version >/dev/null 2>&1; then can_switch_user=1; fi
-servers=$(x_servers 2>/dev/null | sort -t: -k2n)
-sessions=$({ printf '%s\n' "$servers"; wayland_sockets; clients; } 2>/dev/null | sort -u)
+servers=$(x_servers 2>/dev/null)
+[ -z "$servers" ] || servers=$(printf '%s\n' "$servers" | sort -t: -k2n)
+sessions=$({ printf '%s\n' "$servers"; wayland_sockets; clients; } 2>/dev/null | sort -u | wayland_first)
 # Never fall back to a second X server, which would show something other than the kiosk.
 main_x=${PREFLIGHT_DISPLAY:-${servers%%|*}}
 problem="no X11 or Wayland session found${PREFLIGHT_DISPLAY:+ on $PREFLIGHT_DISPLAY}: is a desktop running?"
@@ -265,8 +267,7 @@ while IFS='|' read -r display owner path; do
       ;;
   esac
 done <<EOF
-$(printf '%s\n' "$sessions" | grep -v '^:')
-$(printf '%s\n' "$sessions" | grep '^:')
+$sessions
 EOF
 if [ -z "$wayland_problem" ]; then
   ! is_absent || fail 7 "$problem"

@@ -11,7 +11,10 @@ read_bytes() { dd bs=1 count="$1" 2>/dev/null; }
 escape_json() { printf %s "$1" | tr -d '\000-\037' | sed 's/["\\]/\\&/g'; }
 
 reply() {
-  for bits in 0 8 16 24; do printf '%b' "\\0$(printf %o $((${#1} >> bits & 255)))"; done
+  for bits in 0 8 16 24; do
+    byte=$((${#1} >> bits & 255))
+    printf '%b' "\\0$((byte / 64))$((byte / 8 % 8))$((byte % 8))" # in octal
+  done
   printf %s "$1"
   exit
 }
