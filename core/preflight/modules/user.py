@@ -387,11 +387,13 @@ def _preamble(params: UserParams) -> str:
         kind=params.secret[0],
         shell=params.shell,
     )
-    return NEED + LOOK_UP + _READ_PASSWORD + variables
+    return NEED + LOOK_UP + (_READ_PASSWORD if _stdin(params) else "") + variables
 
 
 def _stdin(params: UserParams) -> bytes:
-    return f"{params.secret[1]}\n".encode()
+    """Return the password's line, if there is one. A script with input cannot join a batch."""
+    kind, password = params.secret
+    return f"{password}\n".encode() if kind else b""
 
 
 def _parse(output: str, params: UserParams) -> Account:

@@ -135,6 +135,7 @@ tasks:
       strip_components: "{{ strip_components }}"
 
   - name: Start
+    _check_ahead: true
     when: state in ['running', 'started', 'restarted']
     shell:
       cmd: /usr/local/bin/preflight-app
@@ -152,6 +153,7 @@ tasks:
 
   # This warns in a check of what fails "Start" in an apply. A new build may still bring the command.
   - name: Look for the command
+    _check_ahead: true
     when: *installs
     read_only: true
     ignore_errors: true
@@ -173,6 +175,7 @@ tasks:
 
   # Before the first apply, a check finds no launcher to ask.
   - name: Look for a copy that was started by hand
+    _check_ahead: true
     when: *installs
     read_only: true
     ignore_errors: true

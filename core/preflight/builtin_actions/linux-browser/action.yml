@@ -53,6 +53,7 @@ tasks:
     with: {username: "{{ username }}", desktop: "{{ desktop }}"}
 
   - name: Install {{ package }}
+    _check_ahead: true
     when: package != ''
     tags: [packages]
     system_package:

@@ -35,6 +35,7 @@ tasks:
 
   # This is no file, because a check must be able to run it on a bare machine.
   - name: Look at the machine
+    _check_ahead: true
     when: *present
     read_only: true
     register: machine
@@ -107,12 +108,14 @@ tasks:
           done
 
   - name: Check that it can be a kiosk
+    _check_ahead: true
     when: *present
     assert:
       that: machine.stdout_lines[0] != 'refused'
       fail_msg: "{{ machine.stdout_lines[-1] }}"
 
   - name: Check that the app's name is free
+    _check_ahead: true
     when: &has_folder state == 'present' and site_folder ~ media_folder != ''
     assert:
       that: "'name-taken' not in machine.stdout_lines"
@@ -122,6 +125,7 @@ tasks:
 
   # An address such as staff:password@host has the scheme "staff", so its login is not recognised.
   - name: Say what will happen
+    _check_ahead: true
     when: [*present, "'no-kiosk-yet' in machine.stdout_lines"]
     debug:
       msg: >-
@@ -133,6 +137,7 @@ tasks:
         else 'show its url' }}
 
   - name: Install the session
+    _check_ahead: true
     when: *present
     tags: [packages]
     system_package:
@@ -145,6 +150,7 @@ tasks:
 
   # A kiosk works without these, and may have no network.
   - name: Install fonts and drivers
+    _check_ahead: true
     when: [*present, "machine.stdout_lines | default([]) | select('match', 'lacks ') | length > 0"]
     tags: [packages]
     ignore_errors: true
@@ -153,6 +159,7 @@ tasks:
       packages: &extras "{{ machine.stdout_lines | select('match', 'lacks ') | map('replace', 'lacks ', '') | list }}"
 
   - name: Warn of missing fonts and drivers
+    _check_ahead: true
     when: [*present, extras.failed]
     tags: [packages]
     read_only: true
@@ -164,22 +171,26 @@ tasks:
 
   # A Raspberry Pi decodes films in hardware only for the group video.
   - name: Account
+    _check_ahead: true
     when: *present
     user: {name: "{{ username }}", groups: "{{ ['video'] if media_folder else [] }}"}
 
   - name: Look again
+    _check_ahead: true
     when: *present
     read_only: true
     register: prepared
     shell: *look
 
   - name: Check what was installed
+    _check_ahead: true
     when: *present
     assert:
       that: prepared.stdout_lines[0] != 'refused'
       fail_msg: "{{ prepared.stdout_lines[-1] }}"
 
   - name: Check that the folder can be shown
+    _check_ahead: true
     when: *has_folder
     assert:
       that: "'program-missing' not in prepared.stdout_lines"
@@ -294,6 +305,7 @@ tasks:
 
   # An app is ours if its command names one of our files. The uploaded folders stay.
   - name: Remove the former player or server
+    _check_ahead: true
     when: state == 'absent' or 'former-app' in machine.stdout_lines
     shell:
       cmd: sh
@@ -333,6 +345,7 @@ tasks:
     shell: {cmd: *control, args: [start]}
 
   - name: Keep it started
+    _check_ahead: true
     when: *present
     shell:
       cmd: *control
@@ -351,6 +364,7 @@ tasks:
 
   # Before the first apply, a check finds no script to ask.
   - name: Look for other automatic sign-ins
+    _check_ahead: true
     when: *present
     read_only: true
     shell: {cmd: sh, args: [-c, '[ ! -e "$0" ] || "$0" warn-of-consoles', *control]}

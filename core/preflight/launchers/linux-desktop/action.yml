@@ -105,12 +105,14 @@ tasks:
           echo "$kind"
 
   - name: Check that it is supported
+    _check_ahead: true
     assert:
       that: found.stdout_lines[0] != 'refused'
       fail_msg: "{{ found.stdout_lines[-1] }}"
 
   # The desktop may be installed later, or started in a way that cannot be detected.
   - name: Check that there is one
+    _check_ahead: true
     when: found.stdout == 'none'
     read_only: true
     ignore_errors: true
@@ -157,6 +159,7 @@ tasks:
             "$account's shell: install one, or use preflight/linux-kiosk" >&2
 
   - name: Install the display tools
+    _check_ahead: true
     when:
       - screen and facts.os.package_manager
       - found.stdout is defined # --tags can skip the detection
@@ -221,6 +224,7 @@ tasks:
     file: {dest: /usr/local/bin/preflight-app, src: preflight-app.sh, mode: "0755"}
 
   - name: Start it with the compositor
+    _check_ahead: true
     when: found.stdout in ['sway', 'labwc']
     file_line:
       path: "{{ '/etc/sway/config.d/preflight.conf' if found.stdout == 'sway' else '/etc/xdg/labwc/autostart' }}"

@@ -36,7 +36,6 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
 from preflight.run.task.check_batching import (
     MAX_BATCH,
-    CheckedThrough,
     Outcome,
     Postponed,
     PreparedCheck,
@@ -46,7 +45,8 @@ from preflight.run.task.check_batching import (
     check_batch,
     request_of,
 )
-from preflight.run.task.own_guards import check_with_answer, fetch_answer
+from preflight.run.task.own_guards import check_with_answer, only_fetching
+from preflight.run.task.results import silent_success
 from preflight.run.task.task_run import TaskRun, resolve_task
 
 _MIN_BATCH = 3  # a small batch after a change, since more changes are likely
@@ -173,10 +173,11 @@ class CheckPrefetcher:
         earlier = self._footprints.get(index, [])
         self._footprints = {index: [CHANGES_ANYTHING]}  # unless all checks succeed
         outcomes: Sequence[Outcome] | None = self._prefetched.pop(index, [])
-        if len(outcomes) == len(batch) and not any(each.ctx.after_failure for each in batch):
+        is_known = len(outcomes) == len(batch) and not any(each.ctx.after_failure for each in batch)
+        if self._plan.tasks[index].check_ahead is True:
+            outcomes = [await self._check_marked(index, batch[0], outcomes if is_known else [])]
+        elif is_known:
             self._used += 1
-            if self._plan.tasks[index].check_ahead is True:
-                outcomes = [await check_with_answer(batch[0], *_results(outcomes))]
         elif index in self._postponed:
             outcomes = [await check_alone(prepared) for prepared in batch]
         else:
@@ -184,6 +185,19 @@ class CheckPrefetcher:
         if outcomes and len(results := _results(outcomes)) == len(batch):
             self._footprints[index] = earlier + [result.footprint for result in results]
         return outcomes
+
+    async def _check_marked(
+        self, index: int, prepared: PreparedCheck, fetched: Sequence[Outcome]
+    ) -> CheckResult:
+        """Check a step with ``_check_ahead``. It begins a new batch, unless one has passed it."""
+        is_passed = any(position > index for position in self._prefetched)
+        if fetched:
+            self._used += 1
+        elif not is_passed:
+            fetched = await self._check_with_upcoming(index, [only_fetching(prepared)]) or []
+        if answers := _results(fetched):
+            return await check_with_answer(prepared, *answers)
+        return await prepared.check()
 
     async def _check_with_upcoming(
         self, index: int, batch: Sequence[PreparedCheck]
@@ -247,11 +261,12 @@ class CheckPrefetcher:
                 continue
             if position not in self._resolved and self._has_its_results(spec):
                 self._resolved[position] = resolve_task(self._context, spec)
+            is_forecast = spec.check_ahead is True and not self._has_its_results(spec)
             task_run = TaskRun(
-                self._context,
+                self._with_forecast(spec) if is_forecast else self._context,
                 spec,
                 position,
-                inputs=self._resolved.get(position),
+                inputs=None if is_forecast else self._resolved.get(position),
                 unapplied=ctx.unapplied,
                 review=review,
             )
@@ -262,18 +277,22 @@ class CheckPrefetcher:
             try:
                 checks = list(islice(task_run.prepare_checks(ctx.scope), room + 1))
             except PreflightError:
+                if is_forecast:
+                    continue
                 return
             room -= len(checks)
             if room < 0 or any(check.ctx.become != ctx.become for check in checks):
                 return
             if spec.check_ahead is True:
-                checks = [
-                    replace(each, module=CheckedThrough(each.module, fetch_answer))
-                    for each in checks
-                ]
+                checks = [only_fetching(each) for each in checks]
             if checks:
                 count -= 1
                 yield position, checks
+
+    def _with_forecast(self, spec: TaskSpec) -> TargetContext:
+        """Return a context in which the results that a marked step awaits are uneventful."""
+        forecast = {key: silent_success(name) for key, name in spec.reads.items()}
+        return replace(self._context, results=forecast | self._context.results)
 
     def _is_due(self, index: int, results: Sequence[CheckResult]) -> bool:
         """Return whether the task is a command that has to run."""
@@ -284,7 +303,8 @@ class CheckPrefetcher:
         return self._awaited_results.isdisjoint(spec.reads)
 
     def _is_batchable(self, spec: TaskSpec) -> bool:
-        must_wait = spec.barrier or spec.throttle or not self._has_its_results(spec)
+        lacks_results = spec.check_ahead is not True and not self._has_its_results(spec)
+        must_wait = spec.barrier or spec.throttle or lacks_results
         return spec.timeout is None and not must_wait and can_batch(spec, self._context)
 
 

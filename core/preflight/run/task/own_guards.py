@@ -1,9 +1,13 @@
-"""Let the guards of built-in actions join a batch of checks.
+"""Let the guards and other marked steps of built-in actions join a batch of checks.
 
-A ``shell`` step declares with ``_check_ahead: true`` that its ``unless``, or its ``read_only``
-command, is quick, only reads, and is safe before the earlier steps have run. It has no loop and no
-retries. Only the target's answer is fetched ahead. The check is repeated with that answer in its
-turn, so that the output, warnings, errors and registered result reach the running task.
+A step declares with ``_check_ahead: true`` that the first request of its check is quick, only
+reads, and is safe before the earlier steps have run. For ``shell``, that is its ``unless`` or its
+``read_only`` command. It has no loop and no retries.
+
+Only the target's answer to that request is fetched ahead. The check is repeated in its turn, so
+that the output, warnings, errors and registered result reach the running task. It gets the answer
+only if it sends exactly the same request. That is why the step need not wait for the results that
+it reads: a wrong forecast of them costs a round trip, and changes nothing else.
 """
 
 from __future__ import annotations
@@ -11,15 +15,22 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import cast
 
-from preflight.errors import ModuleError
+from msgspec.structs import replace
+
+from preflight.errors import PreflightError
 from preflight.interfaces.module import CheckResult, SharedTrip
 from preflight.interfaces.target import Answer, Query
-from preflight.run.task.check_batching import PreparedCheck
+from preflight.run.task.check_batching import CheckedThrough, PreparedCheck
 
 _Answers = dict[Query, Answer | None]
 
 
-async def fetch_answer(guard: PreparedCheck) -> CheckResult:
+def only_fetching(guard: PreparedCheck) -> PreparedCheck:
+    """Return the check that stands in for a guard in a batch."""
+    return replace(guard, module=CheckedThrough(guard.module, _fetch_answer))
+
+
+async def _fetch_answer(guard: PreparedCheck) -> CheckResult:
     """Run a guard silently in its batch, and return the target's answer as the result's state."""
     answers: _Answers = {}
     batch = guard.ctx.batch
@@ -29,8 +40,9 @@ async def fetch_answer(guard: PreparedCheck) -> CheckResult:
         return answers[query]
 
     is_due = False
-    with suppress(ModuleError):  # raised again in its turn
-        is_due = (await guard.quiet().through(SharedTrip(record, []))).needs_change
+    mute = replace(guard, ctx=replace(guard.ctx, may_send=False)).quiet()
+    with suppress(PreflightError):  # an error, like a further request, is left for its turn
+        is_due = (await mute.through(SharedTrip(record, []))).needs_change
     return CheckResult(needs_change=is_due, state=answers)
 
 

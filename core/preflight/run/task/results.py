@@ -271,6 +271,12 @@ def absent_results(tasks: Sequence[TaskSpec], earlier: Mapping[str, str]) -> dic
     return results
 
 
+def silent_success(name: str) -> Result:
+    """Return the result of a command that has changed nothing, and printed nothing."""
+    command = ExecResult(stdout=b"", stderr=b"", exit_code=0)
+    return Result(name, _status_fields("ok") | _output_fields(command))
+
+
 def with_earlier_changes(
     result: Result, items: Collection[str], digests: Digests
 ) -> tuple[Result, bool]:

@@ -433,6 +433,40 @@ async def test_change_discards_the_answer_of_an_own_guard(tmp_path):
     assert (await run(tmp_path, *tasks))[0] == ["changed", "changed"]
 
 
+def own_reading(script, **keys):
+    return {"shell": {"script": script}, "read_only": True, "check_ahead": True, **keys}
+
+
+@pytest.mark.parametrize(("printed", "scripts"), [("", 1), ("news", 2)])
+async def test_wrong_forecast_of_a_result_costs_only_a_script(
+    tmp_path, satisfied, printed, scripts
+):
+    first = own_reading(f"echo {printed}", register="first")
+    second = own_reading("echo [{{ first.stdout }}]", register="second", reads=[0])
+    show = {"debug": {"msg": "{{ second.stdout }}"}, "reads": [1]}
+    finished, count = await outcomes(tmp_path, first, second, satisfied, show)
+    assert (finished[-1].message, count) == (f"[{printed}]", scripts)
+
+
+@pytest.mark.parametrize("when", ["first.stdout == 'news'", "first.stdout_lines[0] == 'news'"])
+async def test_step_that_the_forecast_skips_still_runs(tmp_path, satisfied, when):
+    first = own_reading("echo news", register="first")
+    keys = {"when": when, "reads": [0], "check_ahead": True}
+    say = {"debug": {"msg": "hello"}, **keys}
+    assert await run(tmp_path, first, say, satisfied) == (["ok"] * 3, 1)
+    remove = {"shell": {"script": f"rm {tmp_path}/a", "unless": ["false"]}, **keys}
+    assert (await run(tmp_path, first, remove, satisfied))[0] == ["ok", "changed", "changed"]
+
+
+@pytest.mark.parametrize("is_first", [True, False])
+async def test_second_request_of_a_marked_step_waits_for_its_turn(tmp_path, satisfied, is_first):
+    step = own_reading(f"echo ran >>{tmp_path}/log")
+    step["shell"]["unless"] = ["false"]
+    tasks = (step, satisfied) if is_first else (satisfied, step)
+    assert (await run(tmp_path, *tasks))[0] == ["ok", "ok"]
+    assert (tmp_path / "log").read_text() == "ran\n"
+
+
 @pytest.mark.parametrize("exempt", [EXEMPT_IN_TASK, task_basis._EXEMPT], ids=["review", "basis"])
 def test_mark_of_an_own_guard_voids_no_stored_digest(exempt):
     plain = TaskSpec(key="a", name="a", module="shell", params={})
