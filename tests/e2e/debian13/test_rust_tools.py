@@ -88,7 +88,9 @@ def test_suite_passes_with_uutils_and_sudo_rs(suite, tmp_path, pytestconfig):
         "VENV": sys.prefix,
     }
     enter = ["unshare", "--mount", "--pid", "--net", "--kill-child", "bash", "-ec", ENTER, "lab"]
-    run_tests = [sys.executable, "-m", "pytest", "-n0", "-q", "--tb=short", "-m", "not full"]
+    run_tests = [sys.executable, "-m", "pytest", "-n0", "-q", "--tb=short"]
+    if "::" not in SUITES[suite][0]:  # a test that is named runs whatever its tier
+        run_tests += ["-m", "not full"]
     if suite != "gnu_stat":
         run_tests += [f"--deselect={test}" for test in NEED_GNU_STAT]
     done = subprocess.run([*enter, *run_tests, *SUITES[suite]], env=env, timeout=TIMEOUT_S)
