@@ -33,6 +33,8 @@ tasks:
         - -c
         # Prints the kind of desktop, "none", or "refused" and the reason on a second line.
         - |
+          [ ! -e /etc/preflight/kiosk/settings ] || { echo labwc-kiosk; exit 0; } # it runs session.sh itself
+
           refuse() { printf 'refused\n%s\n' "$1"; exit 0; }
           setting() { key=$1; shift; cat "$@" 2>/dev/null | sed -n "s/^ *$key *= *\([^[:space:]]*\).*/\1/p" | tail -n 1; }
 
@@ -67,7 +69,6 @@ tasks:
           find_session
           command=$(sed -n 's/^Exec=//p' "${file:-/dev/null}" | head -n 1)
           advice="choose another with session of linux-autologin, or set desktop if the detection is wrong"
-          [ ! -e /etc/preflight/kiosk/settings ] || { echo labwc-kiosk; exit 0; } # it runs session.sh itself
           kind=$DESKTOP
           [ -n "$kind" ] || case $file:$command in
             :) kind=none; ! command -v cage >/dev/null || kind=cage ;;

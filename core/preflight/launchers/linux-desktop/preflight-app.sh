@@ -233,6 +233,7 @@ ask_to_close() {
 
 # Close the processes that the given function lists. Set $killed to a message if that took force.
 end_processes() {
+  find_mark # once, instead of in each subshell
   killed='' unasked=$($1) limit=$(print_stop_timeout "$app")
   read_clock
   asked=$now
@@ -897,6 +898,7 @@ fail_without_launcher() {
 }
 
 own_health() {
+  find_mark # once, instead of in each subshell
   read_clock
   began=$now failed_at=''
   while ! is_blocked; do
