@@ -17,15 +17,19 @@ import struct
 import subprocess
 import sys
 import tempfile
+import time
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
+from itertools import pairwise
 from pathlib import Path
+from statistics import median
 
 from tests.support import debian13
 from tests.support.bench_run import DelayedLink
 
 ROOT = Path(__file__).resolve().parents[2]
+RUNS = 3
 PLAYBOOK = """\
 become: true
 rollout: {waves: [1, 25%, rest], soak: 10s}
@@ -47,6 +51,17 @@ target.SshTarget.__init__.__kwdefaults__["heartbeat_s"] = 600.0
 shell._REGISTER_S = shell._REGISTER_SHORT_S = 3600
 main_headless()
 """
+WATCH_PIXEL = """
+exec >/tmp/bench-pixels
+flock 1
+while [ -e /run/bench-watch ]; do
+  pixel=$(grim -g '640,600 1x1' -t ppm - | od -An -j11 -tu1)
+  read -r now _ </proc/uptime
+  echo $now $pixel
+  sleep 0.1
+done
+"""
+ACCT_V3 = struct.Struct("16xII40x")  # a record's process and its parent
 PRCTL, ACCT = {"x86_64": (157, 163), "aarch64": (167, 89)}[os.uname().machine]
 # Adopts a login's orphans (PR_SET_CHILD_SUBREAPER), so that they count as its descendants.
 REAPER = f"""
@@ -81,13 +96,18 @@ class Machine(debian13.Debian13):
                 login.wait(5)
         children = defaultdict(list)
         records = (self.root / "run/bench-acct").read_bytes()
-        for pid, parent in struct.iter_unpack("16xII40x", records):  # struct acct_v3
+        for pid, parent in ACCT_V3.iter_unpack(records):
             children[parent].append(pid)
 
         def descendants(pid: int) -> int:
             return sum(1 + descendants(child) for child in children.pop(pid, ()))
 
         return sum(map(descendants, logins))
+
+    def count_idle_minute(self) -> int:
+        self.start_counting()
+        time.sleep(60)
+        return (self.root / "run/bench-acct").stat().st_size // ACCT_V3.size
 
 
 class Bench:
@@ -126,15 +146,34 @@ class Bench:
         if done.returncode:
             sys.exit(done.stdout + done.stderr)
 
-    def count(self, title: str, command: list[str]) -> None:
-        chains = self.line.proxy.chains
-        chains.clear()
-        self.machine.start_counting()
+    def count(self, title: str, command: list[str], *, edits: bool = False) -> None:
+        """Print the medians of several runs."""
+        chains, rows = self.line.proxy.chains, []
+        for number in range(RUNS):
+            if edits:
+                self.write_page("Hello" + "!" * number)  # rsync goes by the size
+            chains.clear()
+            self.machine.start_counting()
+            began = time.monotonic()
+            self.run(command)
+            seconds, processes = time.monotonic() - began, self.machine.count_processes()
+            rows.append((len(chains), sum(each.at_client for each in chains), processes, seconds))
+        figures = map(median, zip(*rows, strict=True))
+        line = "  {:<16} {} logins {:4} round trips {:5} processes {:5.1f} s"
+        print(line.format(title, *figures), flush=True)
+
+    def time_without_page(self, command: list[str], word: str) -> float:
+        """Apply an edit, and return the seconds for which the screen is not the page's green."""
+        self.write_page(word)
+        self.machine.run("touch /run/bench-watch")
+        self.machine.start(WATCH_PIXEL, "kiosk")
         self.run(command)
-        processes, trips = self.machine.count_processes(), sum(each.at_client for each in chains)
-        print(
-            f"  {title:<16} {len(chains)} logins {trips:4} round trips {processes:5} processes",
-            flush=True,
+        self.machine.run("rm /run/bench-watch; flock 0 </tmp/bench-pixels")
+        lines = (self.machine.root / "tmp/bench-pixels").read_text().splitlines()
+        return sum(
+            float(until) - float(at)
+            for (at, *pixel), (until, *_) in pairwise(map(str.split, lines))
+            if pixel != ["0", "192", "0"]
         )
 
 
@@ -153,11 +192,10 @@ def open_bench(checkout: Path) -> Iterator[Bench]:
         yield Bench(machine, line, Path(folder, "home"), checkout)
 
 
-def count_update(bench: Bench, command: list[str], word: str) -> None:
+def count_update(bench: Bench, command: list[str]) -> None:
     bench.run(command)
     bench.count("unchanged", command)
-    bench.write_page(word)
-    bench.count("one edited word", command)
+    bench.count("one edited word", command, edits=True)
 
 
 def count_rsync(bench: Bench, rsync: str) -> None:
@@ -170,7 +208,7 @@ def count_rsync(bench: Bench, rsync: str) -> None:
     ssh = f"ssh -F none -p {bench.line.port} -i {bench.machine.key} -o StrictHostKeyChecking=no"
     ssh += " -o UserKnownHostsFile=/dev/null -o IdentityAgent=none -l admin"
     upload = f"rsync -a --delete -e '{ssh}' --rsync-path 'sudo rsync' site/ 127.0.0.1:/srv/rsync"
-    count_update(bench, ["sh", "-c", f"{upload} && {ssh} 127.0.0.1 sudo pgrep -x labwc"], "Return")
+    count_update(bench, ["sh", "-c", f"{upload} && {ssh} 127.0.0.1 sudo pgrep -x labwc"])
 
 
 def main() -> None:
@@ -180,8 +218,12 @@ def main() -> None:
     for checkout in (ROOT, *parser.parse_args().old):
         with open_bench(checkout.resolve()) as bench:
             print(checkout)
-            count_update(bench, preflight("apply site.yml --soak 0"), "Come")
+            apply = preflight("apply site.yml --soak 0")
+            count_update(bench, apply)
             bench.count("health", preflight("health site.yml"))
+            print(f"  an idle minute   {bench.machine.count_idle_minute()} processes")
+            gaps = [bench.time_without_page(apply, f"Room {number}") for number in range(RUNS)]
+            print(f"  without the page {median(gaps):.1f} s", flush=True)
             if checkout == ROOT and (rsync := shutil.which("rsync")):
                 print("rsync and one command")
                 count_rsync(bench, rsync)
