@@ -21,7 +21,7 @@ import yaml
 from preflight.project.actions import find_action
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.git_server import git
-from tests.support.kiosk import Kiosk, needs_namespaces
+from tests.support.kiosk import MOUNTS, Kiosk, needs_namespaces
 from tests.support.processes import alive
 from tests.support.waiting import wait_until
 
@@ -818,3 +818,17 @@ def test_network_writes_nothing_without_network_manager(kiosk: Kiosk) -> None:
     output = kiosk.preflight("check", 4, "--exit-code")
     assert "The last trial was undone: the machine restarted" in output
     assert "Try the settings" in output
+
+
+def test_network_keeps_the_wifi_password_private(kiosk, monkeypatch):
+    (kiosk.folder / "local-sbin").mkdir()
+    monkeypatch.setitem(MOUNTS, "local-sbin", "/usr/local/sbin")
+    kiosk.program("nmcli", "echo unmanaged")  # ends the apply before the trial
+    kiosk.create({"etc/network-trial/lo": "psk=former-word\n"})
+    kiosk.write("linux-network", {"interface": "lo", "ssid": "Museum", "password": "rosebud 1"})
+    output = kiosk.preflight("check", 0, "-v") + kiosk.preflight("apply", 1, "-v")
+    assert "NetworkManager does not manage lo" in output
+    assert not re.search("rosebud|former-word", output)
+    settings = kiosk.etc / "network-trial/lo"
+    assert "psk=rosebud\\s1\n" in settings.read_text()
+    assert settings.stat().st_mode & 0o777 == 0o600
