@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.folders import read_tree, write_tree
 from tests.support.windows.targets import shares_powershell
 
-pytestmark = [pytest.mark.tier("full"), *shares_powershell("powershell-modules")]
+pytestmark = shares_powershell("powershell-modules")
 
 SYNC = str(Path(__file__).parents[2] / "core/preflight/builtin_actions/git-sync/sync.ps1")
 DEFAULTS = {
@@ -26,6 +27,28 @@ def git(repository, *args):
     return subprocess.check_output(["git", *identity, *args], cwd=repository, text=True).strip()
 
 
+async def test_keeps_a_copy_of_the_local_edits_that_it_discards(bench, tmp_path):
+    source, dest = tmp_path / "source", tmp_path / "it's here"
+
+    def commit(name):
+        write_tree(source, {name: b"theirs"})
+        git(source, "add", ".")
+        git(source, "commit", "-qm", name)
+
+    git(tmp_path, "init", "-q", "-b", "main", source)
+    commit("page")
+    git(tmp_path, "clone", "-q", source, dest)
+    commit("é b")
+    edits = {"page": b"edited", "é b": b"untracked"}
+    write_tree(dest, edits)
+    inputs = {**DEFAULTS, "REPO": str(source), "DEST": str(dest)}
+    env = {f"SYNC_{name}": value for name, value in inputs.items()}
+    await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
+    assert [(dest / name).read_text() for name in edits] == ["theirs", "theirs"]
+    assert read_tree(dest / ".git/preflight-discarded/1") == edits
+
+
+@pytest.mark.tier("full")
 async def test_clones_updates_cleans_and_switches_refs(bench, tmp_path):
     source, dest = tmp_path / "source", tmp_path / "new" / "it's here"
 

@@ -135,6 +135,14 @@ def test_next_run_finishes_an_interrupted_one(sync, interruption, number):
     assert not (sync.dest / PLUGIN.STAGING).exists()
 
 
+def test_cancelled_upload_leaves_the_folder_as_it_was(sync):
+    before = contents(sync.dest)
+    outcome = sync.harness.apply(sync.args, cancel_after=4)
+    assert outcome.cancelled
+    assert "put_file" in [op.method for op in outcome.ops]
+    assert contents(sync.dest) == before
+
+
 def test_failed_transfer_is_reported_and_cleaned_up(sync):
     before = contents(sync.dest)
     message = "C:/Signage/film: it is being used by another process"

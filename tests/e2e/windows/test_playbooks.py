@@ -191,7 +191,6 @@ async def test_reboot_waits_through_shutdown_and_startup(tmp_path):
             assert (await running).message.startswith("rebooted in")
 
 
-@pytest.mark.tier("full")
 def test_concurrent_edits_of_one_object_all_arrive(server, tmp_path):
     key = r"HKEY_LOCAL_MACHINE\SOFTWARE\Exhibit"
     server.machine["registry"] = {key: {"Flags": ["Binary", "AAAAAA=="]}}

@@ -100,6 +100,16 @@ async def test_skips_excluded_folders_and_hides_private_digests(target, machine,
     assert shown == [r"C:\Films\public"]
 
 
+@pytest.mark.tier("full", "ssh", "winrm")
+async def test_never_deletes_in_a_home(target, machine, tmp_path):
+    home = write_tree(machine.path(r"C:\Users\kiosk"), {"letter": b"1"})
+    write_tree(tmp_path / "src", {"film": b"2"})
+    async with module_bench(target, tmp_path) as bench:
+        with pytest.raises(ModuleError, match="never deletes"):
+            await bench.apply("sync", src="src", dest=r"C:\Users\kiosk", delete=True)
+    assert (home / "letter").read_bytes() == b"1"
+
+
 async def test_clone_leaves_ignored_films_but_not_logs(target, machine, tmp_path):
     subprocess.run(["git", "init", "-q", tmp_path], check=True)
     write_tree(tmp_path, {".gitignore": b"*.mp4\n*.log", "src/list": b"1", "src/Day.mp4": b"2"})
