@@ -1,6 +1,7 @@
 """With ``idle_minutes``, the next visitor finds nothing of the last one."""
 
 import hashlib
+import json
 import os
 import sqlite3
 import subprocess
@@ -25,6 +26,12 @@ def test_policy_is_for_the_account_and_goes_with_the_input(kiosk):
     kiosk.converge("linux-browser", inputs | {"idle_minutes": 1})
     stat = (kiosk.etc / POLICY).stat()
     assert (stat.st_uid, stat.st_gid, stat.st_mode & 0o777) == (0, UID, 0o640)
+    assert json.loads((kiosk.etc / POLICY).read_text()) == {
+        "AutofillAddressEnabled": False,
+        "AutofillCreditCardEnabled": False,
+        "PasswordManagerEnabled": False,
+        "PasswordManagerBlocklist": ["*"],  # for passwords that were saved before the policy
+    }
     kiosk.converge("linux-browser", inputs)
     assert not (kiosk.etc / POLICY).exists()
 

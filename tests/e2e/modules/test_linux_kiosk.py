@@ -39,6 +39,36 @@ def test_bad_input_is_refused(tmp_path, inputs, message):
     assert message in kiosk.preflight("check", 1)
 
 
+@pytest.fixture
+def fit_machine(tmp_path, monkeypatch):
+    """A machine that seems to have systemd and labwc, with a folder of pictures to show."""
+    kiosk = Kiosk(tmp_path)
+    (tmp_path / "run/systemd/system").mkdir(parents=True)
+    monkeypatch.setitem(MOUNTS, "run", "/run")
+    kiosk.program("labwc", "echo labwc 0.8.3")
+    kiosk.program("sudo", "exit 1")
+    kiosk.create({"films/a.png": "a"})
+    kiosk.write("linux-kiosk", {"username": "visitor", "media_folder": "films"})
+    return kiosk
+
+
+@pytest.mark.parametrize("by", ["group", "sudoers"])
+def test_visitors_never_get_an_administrators_account(fit_machine, by):
+    with (fit_machine.etc / "passwd").open("a") as accounts:
+        accounts.write("visitor:x:60556:60556::/srv:/bin/sh\n")
+    if by == "group":
+        with (fit_machine.etc / "group").open("a") as groups:
+            groups.write("wheel:x:60557:visitor\n")
+    else:
+        fit_machine.program("sudo", "echo '    (root) ALL'")
+    assert "visitor is an administrator" in fit_machine.preflight("check", 1)
+
+
+def test_own_app_on_the_machine_is_not_replaced(fit_machine):
+    fit_machine.create({"etc/preflight/apps/player/next/settings": "set -- mpv\n"})
+    assert "would replace your own app player" in fit_machine.preflight("check", 1)
+
+
 def write_project(folder, inputs, *tasks):
     host = {"name": "pc", "address": "127.0.0.1", "platform": {"os": "linux", "arch": "amd64"}}
     kiosk = {"uses": "preflight/linux-kiosk", "with": inputs}
