@@ -9,8 +9,11 @@ import sys
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.events.warning_gate import WarningError, WarningGate
+from preflight.interfaces.module import RunEnvironment
 from preflight.modules.apps import records
 from preflight.targets.local.target import LocalTarget
+from preflight.warnings import WarningPolicy
 from tests.support.build_histories import check_history, files_in
 from tests.support.builtin_run import run_tasks
 from tests.support.content import write_archive
@@ -450,3 +453,19 @@ async def test_edit_of_the_same_size_and_a_redirected_link_are_saved_beside_a_ba
     assert sorted(os.listdir(edits)) == ["media", "settings"]
     assert [file.name for file in app.saved.glob("*Z/*")] == ["old.dll"]
     assert sorted(os.listdir(app.dest)) == ["own", "start"]
+
+
+async def test_edit_that_the_app_makes_as_it_closes_can_stop_the_swap(app):
+    app.build({"version": b"1", "scores": b"0"})
+    await app.deploy()
+    with (app.folder / "bin/preflight-app").open("a") as launcher:
+        launcher.write(f'[ "$1" != hold ] || printf 14 >{app.dest}/scores\n')
+    gate, earlier_calls = WarningGate(), app.calls()
+    gate.policy = WarningPolicy({"app_edits_saved": "error"})
+    app.bench.change_context(run=RunEnvironment(warning_gate=gate), on_warning=None)
+    app.build({"version": b"2", "scores": b"0"})
+    with pytest.raises(WarningError, match="would move to"):
+        await app.deploy()
+    assert files_in(app.dest).items() >= {"version": b"1", "scores": b"14"}.items()
+    assert not app.saved.exists()
+    assert app.calls() == [*earlier_calls, "hold", "release"]

@@ -1,5 +1,6 @@
 """Who has access to a replaced file, whichever way it is written."""
 
+import errno
 import os
 import shutil
 import stat
@@ -24,8 +25,8 @@ REFUSED = "exit 1"
 NO_ACL_TOOLS = {"getfacl": "exit 127", "setfacl": "exit 127"}
 
 
-async def write_by_script(bench, path):
-    env = {"P": str(path), "M": "", "T": ".new", "S": "3"}
+async def write_by_script(bench, path, mode=""):
+    env = {"P": str(path), "M": mode, "T": ".new", "S": "3"}
     result = await bench.target.exec(WRITE, stdin=b"new", env=env)
     if result.exit_code:
         raise PreflightError("target_error", result.error_text)
@@ -156,3 +157,24 @@ async def test_a_chmod_that_breaks_stops_the_write(bench, path, monkeypatch, wri
     with pytest.raises(PreflightError, match="Input/output error"):
         await write(bench, path)
     assert path.read_text() == "old"
+
+
+async def test_on_a_disk_without_chmod_the_script_refuses_only_a_mode(bench, path, monkeypatch):
+    refusing = {"chmod": "echo 'chmod: f: Operation not permitted' >&2; exit 1"}
+    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin", *TOOLS, own=refusing))
+    await write_by_script(bench, path)
+    with pytest.raises(PreflightError, match="Operation not permitted"):
+        await write_by_script(bench, path.with_name("key"), mode="600")
+    assert (os.listdir(path.parent), path.read_text()) == ([path.name], "new")
+
+
+async def test_on_a_disk_without_chmod_a_local_write_refuses_only_a_mode(bench, path, monkeypatch):
+    def refuse(*_args, **_kwargs):
+        raise PermissionError(errno.EPERM, "Operation not permitted")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "chmod", refuse)
+        await bench.target.put_file(str(path), b"new")
+        with pytest.raises(PreflightError, match=r"chmod failed: .* leave out mode"):
+            await bench.target.put_file(str(path.with_name("key")), b"key", mode=0o600)
+    assert (os.listdir(path.parent), path.read_text()) == ([path.name], "new")
