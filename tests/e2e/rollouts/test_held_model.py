@@ -329,6 +329,18 @@ def test_no_plain_apply_spreads_a_held_change_and_none_refuses_its_fix(team, see
     team.plain_apply(anyone())
 
 
+@pytest.mark.tier("ci")
+def test_a_held_change_is_refused_to_another_checkout_until_it_is_fixed(team):
+    team.edit("setting", "darkens")
+    team.rollout("fast")
+    team.edit("page")
+    team.plain_apply("ci")
+    assert (team.refusals, team.broken()) == (1, NAMES[:1])
+    team.edit("setting")
+    team.plain_apply("slow")
+    assert [team.files(name) for name in NAMES] == [team.commits[-1]] * len(NAMES)
+
+
 def test_a_page_that_was_shipped_between_two_halts_is_no_part_of_the_second(team):
     for _ in range(2):
         team.edit("setting", "darkens")

@@ -28,7 +28,7 @@ def project(servers, tmp_path):
     return folder
 
 
-@pytest.mark.tier("full", "1", "2")
+@pytest.mark.tier("full", "2")
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_one_answer_serves_all_machines_and_is_kept_nowhere(project, tmp_path, processes):
     (tmp_path / "leak").write_text(PASSWORD)
