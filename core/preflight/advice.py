@@ -79,7 +79,9 @@ class ParamAdvice(Enum):
 
 def for_inputs(message: str, inputs: Container[str] | None) -> str:
     """Keep a message's advice to a built-in action's ``inputs``. ``None`` is for other tasks."""
+    if not message or inputs is None:
+        return message
     for param, words, instead in (advice.value for advice in ParamAdvice):
-        if inputs is not None and param not in inputs:
+        if param not in inputs:
             message = message.replace(words, instead)
     return message

@@ -29,6 +29,7 @@ from preflight.records.gallery import Gallery
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
+from preflight.run.inputs.written_tasks import WrittenTasks
 from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
 from preflight.run.state.model import UnfinishedWork
@@ -137,6 +138,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     """Keys for fingerprints that involve secrets. New fingerprints use the first."""
     digests: Digests | None = None
     bases: BasisDigests | None = None
+    written_tasks: WrittenTasks = msgspec.field(default_factory=WrittenTasks)
     gallery: Gallery | None = None
     may_wake_screen: bool = True
     state: StateStore | None = None

@@ -56,6 +56,15 @@ def used_vars(variables: Mapping[str, object], texts: Iterable[Text]) -> dict[st
     return used
 
 
+def reading_vars(texts: Iterable[Text]) -> list[Text]:
+    """Return those ``texts`` that make a difference to :func:`task_vars`, on any target."""
+    texts = list(texts)
+    try:
+        return [text for text in texts if list(_chains(text))]
+    except PreflightError:  # task_vars raises it again
+        return texts
+
+
 def task_vars(
     variables: dict[str, object], task: TaskSpec, texts: Iterable[Text]
 ) -> dict[str, object]:

@@ -30,7 +30,13 @@ from preflight.events.types import Basis
 from preflight.interfaces.effects import CONTENT, Effects, Touch
 from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.project.inventory.hosts import Host
-from preflight.project.playbook.used_vars import Text, mentioned_names, task_vars, texts_of
+from preflight.project.playbook.used_vars import (
+    Text,
+    mentioned_names,
+    reading_vars,
+    task_vars,
+    texts_of,
+)
 from preflight.run.inputs.path_marks import (
     Mark,
     marks_left,
@@ -70,6 +76,10 @@ class BasisDigests:
         self._definitions: dict[str, tuple[str, list[Text]]] = {}
         self._old_digests: dict[tuple[Path, str], str] = {}  # by source and today's digest
         self._copies: dict[tuple[Path, Touch], frozenset[str]] = {}
+        self._logins: dict[object, str] = {}
+        self._reading_vars: dict[tuple[Text, ...], list[Text]] = {}
+        # The part "variables", for every target of which the texts read nothing.
+        self._common: dict[tuple[Text, ...], str] = {}
 
     def definition(self, inputs: TaskInputs) -> str:
         """Return the digest of a task as it is written, whatever its name and place."""
@@ -80,13 +90,14 @@ class BasisDigests:
         definition, texts = self._definition(inputs)
         names = [name for param in sorted(files) for name in files[param]]
         sources = [await inputs.snapshot(name, self._digests.folders) for name in names]
-        texts = [*texts, *_templates(inputs, files)]  # read once their files are watched
-        variables = self._variables(inputs, texts, host)
+        texts = (*texts, *_templates(inputs, files))  # read once their files are watched
         login = host.transport, host.address, host.effective_port, host.username
+        if login not in self._logins:
+            self._logins[login] = self._digests.of_value(login)
         return Basis(
             task=definition,
-            login=self._digests.of_value(login),
-            variables=self._digests.of_value(variables) if variables else "",
+            login=self._logins[login],
+            variables=self._variables(inputs, texts, host),
             sources=self._digests.of_value(sources) if sources else "",
             files={param: list(names) for param, names in files.items()},
         )
@@ -169,17 +180,19 @@ class BasisDigests:
             self._definitions[spec.key] = self._digests.of_value(fields), dynamic
         return self._definitions[spec.key]
 
-    def _variables(
-        self, inputs: TaskInputs, texts: Sequence[Text], host: Host
-    ) -> dict[str, object]:
-        """Return the values that ``texts`` may read. A secret is represented by its file."""
+    def _variables(self, inputs: TaskInputs, texts: tuple[Text, ...], host: Host) -> str:
+        """Return the digest of what ``texts`` may read. A secret is represented by its file."""
         if not texts:
-            return {}
+            return ""
+        if (reading := self._reading_vars.get(texts)) is None:
+            reading = self._reading_vars[texts] = reading_vars(texts)
         variables = inputs.scope.vars
         try:
-            used = task_vars(inputs.scope.root.vars, inputs.spec, texts)
+            used = task_vars(inputs.scope.root.vars, inputs.spec, reading)
         except PreflightError:  # an invalid template, which fails the task only if it is used
             used = variables
+        if not used and (common := self._common.get(texts)):
+            return common
         strings = [*(text.text for text in texts), *texts_in(used)]
         source = "\n".join(strings)
         values: dict[str, object] = {"vars": used}
@@ -196,7 +209,10 @@ class BasisDigests:
             values["secrets"] = {
                 name: digest for name, digest in self._secret_files.items() if name in names
             }
-        return values
+        result = self._digests.of_value(values)
+        if not (used or "groups" in values or ansible_names.ANY_NAME.search(source)):
+            self._common[texts] = result
+        return result
 
 
 def _ansible_names(

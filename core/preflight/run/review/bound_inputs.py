@@ -11,8 +11,6 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Self
 
-from msgspec.structs import replace
-
 from preflight.errors import ConfigError, PreflightError
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Become
@@ -20,10 +18,10 @@ from preflight.parsing.nested import texts_in
 from preflight.plan import review_formats as formats
 from preflight.plan.review import Fingerprint
 from preflight.plan.review_formats import CURRENT, Format, not_covered, version_2_definition
-from preflight.project.playbook.model import TaskSpec
-from preflight.project.playbook.used_vars import Text, task_vars, texts_of
+from preflight.project.playbook.used_vars import Text, task_vars
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
+from preflight.run.inputs.written_tasks import become_as_written, bound_texts
 from preflight.run.review.hashing import (
     Hasher,
     changed_parts,
@@ -97,7 +95,7 @@ class BoundInputs:
             for param, name in inputs.sources(args):
                 await self._hash_source(param, name)
         await self._hash_config_sources(lambda _: None)
-        become, texts = _become_as_written(spec), self._texts()
+        become, texts = become_as_written(spec), [*bound_texts(spec), *self._outside_texts()]
         variables = self._used_variables(texts)
         strings = [*(text.text for text in texts), *texts_in(variables)]
         known = self._context.secret_names if self._binds.indirect_names else ()
@@ -119,11 +117,10 @@ class BoundInputs:
         if not self._binds.whole_task:
             groups = version_2_definition(spec, self._context.host, become.user if become else None)
             return list(map(value_digest, groups))
-        # What remains are the conditions, and the inputs of actions, which they can read.
-        variables = self._used_variables(texts_of(replace(spec, name="", params={}, become=None)))
-        settings = significant_fields(spec, formats.EXEMPT_IN_TASK)
+        written = self._context.written_tasks.of(spec)
+        variables = self._used_variables(written.conditions)
         account = become.user + become.share if become else None
-        return [self._hasher.digest(settings, variables, *self._login(), account)]
+        return [self._hasher.digest(written.settings, variables, *self._login(), account)]
 
     def _login(self) -> list[object]:
         uid = self._context.target.account.uid  # ssh_config can choose the user too
@@ -199,11 +196,12 @@ class BoundInputs:
         return await hash_source(executable), await run_in_thread(module.own_digests)
 
     def _name_parts(self, secrets: Mapping[str, object]) -> None:
-        spec, variables = self._inputs.spec, self._used_variables(self._texts())
-        settings = significant_fields(spec, formats.EXEMPT_IN_TASK)
+        spec = self._inputs.spec
+        written = self._context.written_tasks.of(spec)
+        variables = self._used_variables([*written.texts, *self._outside_texts()])
         title = f"the health check {spec.name or spec.module}" if spec.is_health else "the task"
         self.parts = {
-            title: [settings, spec.params, spec.for_each, _become_as_written(spec)],
+            title: [written.settings, spec.params, spec.for_each, become_as_written(spec)],
             "the login": self._login(),
             **{_source_part(name): digest for name, digest in self.sources.items()},
             **{f"its file {name}": digest for name, digest in self._inputs.source_files.items()},
@@ -213,12 +211,11 @@ class BoundInputs:
         if self.plugin:
             self.parts[f"the plugin {spec.module}"] = self.plugin
 
-    def _texts(self) -> list[Text]:
-        """Return the templates in the task, in its plugin's config and in its template files."""
-        spec = replace(self._inputs.spec, name="", become=_become_as_written(self._inputs.spec))
+    def _outside_texts(self) -> list[Text]:
+        """Return the templates in a plugin's config and in the task's template files."""
         files = filter(None, map(self._inputs.template_text, self._templates))
-        texts = [*texts_of(spec), *map(Text, texts_in(self._inputs.module.config))]
-        return texts + [Text(text, spec.item_names, file=True) for text in files]
+        texts = list(map(Text, texts_in(self._inputs.module.config)))
+        return texts + [Text(text, self._inputs.spec.item_names, file=True) for text in files]
 
     def _used_variables(self, texts: Iterable[Text]) -> Mapping[str, object]:
         try:
@@ -262,7 +259,3 @@ def require_same_inputs(
 
 def _source_part(name: str) -> str:
     return f"the source {name}"
-
-
-def _become_as_written(spec: TaskSpec) -> dict[str, object]:
-    return {name: value for name, value in (spec.become or {}).items() if name != "password"}

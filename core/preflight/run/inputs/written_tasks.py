@@ -1,0 +1,48 @@
+"""What a fingerprint takes from a task as it is written, which is the same for every target."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from preflight.plan.review_formats import EXEMPT_IN_TASK
+from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.used_vars import Text, reading_vars, texts_of
+from preflight.run.state.digests import significant_fields
+
+
+class WrittenTask(NamedTuple):
+    """Nothing here is rendered. The lists hold only the templates that may read a variable."""
+
+    spec: TaskSpec
+    settings: object
+    texts: list[Text]
+    conditions: list[Text]  # with the inputs of actions, which they can read
+
+
+class WrittenTasks:
+    """Examines each task once for all targets of a run."""
+
+    def __init__(self) -> None:
+        self._by_key: dict[str, WrittenTask] = {}
+
+    def of(self, spec: TaskSpec) -> WrittenTask:
+        known = self._by_key.get(spec.key)
+        if known is None or known.spec is not spec:  # a copy may have other settings
+            known = self._by_key[spec.key] = WrittenTask(
+                spec,
+                settings=significant_fields(spec, EXEMPT_IN_TASK),
+                texts=reading_vars(bound_texts(spec)),
+                conditions=reading_vars(bound_texts(replace(spec, params={}, become=None))),
+            )
+        return known
+
+
+def bound_texts(spec: TaskSpec) -> list[Text]:
+    """Return a task's templates, without its name and its password."""
+    return list(texts_of(replace(spec, name="", become=become_as_written(spec))))
+
+
+def become_as_written(spec: TaskSpec) -> dict[str, object]:
+    return {name: value for name, value in (spec.become or {}).items() if name != "password"}
