@@ -136,7 +136,9 @@ def _errors(group: Difference) -> Iterator[str]:
 
 
 def _sign(change: Change) -> str:
-    return "+" if change.before is None else "-" if change.after is None else "~"
+    if change.before is None:
+        return "+"
+    return "-" if change.after is None else "~"
 
 
 def _file_lines(changes: Sequence[Change], limit: int) -> list[Parts]:

@@ -80,7 +80,9 @@ def _with_variants(entry: ReviewLine, comparison: Comparison) -> list[ReviewLine
     others = comparison.exceptions
     if len(others) >= _MAX_VARIANTS:
         others = [each for each in others if each.is_notable][: _MAX_VARIANTS - 1]
-    for variant in (comparison.usual, *others) if others else ():
+    if not others:
+        return result
+    for variant in (comparison.usual, *others):
         groups, machines = list(variant.groups), set(variant.machines)
         for group in (group for group in entry.groups if group.is_conditional):
             own = {name: seen for name, seen in group.targets.items() if name in machines}
