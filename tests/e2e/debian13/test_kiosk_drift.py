@@ -30,7 +30,7 @@ def kiosk(folder, preflight):
     """Yield a new kiosk's files by name, and a function that runs a check or an apply."""
     site = Site(folder / "museum")
     site.write("dist/index.html", "Welcome")
-    inputs = {"site_folder": "dist", "screen_hours": "00:01-23:59"}
+    inputs = {"site_folder": "dist", "screen_hours": ["mon-sun 00:01-23:59"]}
     site.playbook({"uses": "preflight/linux-kiosk", "with": inputs}, become=True, targets="all")
 
     def has_changes(verb):
