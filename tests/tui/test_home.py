@@ -74,6 +74,18 @@ async def test_nothing_is_contacted_or_started_until_asked(listener):
         await ui.sees("✓ ready", "protocol   2", "cancel", "seconds")
 
 
+@pytest.mark.parametrize("setting", ["sys.executable", "tempfile.tempdir"])
+async def test_home_stays_open_if_its_helpers_cannot_start(setting, tmp_path, monkeypatch):
+    monkeypatch.setattr(setting, str(tmp_path / "removed"))
+    async with home() as ui:
+        await ui.press("2")
+        await ui.sees("validation stopped unexpectedly")
+        await ui.app.home.assessed()
+        await ui.press("1")
+        await ui.sees("here", "far")
+        assert ui.app.return_code is None
+
+
 @pytest.mark.tier("quick")
 async def test_runs_are_filtered_by_machine():
     async with home(FixedHome("museum", Options())) as ui:

@@ -85,7 +85,17 @@ else:
 
 
 async def run_child(command: Sequence[str | Path], stdin: bytes = b"") -> tuple[int, bytes]:
-    """Return a child's exit code and stdout. A cancel kills it, even while the loop is closing."""
+    """Return a child's exit code and stdout. A cancel kills it, even while the loop is closing.
+
+    As in a shell, a child that cannot start has the exit code 127.
+    """
+    try:
+        return await _run_child(command, stdin)
+    except OSError:  # such as a full disk, or a Python that an upgrade has removed
+        return 127, b""
+
+
+async def _run_child(command: Sequence[str | Path], stdin: bytes) -> tuple[int, bytes]:
     import asyncio  # most callers of this module start before asyncio is needed
     from tempfile import TemporaryFile
 
