@@ -154,6 +154,7 @@ SETUP = {
         ssh-keygen -q -N "" -f ~/tunnel && preflight secret identity generate --out key.txt &&
         echo rosebud | preflight secret encrypt wifi --from-stdin --identity key.txt
     """,
+    "docs/guides/kiosk-content.md": "mkdir common lobby cafe && touch common/welcome.png",
     "docs/guides/page-for-each-screen.md": "mkdir /tmp/signage",
     "docs/guides/update-films.md": ADD_FILM,
     "docs/guides/video-player.md": ADD_FILM,
