@@ -1,6 +1,7 @@
 """A site with each door that a visitor might try. It runs in the guest of ``kiosk_vm.py``.
 
 Its pages add what happens in them to /run/site.log. The start page is green, the others blue.
+The door "mailto" is yellow after a return from it, so that a test can see when that is painted.
 """
 
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -12,7 +13,7 @@ DOORS = {
     "download": "<a href=/file.zip>download</a>",
     "pdf": "<a href=/guide.pdf>pdf</a>",
     "print": "<a onclick=print()>print</a>",
-    "mailto": "<a href=mailto:desk@museum.test>mailto</a>",
+    "mailto": "<a id=mail href=mailto:a@museum.test onclick='sessionStorage.mailed=1'>mailto</a>",
     "other": "<a href=http://other.test/other>other</a>",
     "shop": "<a href=http://shop.test/shop>shop</a>",
     "tab": "<a href=/tab target=_blank>tab</a>",
@@ -28,8 +29,10 @@ html { background: %s }
 body { margin: 40px; display: grid; grid: auto-flow 80px / repeat(4, 160px) }
 a, input { display: block; width: 140px; height: 60px; background: white } </style>%s<script>
 const say = (text) => fetch("/say", {method: "POST", body: text, keepalive: true});
-onpageshow = () =>
+onpageshow = () => {
+  if (sessionStorage.mailed) mail.style.background = "yellow";
   say(`shown ${location.pathname} [${document.cookie}] [${localStorage.name ?? ""}]`);
+};
 onpointerdown = (event) => say(`touch ${event.clientX | 0} ${event.clientY | 0}`);
 onkeypress = ({key}) => { if (key == "z") say(`size ${innerWidth} ${visualViewport.scale}`) };
 onclick = () => { say("click") };

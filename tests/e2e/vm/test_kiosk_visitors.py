@@ -16,7 +16,7 @@ from tests.support.waiting import wait_until
 pytestmark = [pytest.mark.tier("full"), *DESKTOP_VM]
 
 WIDTH, HEIGHT = SCREEN_SIZE
-GREEN, BLUE = (0, 128, 0), (0, 0, 255)
+GREEN, BLUE, YELLOW = (0, 128, 0), (0, 0, 255), (255, 255, 0)
 DOORS = (30, 30, 690, 370)  # the part of the page that has the links
 KEY_Q, KEY_GLOBE, KEYBOARD_SETTINGS = (50, 545), (230, 735), (230, 665)
 SHORTCUTS = """meta_l alt-f2 print alt-spc alt-tab meta_l-ret alt-f4 ctrl-w ctrl-shift-w ctrl-n
@@ -139,6 +139,8 @@ def test_doors_are_locked_by_default(visitor, machine):
         visitor.is_still_on_the_page()
     visitor.taps("mailto")
     visitor.hears("shown / ")
+    # That report comes before the page is painted, and until then Chromium discards input.
+    wait_until(lambda: machine.picture().getpixel((460, 165)) == YELLOW, timeout_s=180, poll_s=1)
     visitor.is_still_on_the_page()
 
     visitor.taps("pdf")
