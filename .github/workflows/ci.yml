@@ -28,6 +28,7 @@ jobs:
           - static
           - kiosk
           - kiosk-folders
+          - kiosk-upgrades
           - kiosk-recipes
           - desktops
           - debian13
@@ -36,9 +37,11 @@ jobs:
           - vm
           - windows
           - powershell
+          - controller
           - modules
           - ssh
           - rollouts
+          - state
           - console
           - rest
           - latest
