@@ -96,15 +96,17 @@ _BATCH_BYTES = 16 * 1024 * 1024
 #
 # $work is the folder for split, which names its files xaa, xab and so on. Without that folder, a
 # batch is one block. "part N" prints N bytes of the file $old, from the start of block $number.
+# The trial of split names that folder too, because uutils writes xaa even for an empty input.
 _BLOCKS = rf"""{SUM}
 part() {{ {_READ} if="$old" skip=$((number * size)) count=$1; }}
 least() {{ echo $(($1 < $2 ? $1 : $2)); }}
 (
 work=
-if [ $may_split = 1 ] && split /dev/null && head -qc1 /dev/null && cut -c1 /dev/null; then
+if [ $may_split = 1 ] && head -qc1 /dev/null && cut -c1 /dev/null; then
   trap 'rm -rf "$work"' EXIT
   trap exit HUP INT PIPE TERM
   work=$(mktemp -d /dev/shm/preflight.XXXXXX || mktemp -d)
+  split /dev/null "${{work:-/dev/null}}/x" || {{ rm -rf "$work"; work=; }}
 fi
 for old; do
   [ -f "$old" ] && [ -r "$old" ] && length=$(stat -L -c %s "$old") || length=0

@@ -36,6 +36,7 @@ from tests.support.delta import (
 )
 from tests.support.folders import read_tree, write_tree
 from tests.support.modules import workbench
+from tests.support.stub_programs import first_on_path, write_program
 
 MB = 1_000_000
 TOOLS = ["find", "stat", "xargs", "tar", "dd", "sha256sum", "date", "df", "rmdir"]
@@ -344,3 +345,14 @@ async def test_stores_are_private_and_bounded(deploy, stores, monkeypatch):
         files = list((stores / name).iterdir())
         assert 0 < sum(path.stat().st_size for path in files) <= limit
         assert not any(path.stat().st_mode & 0o077 for path in (stores / name, *files))
+
+
+async def test_an_update_leaves_the_working_directory_alone(deploy, tmp_path, monkeypatch):
+    """Like that of uutils, this split writes ``xaa`` even if its input is empty."""
+    write_empty_part = '[ "$1" != /dev/null ] || true >"${2:-x}aa"'
+    write_program(tmp_path / "bin/split", f'{write_empty_part}\nexec {shutil.which("split")} "$@"')
+    first_on_path(tmp_path / "bin", monkeypatch)
+    write_tree(tmp_path, {"home/xaa": b"the first part of a film", "dest/film": OLD})
+    monkeypatch.chdir(tmp_path / "home")
+    assert await deploy({"film": NEW}) < MB / 10
+    assert read_tree(tmp_path / "home") == {"xaa": b"the first part of a film"}
