@@ -298,6 +298,28 @@ async def test_the_list_and_the_question_count_the_same_changes(options):
         await console.sees("200 of 200 changes", "200 changes on", "Only if needed: The show.")
 
 
+async def test_a_task_that_cannot_be_checked_yet_counts_as_a_change(options):
+    *before, last = check_lines()
+    restart = TaskFinished(
+        target=TARGETS[0],
+        task="restart",
+        name="Restart",
+        module="service",
+        index=1,
+        status="ignored",
+        error="cannot be checked until earlier changes are applied: no such unit",
+        error_so_far="no such unit",
+        difference="seen",
+        outlook=Outlook(waits_for=["conf"], intent="restart the player"),
+    )
+    lines = [*before, encode(restart).rstrip(b"\n"), last]
+    async with open_console(lines, options=options) as console:
+        await console.sees("0 of 201 changes selected")
+        await console.press("a", "A")
+        await console.sees("201 of 201 changes", "201 changes on")
+        assert "Only if needed" not in console.text
+
+
 async def test_the_question_names_the_variables_that_were_set(options, tmp_path):
     request = json.loads((tmp_path / REQUEST_NAME).read_text())
     request["overrides"] = ["version=1.4", "db.password=hunter2"]

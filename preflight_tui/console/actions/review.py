@@ -53,7 +53,7 @@ def ask(app: Console) -> None:
         [("a machine that differs from this review is untouched.", "")],
     ]
     tasks = differences.user_tasks(filter(differences.approved_count, differences.groups()))
-    if names := [task.name for task in tasks if not any(g.is_change for g in task.groups)]:
+    if names := [task.name for task in tasks if all(g.is_conditional for g in task.groups)]:
         lines.append([(f"Only if needed: {one_line(first_few(names, 3))}.", "")])
     project = app.options.run_folder.parent.parent.parent  # above .preflight/runs
     request = load_request(app.options.run_folder)

@@ -257,9 +257,12 @@ class Differences:
         return len(approved.intersection(group.targets)) if approved else 0
 
     def selected_changes(self) -> tuple[int, int]:
-        """Count the selected changes, and all. A user's task is one on each of its targets."""
+        """Count the selected changes, and all. A user's task is one on each of its targets.
+
+        A task that cannot be checked yet counts, but not one that runs only if needed.
+        """
         selected = total = 0
-        for task in self.changed_tasks():
+        for task in self.user_tasks(each for each in self.groups() if not each.is_conditional):
             pairs = ((group, target) for group in task.groups for target in group.targets)
             selected += len({target for group, target in pairs if self.is_approved(group, target)})
             total += len(task.targets)
