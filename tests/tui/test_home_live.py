@@ -11,10 +11,11 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from preflight.events import to_json
 from preflight.history.target_history import Health
 from preflight.records.last_seen import LastSeenRecorder, Sighting
 from preflight.records.run_folders import list_runs
-from preflight.watch.refresh.messages import Done
+from preflight.watch.refresh.messages import AppsListed, Done
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.live import Live
 from preflight_tui.console.interface import Options
@@ -327,6 +328,24 @@ async def test_an_order_is_repeated_only_if_it_was_asked_for_and_lacked_a_secret
         live.refresher.carry_out = lambda _order: asyncio.sleep(0, replies.pop())
         await live.capture("ocean-1", is_asked=is_asked, may_wake=False)
     assert len(replies) == 1
+
+
+@pytest.mark.parametrize(
+    "late",
+    [
+        lambda refresher: refresher._receive(to_json(AppsListed("alpha", None)).decode()),
+        lambda refresher: refresher._send(),
+    ],
+    ids=["reply", "order"],
+)
+async def test_no_refresh_starts_after_the_console_has_closed(late, monkeypatch):
+    async with open_app(ConsoleApp()) as ui:
+        refresher = ui.app.home.live.refresher
+    started = []
+    monkeypatch.setattr(ui.app, "run_worker", lambda work, **_: started.append(work))
+    refresher.ask_for_checks(["alpha"])
+    late(refresher)
+    assert started == []
 
 
 async def test_the_child_ends_cleanly_where_an_interrupt_would_kill_it(tmp_path, monkeypatch):

@@ -83,7 +83,7 @@ class Refresher:
 
     def _send(self) -> None:
         home = self._home
-        if not (self._unsent or self._asked):
+        if not home.app.is_running or not (self._unsent or self._asked):
             return
         if self._child:
             asked, self._asked = [*self._asked], set()
@@ -123,6 +123,8 @@ class Refresher:
             self._finish(Done(number, error))
 
     def _receive(self, text: str) -> None:
+        if not self._home.app.is_running:  # nothing would end a worker that starts now
+            return
         message: AppsListed | Done = msgspec.json.decode(text, type=AppsListed | Done)
         if isinstance(message, Done):
             self._finish(message)
