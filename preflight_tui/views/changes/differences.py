@@ -234,6 +234,10 @@ class Differences:
     def changed_tasks(self) -> list[UserTask]:
         return self.user_tasks(group for group in self.groups() if group.is_change)
 
+    def unconditional_tasks(self) -> list[UserTask]:
+        """Unlike ``changed_tasks``, these include the tasks that cannot be checked yet."""
+        return self.user_tasks(group for group in self.groups() if not group.is_conditional)
+
     def conditional_tasks(self) -> list[UserTask]:
         return self.user_tasks(group for group in self.groups() if group.is_conditional)
 
@@ -257,12 +261,9 @@ class Differences:
         return len(approved.intersection(group.targets)) if approved else 0
 
     def selected_changes(self) -> tuple[int, int]:
-        """Count the selected changes, and all. A user's task is one on each of its targets.
-
-        A task that cannot be checked yet counts, but not one that runs only if needed.
-        """
+        """Count the selected changes, and all. A user's task is one on each of its targets."""
         selected = total = 0
-        for task in self.user_tasks(each for each in self.groups() if not each.is_conditional):
+        for task in self.unconditional_tasks():
             pairs = ((group, target) for group in task.groups for target in group.targets)
             selected += len({target for group, target in pairs if self.is_approved(group, target)})
             total += len(task.targets)

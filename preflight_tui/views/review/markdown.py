@@ -134,7 +134,7 @@ def _sections(
     ]
     failures += [f"\n**error**: {escape(limits.line(one_line(error)))}\n" for error in errors]
     listing = ScriptListing()
-    tasks = differences.user_tasks(each for each in differences.groups() if not each.is_conditional)
+    tasks = differences.unconditional_tasks()
     changes = ["\n".join(_task_lines(task, comparer, listing, limits)) + "\n" for task in tasks]
     listed = set[str]() if limits.in_full else {task.key for task in tasks if task.is_kiosk}
     later = differences.conditional_tasks()

@@ -56,7 +56,7 @@ def entries(comparer: Comparer, *, with_steps: bool = False) -> list[ReviewLine]
     differences = comparer.differences
     later = {task.key: task for task in differences.conditional_tasks()}
     result: list[ReviewLine] = []
-    for task in differences.user_tasks(g for g in differences.groups() if not g.is_conditional):
+    for task in differences.unconditional_tasks():
         if task.is_action and not with_steps:
             conditional = later.pop(task.key).groups if task.key in later else []
             entry = ReviewLine([*task.groups, *conditional], title=task.name, action=task)
