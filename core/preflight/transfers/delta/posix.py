@@ -106,7 +106,7 @@ if [ $may_split = 1 ] && head -qc1 /dev/null && cut -c1 /dev/null; then
   trap 'rm -rf "$work"' EXIT
   trap exit HUP INT PIPE TERM
   work=$(mktemp -d /dev/shm/preflight.XXXXXX || mktemp -d)
-  split /dev/null "${{work:-/dev/null}}/x" || {{ rm -rf "$work"; work=; }}
+  [ "$work" ] && split /dev/null "$work/x" || {{ rm -rf "$work"; work=; }}
 fi
 for old; do
   [ -f "$old" ] && [ -r "$old" ] && length=$(stat -L -c %s "$old") || length=0

@@ -356,3 +356,13 @@ async def test_an_update_leaves_the_working_directory_alone(deploy, tmp_path, mo
     monkeypatch.chdir(tmp_path / "home")
     assert await deploy({"film": NEW}) < MB / 10
     assert read_tree(tmp_path / "home") == {"xaa": b"the first part of a film"}
+
+
+@pytest.mark.parametrize("broken", ["split", "mktemp"])
+async def test_an_update_is_small_without_split_or_its_folder(
+    deploy, tmp_path, monkeypatch, broken
+):
+    write_program(tmp_path / "bin" / broken, "exit 1")
+    first_on_path(tmp_path / "bin", monkeypatch)
+    write_tree(tmp_path, {"dest/film": OLD})
+    assert await deploy({"film": NEW}) < len(NEW) / 2
