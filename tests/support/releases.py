@@ -20,6 +20,7 @@ COMMITS = {
     "0.10.0": "0bde79c",
     "0.11.0": "1db43fb",
     "0.12.0": "9313b7d",
+    "0.13.0": "4a449d3",
 }
 _MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"
 
