@@ -45,7 +45,7 @@ from preflight.events.bus import Bus, Sink
 from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.interfaces.target import Target
-from preflight.plan.kiosk_mistakes import FOR_ONE_MACHINE
+from preflight.plan.action_mistakes import FOR_ONE_MACHINE
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder, last_failure

@@ -75,7 +75,7 @@ from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
-from preflight.validation.action_inputs import BadInputs, bad_inputs, kiosk_warnings
+from preflight.validation.action_inputs import BadInputs, bad_inputs, mistake_warnings
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
@@ -292,7 +292,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += unexpanded_paths(self.plans)
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit
             warnings += lost_become(self.playbook, self.project, self.plans)
-        warnings += kiosk_warnings(self.project, self.plans)
+        warnings += mistake_warnings(self.project, self.plans)
         warnings += self.conflicts.warnings
         warnings += self.playbook.role_warnings
         warnings += encrypted_variables(self.playbook, self.project, self.plans)

@@ -110,13 +110,13 @@ def all_errors(prepared: Prepared) -> list[Problem]:
 
 def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     """Return all warnings, including those that only ``validate`` reports."""
-    from preflight.validation.media import media_warnings  # slow import
+    from preflight.validation.action_folders import folder_warnings  # slow import
 
-    media = media_warnings(prepared.playbook.path, prepared.plans)
+    folders = folder_warnings(prepared.playbook.path, prepared.plans)
     finders = _VALIDATE_ONLY.values()
     found = (warning for find in finders for warning in find(prepared))
     undefined = [*_undefined_in_optional_templates(prepared), *_undefined_if_enabled(prepared)]
-    return [*prepared.warnings(), *found, *undefined, *media, *prepared.bad_inputs.warnings]
+    return [*prepared.warnings(), *found, *undefined, *folders, *prepared.bad_inputs.warnings]
 
 
 def _undefined_if_enabled(prepared: Prepared) -> Iterator[NamedWarning]:

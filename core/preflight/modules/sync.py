@@ -46,6 +46,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from preflight.builtin_actions import folder_rules
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
@@ -107,9 +108,6 @@ from preflight.transfers.tree import (
     Tree,
     without_excluded,
 )
-
-_KIOSK_SITE = "/var/lib/preflight-kiosk/site"
-"""Where ``linux-kiosk`` puts its ``site_folder``: the only build that gets ``older_version``."""
 
 
 class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -204,7 +202,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             in_source = (name for name in names if is_finder_file(f"{source.root}/{name}"))
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
         ignored = None
-        if params.src and (not params.build or params.dest == _KIOSK_SITE):
+        if params.src and (not params.build or folder_rules(params.dest).guards_build):
             ignored = IgnoredFiles(goal, source, dest, ctx)
             await ignored.recall(ctx)
             kept = await ignored.find_kept(ctx)

@@ -19,8 +19,13 @@ class Call:
 
     def __init__(self, action: Action, tasks: list[TaskSpec], renderer: OfflineRenderer) -> None:
         self.action = action
+        self.ref = action.ref
         self.tasks = tasks
         self.renderer = renderer
+
+    def starts_with(self, step: str) -> bool:
+        """Return whether the first of its ``tasks`` has this key within the action."""
+        return self.tasks[0].key == f"{self.action.key}/{step}"
 
     @cached_property
     def runs(self) -> bool | None:

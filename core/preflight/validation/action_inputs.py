@@ -10,15 +10,16 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from preflight.action_rules import Mistake
+from preflight.builtin_actions import rules_of
 from preflight.errors import Problem
 from preflight.parsing.addresses import hide_login
 from preflight.plan.action_calls import Call, calls_of_each
-from preflight.plan.kiosk_mistakes import Mistake, is_present, kiosk_mistakes
+from preflight.plan.action_mistakes import mistakes_in, warning_of
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
-from preflight.project.playbook.model import KIOSK, Action, TaskSpec
+from preflight.project.playbook.model import Action, TaskSpec
 from preflight.system.listing import first_few
-from preflight.templating.kiosk_inputs import kiosk_problems
 from preflight.templating.scope import has_template
 from preflight.validation.places import Places
 from preflight.validation.template_files import TemplateFiles
@@ -38,16 +39,19 @@ class _Fault(NamedTuple):
     is_certain: bool  # to fail the machine
 
 
-def kiosk_warnings(project: Project, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
-    """Warn about the kiosks that would be blank or unlocked."""
+def mistake_warnings(project: Project, plans: Sequence[TargetPlan]) -> list[NamedWarning]:
+    """Warn about the uses of built-in actions that would succeed, but not as they were meant."""
     places = Places(project)
-    found: dict[object, tuple[Mistake, str, list[str]]] = {}
+    found: dict[object, tuple[Action, Mistake, str, list[str]]] = {}
     for plan, calls in calls_of_each(plans):
-        for mistake in kiosk_mistakes(calls):
-            place = places.of_inputs(mistake.action, mistake.inputs, plan)
-            key = (mistake.action.key, mistake.is_certain, mistake.doubtful_hours, place)
-            found.setdefault(key, (mistake, place, []))[2].append(plan.host.name)
-    return [it.warning(first_few(names, _MAX_LISTED), place) for it, place, names in found.values()]
+        for action, mistake in mistakes_in(calls):
+            place = places.of_inputs(action, mistake.inputs, plan)
+            key = (action.key, mistake.is_certain, mistake.describe("", place).text)
+            found.setdefault(key, (action, mistake, place, []))[-1].append(plan.host.name)
+    return [
+        warning_of(action, mistake, first_few(names, _MAX_LISTED), place)
+        for action, mistake, place, names in found.values()
+    ]
 
 
 def bad_inputs(project: Project, plans: Sequence[TargetPlan], files: TemplateFiles) -> BadInputs:
@@ -91,8 +95,7 @@ class _Checker:
             except ValueError as exc:
                 if has_template(inputs.given[name]):  # the loader reports the others
                     yield _Fault((name,), str(exc), self._is_read(call, name, str(exc)))
-        if call.action.ref == KIOSK and is_present(call):
-            yield from _kiosk_faults(call, values)
+        yield from _declared_faults(call, values)
 
     def _is_read(self, call: Call, name: str, error: str) -> bool:
         """An input is converted when a task reads it, so look for a task that gets the error."""
@@ -121,14 +124,10 @@ def _counts(call: Call, task: TaskSpec) -> bool:
     return bool(call.runs) and not (task.tolerates_failure or task.on_change)
 
 
-def _kiosk_faults(call: Call, known: dict[str, object]) -> Iterator[_Fault]:
-    """Yield the kiosk's problems that the ``known`` inputs decide."""
-    if call.tasks[0].key != f"{call.action.key}/check-the-inputs":  # the tags leave it out
-        return
+def _declared_faults(call: Call, known: dict[str, object]) -> Iterator[_Fault]:
+    """Yield those of the action's own problems that the ``known`` inputs decide."""
     stand_ins = {name: each.default for name, each in call.action.inputs.known.items()}
-    if (url := call.given.get("url")) and not url.depends_on_target:
-        stand_ins["url"] = url.value  # an address with a secret is unknown, but needs the browser
-    for inputs, message in kiosk_problems(stand_ins | known):
+    for inputs, message in rules_of(call.ref).problems(call, stand_ins | known):
         if all(name in known for name in inputs):
             names = tuple(name for name in inputs if name in call.given)
             shown = (f"{name} is {hide_login(repr(known[name]))}" for name in names)

@@ -18,6 +18,7 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby, islice
 from typing import NamedTuple, cast
 
+from preflight.builtin_actions import rules_of
 from preflight.errors import Problem
 from preflight.interfaces.effects import EXISTENCE, Claim
 from preflight.interfaces.resources import path_resource
@@ -31,7 +32,6 @@ from preflight.templating.scope import has_template
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_ITEMS = 1000  # compared per loop
-_KIOSK = "preflight/linux-kiosk"
 
 
 class Conflicts(NamedTuple):
@@ -61,7 +61,7 @@ def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Con
         groups.setdefault(id(plan.tasks), []).append(plan)
     reported: set[str] = set()
     for group in groups.values():
-        for task, is_error, message in (*_rivals_of_kiosk(group), *_conflicts(group, plugins)):
+        for task, is_error, message in (*_rival_apps(group), *_conflicts(group, plugins)):
             if task.key not in reported:
                 reported.add(task.key)
                 if is_error:
@@ -93,13 +93,13 @@ def _conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Iterato
             yield max(found, key=lambda conflict: conflict.is_error)
 
 
-def _rivals_of_kiosk(plans: Sequence[TargetPlan]) -> Iterator[_Conflict]:
-    """Yield the user's apps that have the name of the app with which a kiosk shows its folder.
+def _rival_apps(plans: Sequence[TargetPlan]) -> Iterator[_Conflict]:
+    """Yield the user's apps that have the name of a built-in action's own app.
 
-    The kiosk itself can only refuse an app that is already on the machine.
+    The action itself can only refuse an app that is already on the machine.
     """
     tasks = [task for _, task in _tasks_in_blocks(plans[0]) if _writes_app_settings(task)]
-    ours = [task for task in tasks if any(each.ref == _KIOSK for each in task.actions)]
+    ours = [task for task in tasks if _app_conflict(task)]
     if not 0 < len(ours) < len(tasks):
         return
     renderer = OfflineRenderer.shared_by(plans)
@@ -108,9 +108,14 @@ def _rivals_of_kiosk(plans: Sequence[TargetPlan]) -> Iterator[_Conflict]:
         return {claim.subject for claim in _claims(task, BUILTINS["file"], renderer)}
 
     for task in tasks:
-        if task not in ours and any(files(task) & files(each) for each in ours):
-            problem = "linux-kiosk shows its folder with an app of the same name"
-            yield _Conflict(task, True, f"{problem}: rename your app, or delete its task")
+        for own in ours:
+            if task not in ours and files(task) & files(own):
+                fix = "rename your app, or delete its task"
+                yield _Conflict(task, True, f"{_app_conflict(own)}: {fix}")
+
+
+def _app_conflict(task: TaskSpec) -> str:
+    return rules_of(action.ref).app_conflict if (action := task.builtin_action) else ""
 
 
 def _writes_app_settings(task: TaskSpec) -> bool:

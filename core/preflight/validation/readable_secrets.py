@@ -6,6 +6,7 @@ import re
 import stat
 from collections.abc import Collection, Iterable, Iterator
 
+from preflight.builtin_actions import rules_of
 from preflight.module_support.builtin import NewPath
 from preflight.modules import BUILTINS
 from preflight.parsing.modes import fixed_bits, leaves_reading_open
@@ -21,11 +22,6 @@ _DRIVE = re.compile(r"[A-Za-z]:|\\\\")
 _WORLD_READABLE = (
     "the task writes a secret, and a new file's default mode lets every account read it: "
     "set mode: '0600', or another explicit mode"
-)
-_KIOSK = "preflight/linux-kiosk"
-_KIOSK_READABLE = (
-    "linux-kiosk hides only the login of an address, and every account can read the rest: keep "
-    "secrets to the login, or accept that with 'ignore_warnings: [readable_secret]'"
 )
 _OTHER_TASK_HINT = ", in an earlier file task with create_only: true"
 _WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"
@@ -62,17 +58,18 @@ def world_readable_warnings(
         for task, new in list(remaining):
             if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
                 message = _WORLD_READABLE + ("" if new.can_set_mode else _OTHER_TASK_HINT) + hint
-                if any(action.ref == _KIOSK for action in task.actions):
+                action = task.builtin_action
+                if action and (own_message := rules_of(action.ref).readable_secret):
                     if not _changes_with_secrets(task, plan, texts):
                         continue
-                    message = _KIOSK_READABLE
+                    message = own_message
                 warnings.append(task.warning(Warn.READABLE_SECRET.saying(message)))
                 remaining.remove((task, new))
     return warnings
 
 
 def _changes_with_secrets(task: TaskSpec, plan: TargetPlan, texts: TaskTexts) -> bool:
-    """Return whether a secret reaches the file. The kiosk reads a login only to take it out."""
+    """Return whether a secret reaches the file. An action may read one only to take it out."""
 
     def render(secret: str) -> list[Rendered]:
         renderer = OfflineRenderer(plan.vars, find_secret=lambda _name: secret)

@@ -13,6 +13,7 @@ from typing import cast
 from msgspec.structs import replace
 
 from preflight.advice import Advice
+from preflight.builtin_actions import rules_of
 from preflight.errors import Problem
 from preflight.parsing.ansible_vault import ENCRYPTED, VAULT_ADVICE, encrypted_message
 from preflight.parsing.nested import as_dict, texts_in
@@ -24,8 +25,6 @@ from preflight.project.inventory.ansible_connection import is_connection_variabl
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
-    KIOSK,
-    KIOSK_CONTENT,
     Action,
     Playbook,
     TaskSpec,
@@ -57,8 +56,6 @@ _MEANINGS = {
     "facts": "what the target reports",
     "target": "the inventory entry",
 }
-# Projects had variables of these names before the kiosk had such inputs.
-_LATER_KIOSK_INPUTS = ("site_folder", "media_folder", "screen_hours")
 _GROUPS = re.compile(r"target\W+groups|group_names")
 
 
@@ -638,7 +635,7 @@ def hidden_vars(
             if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
                 continue
             hiding = [plan for plan in plans if _hides(action, name, plan)]
-            may_be_own = action.ref == KIOSK and name in _LATER_KIOSK_INPUTS
+            may_be_own = rules_of(action.ref).is_later_input(name)
             if not hiding or (may_be_own and reads_variable(playbook, hiding[0].vars, name)):
                 continue
             hosts = [plan.host for plan in hiding]
@@ -651,7 +648,7 @@ def hidden_vars(
             else:
                 continue
             passing, keep = _passing(name, default), "set it there"
-            if not default and _is_kiosk_content(playbook, action, name):
+            if not default and _is_content(playbook, action, name):
                 passing, keep = _passing(name, None), "rename the variable"
             yield action.warning(
                 Warn.HIDDEN_VARIABLE.saying(
@@ -661,11 +658,11 @@ def hidden_vars(
             )
 
 
-def _is_kiosk_content(playbook: Playbook, action: Action, name: str) -> bool:
-    """Return whether an input says what a kiosk shows, perhaps through the user's own actions."""
-    for kiosk in (each for each in actions_of(playbook.tasks) if each.ref == KIOSK):
-        names = set[str](KIOSK_CONTENT)
-        for level in action_chain(kiosk):
+def _is_content(playbook: Playbook, action: Action, name: str) -> bool:
+    """Return whether an input is one of the ``content_inputs``, or is passed on to one."""
+    for inner in actions_of(playbook.tasks):
+        names = set(rules_of(inner.ref).content_inputs)
+        for level in action_chain(inner if names else None):
             if level.key == action.key and name in names:
                 return True
             texts = texts_in([level.inputs.given.get(each) for each in names])

@@ -27,7 +27,7 @@ tasks:
   - name: Check the inputs
     when: &present state == 'present'
     assert: {that: item.valid, fail_msg: "{{ item.name }}"}
-    # The rules are in templating/kiosk_inputs.py.
+    # The rules are in kiosk/inputs.py.
     for_each: >-
       {{ {'url': url, 'site_folder': site_folder, 'media_folder': media_folder, 'screen_hours': screen_hours,
       'username': username, 'allowed_urls': allowed_urls, 'forget_visitors': forget_visitors, 'idle_minutes': idle_minutes,
@@ -213,7 +213,7 @@ tasks:
   - name: Copy media_folder
     when: state == 'present' and media_folder != ''
     ignore_warnings: [app_unknown, app_edits_saved] # a film that was copied by hand just moves aside
-    # By this dest, sync knows to try the files: see modules/folders/media.py.
+    # By this dest, sync knows to try the files: see kiosk/__init__.py.
     sync: {src: "{{ media_folder }}", dest: /var/lib/preflight-kiosk/media, app: player, delete: true, backup: true}
 
   # --- The session, and what runs in it.

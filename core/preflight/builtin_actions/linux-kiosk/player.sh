@@ -8,7 +8,7 @@ rm -f "$PREFLIGHT_PLAYING"
 
 # Given a folder, mpv would silently leave out extensions that it does not list, such as a camera's .MTS.
 # The hidden files include those of an upload that is under way. The others are thumbnails.
-# modules/folders/media.py has these names too.
+# kiosk/media.py has these names too.
 left_out=(-name '.?*' -o -iname '*thumbs.db' -o -iname '*.thm' -o -iname @eaDir)
 mapfile -d '' files < <(find . \( "${left_out[@]}" \) -prune -o -xtype f -print0 | LC_ALL=C sort -zfV)
 if [ ${#files[@]} = 0 ]; then

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight.builtin_actions import folder_rules
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.modules.apps.launcher import (
@@ -28,7 +29,6 @@ from preflight.modules.folders.comparison import (
     plan_saving,
     scan_dest,
 )
-from preflight.modules.folders.media import MEDIA_DEST, try_new_files
 from preflight.modules.folders.saving import BackupCleanup
 from preflight.system.listing import first_few
 from preflight.transfers.links import create_links
@@ -136,9 +136,24 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     staged = await stage(found)
     if part := plan.steps.moves.get(program):
         await expect_startable(program, f"{staged.root}/{staged.place_of(part)}", ctx)
-    if found.goal.path == MEDIA_DEST:
-        await reconnecting(partial(try_new_files, found.goal.origin, plan.steps.moves, staged), ctx)
+    await _try_new_files(found, staged, ctx)
     return staged
+
+
+async def _try_new_files(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
+    """Let the folder's action try the staged files. Raise if one of its warnings is an error."""
+    if not (try_files := folder_rules(found.goal.path).try_files):
+        return
+
+    async def run(script: str) -> str:
+        return (await reconnecting(lambda connected: connected.exec(script), ctx)).text
+
+    moves = found.plan.steps.moves
+    paths = {name: f"{staged.root}/{staged.place_of(part)}" for name, part in moves.items()}
+    for warning in await try_files(found.goal.origin, paths, run):
+        ctx.warn(warning)
+    if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
+        raise error
 
 
 async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:

@@ -9,9 +9,10 @@ from typing import cast
 import msgspec
 from msgspec.structs import replace
 
+from preflight.builtin_actions import rules_of
 from preflight.errors import ConfigError, Problem
 from preflight.project.playbook.action_file import ActionFile
-from preflight.project.playbook.model import KIOSK, KIOSK_CONTENT, Action, Role, TaskSpec
+from preflight.project.playbook.model import Action, Role, TaskSpec
 from preflight.project.playbook.other_roles import OtherRoles
 from preflight.project.playbook.raw import merge_become
 from preflight.project.playbook.steps import Step
@@ -77,8 +78,9 @@ class Expansion:
     def _add_action(self, step: Step, become: _Become, needs: Sequence[str]) -> None:
         spec, file = step.spec, self._actions[step.uses]
         arguments = {name: value for name, value in step.arguments.items() if value is not None}
-        if step.uses == KIOSK:  # "" is the default too, but as a given value it gets its warning
-            arguments |= {it: arguments.get(it, "") for it in KIOSK_CONTENT if it in step.arguments}
+        for name in rules_of(step.uses).content_inputs:
+            if name in step.arguments:  # "" is the default too, but a given one gets its warning
+                arguments.setdefault(name, "")
         defaults = {
             name: declared.default
             for name, declared in file.inputs.items()

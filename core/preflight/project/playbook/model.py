@@ -27,9 +27,6 @@ HEALTH_PREFIX = "health:"
 
 ROLE_FOLDERS = ("templates", "files")
 
-KIOSK = "preflight/linux-kiosk"
-KIOSK_CONTENT = ("url", "site_folder", "media_folder")
-
 
 class OtherModule(str):
     """A param's hint to use another module, which makes the task's other params irrelevant."""

@@ -38,12 +38,12 @@ from preflight.run.rollout.turn import Turn
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.scheduling.offline_targets import connect_when_online
+from preflight.run.target.action_guard import action_objections
 from preflight.run.target.ansible_facts import collect_ansible_facts
 from preflight.run.target.custom_facts import collect_facts
 from preflight.run.target.first_check import FirstCheck
 from preflight.run.target.halt_guard import HaltGuard
 from preflight.run.target.health import evaluate_health
-from preflight.run.target.kiosk_guard import kiosk_objections
 from preflight.run.target.rehearsal import Rehearsal
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
@@ -124,7 +124,7 @@ class TargetRun:
             await self._evaluate_health(context, "after")
         if refusal := await self._refusal(context):
             return refusal
-        if is_first and (refusal := await self._refusal_of_kiosk(context)):
+        if is_first and (refusal := await self._refusal_of_actions(context)):
             return refusal
 
         review = TargetReview(is_resumed=bool(plan.left_out_by_retry))
@@ -217,8 +217,8 @@ class TargetRun:
             return partial(self.report.finished, "refused", reason=reason, message=message)
         return None
 
-    async def _refusal_of_kiosk(self, context: TargetContext) -> Ending | None:
-        for warning in kiosk_objections(self._plan, context):
+    async def _refusal_of_actions(self, context: TargetContext) -> Ending | None:
+        for warning in action_objections(self._plan, context):
             self.report.warn(warning)
         if (error := context.warning_gate.target_error(self.name)) is None:
             return None

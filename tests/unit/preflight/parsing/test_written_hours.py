@@ -7,10 +7,10 @@ import msgspec
 import pytest
 import yaml
 
+from preflight.kiosk.inputs import screen_periods
 from preflight.parsing.periods import timetable
 from preflight.parsing.written_hours import is_from_door_sign, read_hours
 from preflight.project.watch import Hours
-from preflight.templating.kiosk_inputs import screen_periods
 from preflight.templating.template import Scope, render
 from preflight.watch.history import Machine
 from tests.support.pages import ROOT

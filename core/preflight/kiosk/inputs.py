@@ -3,21 +3,54 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
+from preflight.action_rules import BrokenRule, Use, Values
 from preflight.parsing.addresses import parse_address
 from preflight.parsing.nested import as_list, as_str
 from preflight.parsing.written_hours import read_hours
 
+KIOSK = "preflight/linux-kiosk"
 NO_EXTENSION = re.compile(r"--incognito$|--disable-extensions($|-except)")
-_CONTENT = ("url", "site_folder", "media_folder")
+CONTENT = ("url", "site_folder", "media_folder")
+_FIRST_INPUTS = (
+    "url username allowed_urls forget_visitors keyboard idle_minutes refresh_seconds next_urls "
+    "args rotate hide_pointer state"
+)
 _MAX_IDLE_MINUTES, _MIN_REFRESH_S = 1440, 5
 
-_Problems = Iterator[tuple[tuple[str, ...], str]]
+_Problems = Iterator[BrokenRule]
 
 
-def kiosk_problems(inputs: Mapping[str, object]) -> _Problems:
-    """For each broken rule, yield the inputs that decide it, and what to write instead."""
+def is_later_input(name: str) -> bool:
+    """Return whether the kiosk's first release lacked this input."""
+    return name not in _FIRST_INPUTS.split()
+
+
+def is_present(kiosk: Use) -> bool:
+    """Return whether a kiosk may run, and is known to have ``state: present``."""
+    if kiosk.runs is False:
+        return False
+    state = kiosk.given.get("state")
+    return state is None or (state.is_known and state.value == "present")
+
+
+def problems_of_use(kiosk: Use, inputs: Values) -> _Problems:
+    """Yield what the first step will refuse, if it runs. An unknown input has its default."""
+    if not (is_present(kiosk) and kiosk.starts_with("check-the-inputs")):
+        return
+    url = kiosk.given.get("url")
+    if url and not inputs["url"] and not url.depends_on_target:
+        # An address with a secret is unknown, but needs the browser.
+        inputs = {**inputs, "url": url.value}
+    yield from find_problems(inputs)
+
+
+def find_problems(inputs: Values) -> _Problems:
+    """For each broken rule, yield the inputs that decide it, and what to write instead.
+
+    Read a new input with ``get``, since the bundles of earlier releases do not pass it.
+    """
     if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9._-]*", as_str(inputs["username"])):
         yield ("username",), "username takes only letters, digits and . _ -"
     examples = {
@@ -36,9 +69,9 @@ def kiosk_problems(inputs: Mapping[str, object]) -> _Problems:
 
 def screen_periods(hours: object) -> tuple[list[str], str]:
     """Return the standard periods of ``screen_hours``, or else none and the problem with it."""
-    from preflight.templating.values import as_text  # slow import
-
-    written = as_str(hours).strip() or [str(as_text(each)) for each in as_list(hours)]
+    written = as_str(hours).strip() or [
+        "" if each is None else str(each) for each in as_list(hours)
+    ]
     if not isinstance(hours, (str, list)):
         return [], "write a list or text, such as 'tue-sun 09:30-18:00'"
     try:
@@ -47,8 +80,8 @@ def screen_periods(hours: object) -> tuple[list[str], str]:
         return [], str(error)
 
 
-def _content_problems(inputs: Mapping[str, object]) -> _Problems:
-    url, chosen = as_str(inputs["url"]), tuple(name for name in _CONTENT if inputs[name])
+def _content_problems(inputs: Values) -> _Problems:
+    url, chosen = as_str(inputs["url"]), tuple(name for name in CONTENT if inputs[name])
     if len(chosen) > 1:
         yield chosen, f"a kiosk shows one thing, so set only one of {' and '.join(chosen)}"
     for name in ("site_folder", "media_folder"):
@@ -58,7 +91,7 @@ def _content_problems(inputs: Mapping[str, object]) -> _Problems:
         if inputs[name] and not (url or inputs["site_folder"]):
             yield (name, "url", "site_folder"), f"{name} needs url or site_folder"
     if inputs["args"] and not chosen:
-        yield ("args", *_CONTENT), "args needs url, site_folder or media_folder"
+        yield ("args", *CONTENT), "args needs url, site_folder or media_folder"
     if re.match(r"[A-Za-z]+:/", url) and not re.match(r"(?i)https?://|file:/", url):
         examples = "https://example.org or /srv/kiosk/index.html"
         yield ("url",), f"url must be a web address or a full path, such as {examples}"
@@ -67,7 +100,7 @@ def _content_problems(inputs: Mapping[str, object]) -> _Problems:
         yield ("url",), f"url needs a valid host and port; {fix}"
 
 
-def _browser_problems(inputs: Mapping[str, object]) -> _Problems:
+def _browser_problems(inputs: Values) -> _Problems:
     """Include all that ``linux-browser`` refuses, since it runs after the kiosk's first changes."""
     idle, refresh = inputs["idle_minutes"], inputs["refresh_seconds"]
     if inputs["forget_visitors"] and idle == 0:

@@ -7,15 +7,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from importlib.resources import files
 from pathlib import PurePosixPath
 from shlex import quote
 
-from preflight.interfaces.module import TaskContext
-from preflight.transfers.tree import Tree
+from preflight.action_rules import FolderRules, RunScript, Use
+from preflight.kiosk.inputs import is_present
 from preflight.warnings import NamedWarning, Warn
-
-MEDIA_DEST = "/var/lib/preflight-kiosk/media"
 
 _FORMATS = {
     "export each page as PNG or JPEG": ".pdf .doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
@@ -36,31 +33,33 @@ _NOT_FOR_SHOWING = re.compile(
 )
 
 
-def format_warning(folder: str, names: Iterable[str]) -> NamedWarning | None:
-    """Return the warning about those files whose format never plays."""
+def _source(kiosk: Use) -> str:
+    given = kiosk.given.get("media_folder")
+    return str(given.value or "") if is_present(kiosk) and given and given.is_known else ""
+
+
+def _judge_names(folder: str, names: Iterable[str]) -> list[NamedWarning]:
+    """Warn of the files whose format never plays."""
     by_advice: dict[str, list[str]] = {}
     for name in filter(_is_for_showing, names):
         if advice := _ADVICE.get(_suffix(name)):
             by_advice.setdefault(advice, []).append(name)
-    return _warning(folder, by_advice) if by_advice else None
+    return [_warning(folder, by_advice)] if by_advice else []
 
 
-async def try_new_files(
-    folder: str, moves: Mapping[str, str], staged: Tree, ctx: TaskContext
-) -> None:
-    """Warn of the staged files in which mpv finds no picture. Raise if that is an error."""
-    names = [name for name in moves if _is_for_showing(name) and _suffix(name) not in _ADVICE]
+async def _try_files(folder: str, staged: Mapping[str, str], run: RunScript) -> list[NamedWarning]:
+    """Warn of the staged files in which mpv finds no picture."""
+    from importlib.resources import files  # slow import
+
+    names = [name for name in staged if _is_for_showing(name) and _suffix(name) not in _ADVICE]
     if not names:
-        return
+        return []
     script = files(__package__ or "").joinpath("try_media.sh").read_text("utf-8")
     for number, name in enumerate(names):
-        path = f"{staged.root}/{staged.place_of(moves[name])}"
-        script += f"try {number} {quote(path)} {quote(_suffix(name))}\n"
-    numbers = re.findall(r"(?m)^unplayable (\d+)$", (await ctx.exec(script)).text)
-    if numbers:
-        ctx.warn(_warning(folder, {_NO_PICTURE: [names[int(number)] for number in numbers]}))
-    if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
-        raise error
+        script += f"try {number} {quote(staged[name])} {quote(_suffix(name))}\n"
+    numbers = re.findall(r"(?m)^unplayable (\d+)$", await run(script))
+    unplayable = [names[int(number)] for number in numbers]
+    return [_warning(folder, {_NO_PICTURE: unplayable})] if unplayable else []
 
 
 def _is_for_showing(name: str) -> bool:
@@ -77,3 +76,6 @@ def _warning(folder: str, by_advice: Mapping[str, list[str]]) -> NamedWarning:
         f"the player cannot show these files, so replace them or take them out of {folder}: "
         + "; ".join(sorted(groups))
     )
+
+
+RULES = FolderRules(_source, _judge_names, _try_files)

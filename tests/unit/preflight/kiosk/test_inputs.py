@@ -6,8 +6,8 @@ import yaml
 
 from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.errors import PreflightError
+from preflight.kiosk.inputs import find_problems
 from preflight.parsing.nested import texts_in
-from preflight.templating.kiosk_inputs import kiosk_problems
 from preflight.templating.scope import Scope
 from preflight.templating.template import evaluate_condition
 
@@ -43,9 +43,9 @@ def browser_accepts(inputs):
 def test_rules_agree_with_those_of_the_browser():
     for values in product(*VALUES.values()):
         inputs = dict(zip(VALUES, values, strict=True), url="a.test")
-        assert any(kiosk_problems(defaults(KIOSK) | inputs)) != browser_accepts(inputs), inputs
+        assert any(find_problems(defaults(KIOSK) | inputs)) != browser_accepts(inputs), inputs
 
 
 def test_player_is_free_of_the_browsers_rules():
     inputs = {"media_folder": "films", "idle_minutes": -1, "args": ["--incognito"]}
-    assert not any(kiosk_problems(defaults(KIOSK) | inputs))
+    assert not any(find_problems(defaults(KIOSK) | inputs))

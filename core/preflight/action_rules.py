@@ -1,0 +1,92 @@
+"""What a built-in action declares besides its YAML. This is internal.
+
+Generic code gets it from :mod:`preflight.builtin_actions`, and never tests an action's name. The
+rules are functions on plain data, so that every layer from the templates upwards can call them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Sized
+from functools import cached_property
+from typing import NamedTuple, Protocol
+
+from preflight.warnings import NamedWarning, Warn
+
+Values = Mapping[str, object]
+"""An action's inputs. A bundle of an earlier release lacks those that were added since."""
+
+BrokenRule = tuple[tuple[str, ...], str]
+"""The inputs that decide it, and what to write instead."""
+
+RunScript = Callable[[str], Awaitable[str]]
+"""Runs a shell script on the target, and returns its output."""
+
+
+class Given(Protocol):
+    """A value under ``with``: see :class:`preflight.plan.offline.Rendered`."""
+
+    @property
+    def value(self) -> object: ...
+    @property
+    def is_known(self) -> bool: ...
+    @property
+    def depends_on_target(self) -> bool: ...
+
+
+class Use(Protocol):
+    """One use of an action on one machine: see :class:`preflight.plan.action_calls.Call`."""
+
+    @property
+    def ref(self) -> str: ...
+    @cached_property
+    def runs(self) -> bool | None: ...
+    @cached_property
+    def given(self) -> Mapping[str, Given]: ...
+    @property
+    def tasks(self) -> Sized: ...
+    def starts_with(self, step: str) -> bool: ...
+
+
+class Mistake(NamedTuple):
+    """A use that succeeds, but not as it was meant. Only a certain one can become an error."""
+
+    use: Use
+    describe: Callable[[str, str], NamedWarning]  # gets the machines, and where the inputs are set
+    inputs: tuple[str, ...] = ()
+    is_certain: bool = True
+
+
+class FolderRules(NamedTuple):
+    """What ``sync`` does for a folder that an action fills. The functions get its source's name."""
+
+    source: Callable[[Use], str] = lambda _use: ""
+    """Returns that name, if ``validate`` can know it and should judge the files' names."""
+    judge_names: Callable[[str, Sequence[str]], Iterable[NamedWarning]] | None = None
+    try_files: (
+        Callable[[str, Mapping[str, str], RunScript], Awaitable[list[NamedWarning]]] | None
+    ) = None
+    """Gets the staged path of each new file, by its name, before the folder changes."""
+    guards_build: bool = False
+    """Whether it gets ``older_version`` although it is an app's build."""
+
+
+class ActionRules(NamedTuple):
+    """The defaults add nothing to an action's YAML."""
+
+    problems: Callable[[Use, Values], Iterable[BrokenRule]] = lambda _use, _inputs: ()
+    """Yields what a run would refuse."""
+    mistakes: Callable[[Sequence[Use]], Iterable[Mistake]] = lambda _uses: ()
+    """Gets one machine's uses of all actions."""
+    mistake_names: tuple[Warn, ...] = ()
+    filters: Mapping[str, Callable[..., object]] = {}
+    """Each first gets a ``parse_address`` that keeps a secret's parts masked, then plain values."""
+    folders: Mapping[str, FolderRules] = {}
+    """By their path on the target, which a stored bundle's copy of the action has too."""
+    content_inputs: tuple[str, ...] = ()
+    """For these, an empty value differs from none: it counts as given, and is never advised."""
+    is_later_input: Callable[[str], bool] = lambda _name: False
+    """Whether projects may have had a variable of this name before the input existed."""
+    app_conflict: str = ""
+    """The error if one of the user's apps has the name of one of the action's."""
+    readable_secret: str = ""
+    """The text of that warning, for an action that takes some secrets out of its files."""

@@ -1,0 +1,26 @@
+"""All that the engine knows of ``preflight/linux-kiosk``.
+
+Its steps and scripts are in ``builtin_actions/linux-kiosk``. Stored bundles carry their own copy of
+those, so a filter keeps its name and arguments, and a folder its path.
+"""
+
+from preflight.action_rules import ActionRules, FolderRules
+from preflight.kiosk import filters, inputs, media, mistakes
+
+RULES = ActionRules(
+    problems=inputs.problems_of_use,
+    mistakes=mistakes.find_mistakes,
+    mistake_names=mistakes.NAMES,
+    filters=filters.FILTERS,
+    folders={
+        "/var/lib/preflight-kiosk/media": media.RULES,
+        "/var/lib/preflight-kiosk/site": FolderRules(guards_build=True),
+    },
+    content_inputs=inputs.CONTENT,
+    is_later_input=inputs.is_later_input,
+    app_conflict="linux-kiosk shows its folder with an app of the same name",
+    readable_secret=(
+        "linux-kiosk hides only the login of an address, and every account can read the rest: keep "
+        "secrets to the login, or accept that with 'ignore_warnings: [readable_secret]'"
+    ),
+)

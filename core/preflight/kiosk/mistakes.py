@@ -1,0 +1,76 @@
+"""Find the uses of ``linux-kiosk`` that succeed, but leave a screen blank or unlocked."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+
+from preflight.action_rules import Mistake, Use
+from preflight.kiosk.inputs import CONTENT, KIOSK, is_present, screen_periods
+from preflight.parsing.written_hours import is_from_door_sign
+from preflight.warnings import NamedWarning, Warn
+
+NAMES = (Warn.KIOSK_CONTENT_EMPTY, Warn.KIOSK_HOURS_AMBIGUOUS, Warn.KIOSK_OWNS_SCREEN)
+
+_RIVALS = {  # what goes wrong, and the kiosk's input for that job
+    "preflight/linux-browser": ("sets up a browser without the kiosk's locks", "url"),
+    "preflight/linux-screen": (
+        "and the kiosk overwrite each other's settings in every apply",
+        "rotate or hide_pointer",
+    ),
+    "preflight/linux-autologin": (
+        "signs in to an unlocked desktop, which the kiosk is meant to replace",
+        "username",
+    ),
+}
+
+
+def find_mistakes(uses: Sequence[Use]) -> Iterator[Mistake]:
+    """Yield the mistakes among the uses of one machine."""
+    kiosks = [use for use in uses if use.ref == KIOSK and is_present(use)]
+    for kiosk in kiosks:
+        content = {name: kiosk.given[name] for name in CONTENT if name in kiosk.given}
+        is_empty = all(each.is_known and each.value in (None, "") for each in content.values())
+        if kiosk.tasks and content and is_empty and not any(map(_may_run_own_app, uses)):
+            names = tuple(content)
+            yield Mistake(kiosk, partial(_empty_content, names), names, bool(kiosk.runs))
+        if kiosk.tasks and (hours := kiosk.given.get("screen_hours")) and hours.is_known:
+            periods, _ = screen_periods(hours.value)
+            if doubtful := "; ".join(filter(is_from_door_sign, periods)):
+                describe = partial(_ends_early, doubtful)
+                yield Mistake(kiosk, describe, ("screen_hours",), bool(kiosk.runs))
+    if any(kiosk.runs for kiosk in kiosks):  # one that the tags skip still has the screen
+        for use in uses:
+            if use.ref in _RIVALS and use.tasks and use.runs:
+                yield Mistake(use, partial(_rival, use.ref))
+
+
+def _may_run_own_app(use: Use) -> bool:
+    if use.ref != "preflight/linux-app" or use.runs is False:
+        return False
+    known = {name: each.value for name, each in use.given.items() if each.is_known}
+    has_command = known.get("command", "command" in use.given)
+    return bool(has_command) and known.get("state") not in ("stopped", "absent")
+
+
+def _empty_content(inputs: Sequence[str], machines: str, place: str) -> NamedWarning:
+    fix = f"set {place} for {machines}" if place else f"give it a value for {machines}"
+    return Warn.KIOSK_CONTENT_EMPTY.saying(
+        f"linux-kiosk gets an empty {' and '.join(inputs)} on {machines}, "
+        f"which leaves the screen blank: {fix}"
+    )
+
+
+def _ends_early(hours: str, machines: str, place: str) -> NamedWarning:
+    return Warn.KIOSK_HOURS_AMBIGUOUS.saying(
+        f"on {machines}, {hours!r} ends in the morning, by the 24-hour "
+        f"clock: write {place or 'screen_hours'} like 09:00-17:00 or 9am-5pm"
+    )
+
+
+def _rival(ref: str, machines: str, _place: str) -> NamedWarning:
+    harm, inputs = _RIVALS[ref]
+    return Warn.KIOSK_OWNS_SCREEN.saying(
+        f"{ref.removeprefix('preflight/')} {harm}: on {machines}, "
+        f"leave this task out, and set {inputs} of linux-kiosk instead"
+    )
