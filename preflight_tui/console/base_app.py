@@ -43,6 +43,8 @@ class BaseApp(AppAdapter):
     .-ascii #box { border: ascii $accent; }
     .-ascii #box ListPane, .-ascii #failed_checks, .-ascii #notes { border: none; }
     ToastRack { dock: top; align: right top; margin: 3 0 0 0; }  /* below the tabs */
+    /* The review's first row is at the top, and is often its only one. */
+    ReviewScreen ToastRack { dock: bottom; align: right bottom; margin: 0 0 2 0; }
     Toast { margin: 0; padding: 0 1; width: auto; max-width: 100%; }
     CommandPalette SearchIcon { display: none; }
     CommandPalette CommandList { min-width: 12; }

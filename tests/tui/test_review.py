@@ -339,3 +339,21 @@ async def test_a_click_on_a_checkbox_toggles_it(options):
         for box, count in (("[ ]  200", 200), ("[x] kiosk002", 199), ("[x]   20", 179)):
             await console.click(box)
             assert f" {count} of 200 changes selected" in console.text
+
+
+async def test_the_label_of_a_says_when_it_ticks_one_machine(options):
+    async with open_console(check_lines(), size=(80, 24), options=options) as console:
+        await console.sees("a all")
+        await console.press("tab", "tab", "A")
+        await console.sees("a this machine  ", "space selects a change, a this machine.")
+        await console.press("a")
+        await console.sees("1 of 200 changes selected")
+        await console.press("tab")
+        await console.sees("a all")
+
+
+async def test_a_long_toast_leaves_the_first_row_and_the_keys_visible(options):
+    async with open_console(check_lines(), size=(80, 24), options=options) as console:
+        await console.sees("What would change")
+        console.app.notify("the host is not verified; " * 5, severity="warning")
+        await console.sees("not verified", "[ ]  200  Configuration", "0 of 200 changes", "a all")

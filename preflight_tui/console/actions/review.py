@@ -14,6 +14,7 @@ from preflight_tui.console.feed.source import request_error
 from preflight_tui.console.interface import Console
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.review import ReviewScreen
 from preflight_tui.views.review import review_text
 from preflight_tui.views.rollout.waves import plan_sentences
 from preflight_tui.views.tasks.states import State
@@ -33,7 +34,9 @@ def ask(app: Console) -> None:
         message = "The check is still running. Apply after it finishes."
     elif not count:
         one = key_hint(app, "review.tick", "selects a change, ")
-        app.toast([("Nothing is selected: ", ""), one, key_hint(app, "review.all", "selects all.")])
+        is_on_machine = isinstance(app.screen, ReviewScreen) and app.screen.is_on_machine
+        more = key_hint(app, "review.all", "this machine." if is_on_machine else "selects all.")
+        app.toast([("Nothing is selected: ", ""), one, more])
         return
     else:
         message = request_error(app.options.run_folder)

@@ -83,6 +83,15 @@ class ReviewScreen(ConsoleScreen):
         failed_checks.show([*warnings, *failures])
         self._show_details()
 
+    @property
+    def is_on_machine(self) -> bool:
+        """Whether the keys that tick act only on the selected machine."""
+        return self.focused is self.query_one("#targets")
+
+    def hint_labels(self) -> dict[str, str]:
+        own = {"review.all": "this machine"} if self.is_on_machine else {}
+        return super().hint_labels() | own
+
     def show_steps(self, *, on: bool) -> None:
         """Give each step of a built-in action its own line, or join them again."""
         self._with_steps, self._groups = on, []
@@ -159,7 +168,7 @@ class ReviewScreen(ConsoleScreen):
         """Select ``groups``, or deselect them if all are selected."""
         entry, target_list = self._entry(), self.query_one("#targets", ListPane)
         only: list[str] = []
-        if entry is not None and target_list.has_focus:
+        if entry is not None and self.is_on_machine:
             only = [reviewing.target_names(entry)[target_list.selected]]
         pairs = [
             (group, name)
