@@ -4,8 +4,8 @@ become: true
 rollout: {waves: [1, 25%, rest], soak: 2m}
 
 health:
-  - {name: The page loads, shell: {cmd: preflight-app, args: [health]}}
-  - {name: The page is not blank, retries: 2, screen: {}}
+  - {name: Page, shell: {cmd: preflight-app, args: [health]}}
+  - {name: Picture, retries: 2, screen: {}}
 
 tasks:
   - {name: Browser time zone, timezone: {name: "{{ time_zone }}"}}

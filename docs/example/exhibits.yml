@@ -4,8 +4,8 @@ become: true
 rollout: {waves: [1, 25%, rest], soak: 2m}
 
 health:
-  - {name: Crystal stays up, shell: {cmd: preflight-app, args: [health, crystal]}}
-  - {name: Crystal moves, retries: 4, screen: {motion: true}}
+  - {name: Crystal app, shell: {cmd: preflight-app, args: [health, crystal]}}
+  - {name: Motion, retries: 4, screen: {motion: true}}
 
 tasks:
   - {name: Exhibit time zone, timezone: {name: "{{ time_zone }}"}}

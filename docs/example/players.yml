@@ -4,8 +4,8 @@ become: true
 rollout: {waves: [1, 25%, rest], soak: 2m}
 
 health:
-  - {name: The player plays, shell: {cmd: preflight-app, args: [health]}}
-  - name: The film moves
+  - {name: Player, shell: {cmd: preflight-app, args: [health]}}
+  - name: Motion
     retries: 4
     screen: {motion: true, min_content: 5%} # leave out motion if you also show still pictures
 

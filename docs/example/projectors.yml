@@ -3,7 +3,7 @@ targets: projectors
 
 # pjlink is a plugin in plugins/. It runs on your computer, since a projector has no shell.
 health:
-  - name: The projector is switched as it should be
+  - name: Projector
     module: pjlink
     params: {power: "{{ projector_power }}"}
 

@@ -5,14 +5,14 @@ rollout: {waves: [1, 25%, rest], soak: 2m}
 # These checks need the restart, so "--skip-tags restart" leaves them out too.
 # There is no "screen" check, because Defender may block it: see "preflight help antivirus".
 health:
-  - name: The account is signed in
+  - name: Session
     tags: restart
     retries: 10 # the first sign-in takes minutes
     shell:
       script: |
         $user = (Get-CimInstance Win32_ComputerSystem).UserName
         if ("$user" -notlike '*\kiosk') { throw 'kiosk is not signed in at the screen' }
-  - name: Edge runs
+  - name: Browser
     tags: restart
     retries: 7
     shell:

@@ -91,11 +91,11 @@ rollout:
 # These checks run after the tasks. Add one for your exhibit: see `preflight help health`.
 # To see this sample fail, create the file out-of-order in the home folder of the machine's login.
 health:
-  - name: The machine answers
+  - name: Home folder
     stat:
       path: "{{ env.USERPROFILE if facts.os.family == 'windows' else env.HOME }}/out-of-order"
     register: marker
-  - name: The home folder has no file out-of-order
+  - name: Out-of-order marker
     assert: {that: not marker.exists}
 
 tasks:

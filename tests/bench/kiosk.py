@@ -36,7 +36,7 @@ rollout: {waves: [1, 25%, rest], soak: 10s}
 health:
   - name: The app stays up
     shell: {cmd: preflight-app, args: [health, browser]}
-  - name: The screen is not blank
+  - name: Picture
     screen: {}
 tasks:
   - name: Kiosk

@@ -1,11 +1,11 @@
 """Fails if the screen is blank, or does not show what you expect.
 
 ```yaml
-- name: The exhibit fills the screen
+- name: Picture
   screen: {min_content: 5%}
-- name: The start page is on the screen
+- name: Start page
   screen: {like: start.png}
-- name: The film is playing
+- name: Motion
   screen: {motion: true, frames: 5}
 ```
 

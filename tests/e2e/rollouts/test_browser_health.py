@@ -162,7 +162,7 @@ def test_a_broken_page_halts_the_rollout_and_raises_one_alert(tmp_path, page):
             site.write("shown", "")
             assert rollout.finish() == 1
             verdict = rollout.wait_for("health_checked", target="first", verdict="unhealthy")
-        assert "The screen shows the page: the screen stayed" in verdict["reason"]
+        assert "Picture: the screen stayed" in verdict["reason"]
         assert not (site.folder / "changed-second").exists()
 
         for _ in range(3):

@@ -65,8 +65,8 @@ def test_app_survives_a_restart_a_kill_and_a_bad_build(tmp_path):
         (museum / "preflight.yml").write_text(yaml.safe_dump(project))
         # Under emulation, the desktop needs minutes to start, and drawing is expensive.
         edit("exhibits.yml", "{condition: always}", f"{{condition: always, timeout: {TIMEOUT_S}}}")
-        edit("exhibits.yml", "stays up, retries: 6,", "stays up, retries: 1,")
-        edit("exhibits.yml", "moves,", f"moves, when: look is defined, timeout: {TIMEOUT_S}s,")
+        edit("exhibits.yml", "Crystal app, retries: 6,", "Crystal app, retries: 1,")
+        edit("exhibits.yml", "Motion,", f"Motion, when: look is defined, timeout: {TIMEOUT_S}s,")
         edit("builds/crystal/settings.conf", "0.04", "2")
         edit("builds/crystal/start.sh", "-lw 6", "-lw 6 &")  # a stub that exits
         git(museum, "init", "-q")

@@ -116,7 +116,7 @@ def test_player_survives_new_films_a_bad_change_and_the_night(tmp_path, hour):
         edit("players.yml", "--fullscreen", "--fullscreen --pause")
         git(museum, "commit", "-qam", "Break the player")
         verdict = roll_out(code=1).partition("health: UNHEALTHY\n")[2].partition("\n")[0]
-        assert "The film moves: " in verdict
+        assert "Motion: " in verdict
         assert "did not move" in verdict
         git(museum, "revert", "--no-edit", "HEAD")
         assert "health: healthy" in roll_out()

@@ -182,7 +182,7 @@ def test_new_pc_becomes_a_browser_kiosk_and_then_runs_an_app(server, tmp_path):
     save(tmp_path, with_own_app(tutorial()))
     show_desktop(machine, r"PC\kiosk", "")
     never_starts = run(tmp_path, "apply", "site.yml", code=1)
-    assert re.search(r"Crystal stays up: .*crystal is not running", never_starts), never_starts
+    assert re.search(r"Crystal app: .*crystal is not running", never_starts), never_starts
     assert list(machine["tasks"]) == [r"\Preflight|crystal"]
     assert machine.path(r"C:\Apps\crystal\Crystal.exe").exists()
     with running(machine, "crystal"):
