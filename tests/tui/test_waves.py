@@ -21,6 +21,7 @@ from preflight.records.run_folders import RECORD_NAME, create_run_folder, record
 from preflight.request import Request, save_request
 from preflight_tui.demo.scene import Scene
 from screenshots import shots
+from tests.support.kiosk_records import record_lines
 from tests.tui import test_snapshots
 from tests.tui.harness import scene_lines
 
@@ -186,3 +187,14 @@ async def test_a_halt_goes_on_by_the_same_apply_unless_that_undoes_a_newer_one(
         await ui.until(lambda: ui.app.next_command)
         review = ["--review"] if later_variables else []
         assert ui.app.next_command == ["apply", *review, "--for-run", str(folder)]
+
+
+@pytest.mark.parametrize("size", [(80, 24), (160, 45)])
+async def test_the_cause_of_a_halt_appears_once_on_a_screen(console, size):
+    async with console(record_lines("failure"), live=False, size=size) as ui:
+        for tab in ("6", "9"):
+            await ui.press(tab)
+            await ui.sees("in wave 1: lobby is unhealthy", "for 3 frames")
+            assert ui.text.count("The screen is not blank") == 1, ui.text
+        await ui.press("6")
+        await ui.sees("~ site/index.html", "The browser restarted.")

@@ -51,13 +51,13 @@ def ask(app: Console) -> None:
         if column in selected:
             action = app.store.outline.folded_builtin_at(column)
             steps = [step for step in selected if step in (action.columns if action else [column])]
-            others = _count_tasks(app, set(selected).difference(steps))
+            others = unfinished.count_tasks(app.store, set(selected).difference(steps))
             label = "Retry this task" + (
                 f" only, leaving {others} more unfinished" if others else ""
             )
             paths = [f"{target}/{grid.columns[step].key}" for step in steps]
             answers.append(Answer("retry.task", label, lambda: _retry(app, *paths)))
-        count = unfinished.format_count(_count_tasks(app, selected))
+        count = unfinished.format_count(unfinished.count_tasks(app.store, selected))
         label = f"Retry unfinished on {name}: {count}"
         answers.append(Answer("retry.target", label, lambda: _retry(app, target)))
         if column in selected and grid.state(row, column) in (State.CANCELLED, State.KILLED):
@@ -76,7 +76,9 @@ def _ask_targets(
         problem = "Nothing is left to retry" if app.over else "Nothing can be retried yet"
         app.notify(f"{problem} on {description}.")
         return
-    label = unfinished.format_count(_count_tasks(app, *selected.values()), len(selected))
+    label = unfinished.format_count(
+        unfinished.count_tasks(app.store, *selected.values()), len(selected)
+    )
     names = [rows[row].target for row in selected]
     answer = Answer("retry.task", f"Retry unfinished: {label}", lambda: _retry(app, *names))
     lines: list[Parts] = [[(join_names(names), "")], *_notes(app)]
@@ -122,7 +124,9 @@ async def ways_on(app: Console, on_failure: OnFailure) -> tuple[list[Parts], lis
         return notes, [again]
     if is_ruled_out:
         return notes, [*_whole_on(app, remaining, on_failure), again]
-    count = unfinished.format_count(_count_tasks(app, *remaining.values()), len(remaining))
+    count = unfinished.format_count(
+        unfinished.count_tasks(app.store, *remaining.values()), len(remaining)
+    )
     label = f"{'Review' if is_reviewed(app) else 'Retry'} what is unfinished: {count}"
     return notes, [Answer("retry.task", label, lambda: _retry(app, on_failure=on_failure)), again]
 
@@ -198,15 +202,13 @@ def _retry_all_answer(app: Console) -> Answer:
     if _is_after_rollout(app):
         return Answer("retry.all", "Continue the rollout", lambda: ask_all(app))
     remaining = _retryable(app)
-    label = unfinished.format_count(_count_tasks(app, *remaining.values()), len(remaining))
+    label = unfinished.format_count(
+        unfinished.count_tasks(app.store, *remaining.values()), len(remaining)
+    )
     if not app.over:
         names = [app.store.grid.rows[row].target for row in remaining]
         return Answer("retry.all", f"Retry all that ended: {label}", lambda: _retry(app, *names))
     return Answer("retry.all", f"Retry all unfinished: {label}", lambda: _retry(app))
-
-
-def _count_tasks(app: Console, *columns_by_target: Iterable[int]) -> int:
-    return sum(len(set(map(app.store.outline.number, each))) for each in columns_by_target)
 
 
 def _can_retry(app: Console) -> bool:

@@ -20,7 +20,7 @@ from preflight_tui.views.text.sanitize import plain
 _MIN_PROBLEMS_HEIGHT = 8  # including the border
 _MIN_LIST_HEIGHT = 6  # when notes are shown below the list
 _MIN_HEIGHT_FOR_REASON = 18  # body height needed to show the full reason
-_MIN_RESULT_HEIGHT = 10
+_MIN_RESULT_HEIGHT = 8
 _MIN_CHANGES_HEIGHT = 7
 _MAX_NOTES_HEIGHT = 8  # unless the problem list leaves more
 
@@ -68,9 +68,13 @@ class SummaryScreen(ConsoleScreen):
         has_count = problems or not diagnostics.fails_on_warning(self.store)
         title = f"Problems ({count})" if has_count else "Problems"
         pane.frame(title, hints=[pane.hint("nav.open", "opens")] if problems else [])
+        reason = self._full_reason(problems)
+        if any(reason):  # it stands below the list, so its row does not begin it too
+            selected = min(pane.selected, len(problems) - 1)
+            problems[selected] = problems[selected]._replace(reason="")
         pane.show([problem.parts for problem in problems] or [self._no_problems_line()])
         notes_pane = self.query_one("#notes", ListPane)
-        notes_pane.show([*self._full_reason(problems), *self._notes()])
+        notes_pane.show([*reason, *self._notes()])
         height = self.query_one("#body").size.height
         spare = height - (result.content_height + 2) - max(_MIN_LIST_HEIGHT, len(problems) + 2)
         below = min(notes_pane.content_height, max(_MAX_NOTES_HEIGHT, spare))
@@ -141,7 +145,8 @@ class SummaryScreen(ConsoleScreen):
                 return [("No problems.", "ok")]
             text = unfinished.remaining_hint(rest, self.key("screen.runs"))
             return [clickable(f"No problems here; {text}.", "warning", "screen.runs")]
-        text = unfinished.format_count(sum(map(len, remaining.values())), len(remaining))
+        count = unfinished.count_tasks(self.store, *remaining.values())
+        text = unfinished.format_count(count, len(remaining))
         retry = clickable(
             f"press {self.key('run.retry_all')} to retry.", "warning", "run.retry_all"
         )

@@ -112,7 +112,8 @@ class WavesScreen(ConsoleScreen):
             pane = self.query_one(f"#{side}", ListPane)
             pane.set_class(is_short and bool(image), "-hidden")
             pane.frame("" if image else title)
-            pane.show([_verdict(health)])
+            is_told = side == "after" and health and waves.halt_quotes(target, health.reason)
+            pane.show([_verdict(health)[:1] if is_told else _verdict(health)])
 
 
 def _verdict(health: HealthChecked | None) -> Parts:

@@ -169,6 +169,14 @@ class Problems:
                 cause.outputs.setdefault(output, []).append(target)
         return causes
 
+    def without_causes(self, reason: str) -> str:
+        """Shorten the reason for a halt by the causes that are listed with their machines."""
+        for problem in self.all():
+            for cause in problem.causes.values():
+                for text in cause.texts.values():
+                    reason = reason.replace(f": {text}", "") if text else reason
+        return reason
+
     def left_out_groups(self) -> list[tuple[tuple[str, ...], list[str]]]:
         """Pair each distinct list of left-out tasks with its targets."""
         groups: dict[tuple[str, ...], list[str]] = {}

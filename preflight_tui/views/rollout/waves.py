@@ -296,6 +296,8 @@ class Waves:
         elif judged := self.judgements.get(target):
             symbol, style = _JUDGEMENTS[judged.judgement]
             text = one_line(judged.reason) or ("healthy" if target in self.after else "changed")
+            if self.halt_quotes(target, judged.reason):  # the cause stands above the list
+                text = text.partition(": ")[0]
             if judged.judgement == "inconclusive" and self.is_in_a_wave(target):
                 text += ": proves nothing"
             elif judged.judgement == "inconclusive" and self._is_unhealthy(target):

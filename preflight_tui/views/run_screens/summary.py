@@ -54,6 +54,8 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     is_over = grid.finished is not None or not (live or replay)
     at_once = f"  {grid.run.concurrency} at a time" if grid.run.concurrency else ""
     lines.append(label("machines", [*_outcomes(store, is_over=is_over), (at_once, "muted")], 8))
+    lines += [label("halted", [(text, "error")], 8) for text in _halt_lines(store)[:1]]
+    lines += [label("halt", [(text, "warning")], 8) for text in store.problems.halts.lines()]
     tasks = task_counts(store) or [("none yet", "muted")]
     lines.append(label("tasks", [*tasks, (f"  of {store.outline.counts().total()}", "muted")], 8))
     if uploads := store.uploads.describe(is_check=store.is_check):
@@ -63,8 +65,6 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     lines.append(label("time", [(format_stopwatch(elapsed_s(store)), "bold"), *_slowest(store)], 8))
     if grid.finished is not None:
         lines.append(label("exit", [(str(grid.finished.exit_code), "bold")], 8))
-    lines += [label("halted", [(text, "error")], 8) for text in store.waves.halt_lines()[:1]]
-    lines += [label("halt", [(text, "warning")], 8) for text in store.problems.halts.lines()]
     if grid.run.retry_of:
         lines.append(label("origin", [(f"a retry of {plain(grid.run.retry_of)}", "")], 8))
     if record:
@@ -73,6 +73,12 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
         size = f"  {format_bytes(store.position)}, {store.events} events"
         lines.append(label("record", [(record, ""), (size, "muted")], 8))
     return lines
+
+
+def _halt_lines(store: Store) -> list[str]:
+    """Describe a halt without its cause, which the list of problems has."""
+    lines = store.waves.halt_lines()
+    return [*map(store.problems.without_causes, lines[:1]), *lines[1:]]
 
 
 def change_lines(store: Store, width: int) -> list[Parts]:
@@ -240,7 +246,7 @@ def exit_summary(
     duration = format_stopwatch(elapsed_s(store))
     outcomes = text_of(_outcomes(store, is_over=True))
     lines = [f"{plain(run.playbook)}: {state} in {duration}: {outcomes}"]
-    lines += [f"  {text}" for text in (*store.waves.halt_lines(), *store.problems.halts.lines())]
+    lines += [f"  {text}" for text in (*_halt_lines(store), *store.problems.halts.lines())]
     failures = find_problems(store)
     lines += [f"  {text_of(problem.parts)}".rstrip() for problem in failures[:_MAX_FAILURES]]
     if len(failures) > _MAX_FAILURES:

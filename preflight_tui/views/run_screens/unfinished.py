@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from preflight.errors import Reason
 from preflight.plan.completed_tasks import is_done
 from preflight_tui.views.store import Store
@@ -88,6 +90,11 @@ def retry_all_lines() -> list[Parts]:
         [],
         [(_RETRY_EXPLANATION, "muted")],
     ]
+
+
+def count_tasks(store: Store, *columns_by_target: Iterable[int]) -> int:
+    """Count the user's tasks: the steps of a built-in action are one."""
+    return sum(len(set(map(store.outline.number, each))) for each in columns_by_target)
 
 
 def format_count(tasks: int, targets: int = 0) -> str:

@@ -56,7 +56,7 @@ from preflight_tui.command.shared.formats.activity import Activity
 from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
-from preflight_tui.command.shared.report.text import report_lines, without_causes
+from preflight_tui.command.shared.report.text import report_lines
 from preflight_tui.command.shared.terminal.colours import paint
 from preflight_tui.views.changes.differences import is_conditional
 from preflight_tui.views.changes.outlook import (
@@ -546,7 +546,7 @@ class TextView:
             self._list_failures(event)
         else:
             for line in self._waves.halt_lines()[:1]:
-                reason = without_causes(line, self._results)
+                reason = self._results.problems.without_causes(line)
                 self._write(self._join([("halted", "failed"), "  ", reason]))
             report = report_lines(self._results, event, self._invocation, warnings=in_report)
             for line in [[], *report]:

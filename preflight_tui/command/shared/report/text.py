@@ -162,20 +162,11 @@ def _halt(results: Results, layout: Layout) -> list[Parts]:
     waves = results.waves
     if not _was_cut_short(results):
         return []
-    reason = without_causes(one_line(waves.status.reason), results)
+    reason = results.problems.without_causes(one_line(waves.status.reason))
     is_told = any(error.startswith(reason) for error in results.loose_errors.lines())
     texts = waves.left_lines() if is_told else [reason, *waves.left_lines()]
     details = [line for text in texts for line in layout.wrap(text)]
     return [[(f"! The rollout halted {waves.halt_place}", "failed")], *details]
-
-
-def without_causes(reason: str, results: Results) -> str:
-    """Shorten the reason for a halt by the causes that the report shows with their machines."""
-    for problem in results.problems.all():
-        for cause in problem.causes.values():
-            for text in cause.texts.values():
-                reason = reason.replace(f": {text}", "") if text else reason
-    return reason
 
 
 def totals_text(results: Results, end: RunFinished) -> str:
