@@ -42,8 +42,9 @@ from preflight_tui.console.screens.summary import SummaryScreen
 from preflight_tui.console.screens.waves import WavesScreen
 from preflight_tui.console.screens.wire import WireScreen
 from preflight_tui.console.trail import Place, Trail
+from preflight_tui.views.changes.blocks import machine_lines
 from preflight_tui.views.run_screens import diagnostics
-from preflight_tui.views.run_screens.action_detail import changing_steps, kiosk_change
+from preflight_tui.views.run_screens.action_detail import changing_steps
 from preflight_tui.views.run_screens.detail import ORDERS, Order, cell_title, task_diff
 from preflight_tui.views.run_screens.header import window_title
 from preflight_tui.views.store import Changes, Store
@@ -487,14 +488,15 @@ class RunConsole(BaseApp, Console):
         if not grid.has_cell(row, column):
             return
         action = self.store.outline.folded_builtin_at(column)
-        if action and (described := kiosk_change(self.store, row, action)):
+        target = grid.rows[row].target
+        if action and (described := machine_lines(target, action.action, self.store.changes)):
             title = f"{grid.rows[row].name} · {grid.action_on(row, action.action)}"
             self.push_screen(TextDialog(title, described))
             return
         steps = changing_steps(self.store, row, action) if action else []
         lines: list[Parts] = []
         for step in steps or [column]:
-            reader = self.bridge.reader((grid.rows[row].target, grid.columns[step].key))
+            reader = self.bridge.reader((target, grid.columns[step].key))
             lines += [[(grid.name_on(row, step), "title")]] if steps else []
             lines += task_diff(self.store, row, step, reader.changed_items())
         self.push_screen(TextDialog(cell_title(self.store, row, column), lines))

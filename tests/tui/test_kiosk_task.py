@@ -31,6 +31,7 @@ DESCRIPTIONS = {
         "The player restarts.",
     ],
     "to-films": [
+        "site_folder: removed",
         "media_folder: films",
         "changed the account kiosk",
         "the browser closes",
@@ -41,11 +42,17 @@ DESCRIPTIONS = {
         "6 system files. The screen restarted.",
     ],
     "drift": ["~ /etc/preflight/kiosk/labwc.sh", "The screen restarts."],
-    "absent": ["the former folder stays on the disk, but is not shown", "The kiosk is removed."],
+    "absent": [
+        "state: absent",
+        "the former folder stays on the disk, but is not shown",
+        "The kiosk is removed.",
+    ],
     "token": [
+        "site_folder: removed",
         "url or another setting of the browser: changed (hidden)",
         "the former folder stays on the disk, but is not shown",
         "1 system file. The screen restarts.",
+        "(hidden content is not compared)",
     ],
 }
 
@@ -98,29 +105,31 @@ def test_a_login_is_only_said_to_change():
         assert "staff" not in text
 
 
-def test_the_machine_with_more_changes_is_the_exception_and_says_that_it_restarts():
+def test_each_machine_has_its_own_block_and_says_what_restarts():
     def of(machine, name):
         return [line for line in record_lines(name) if decode(line).target == machine]
 
     start, *_, end = record_lines("page")
     assert report([start, *of("hall", "edit"), *of("lobby", "page"), end]).startswith(
         "~ Kiosk  on hall, lobby\n"
-        "    on lobby:\n"
+        "  on hall:\n"
+        "    screen_hours: always on → tue-sun 09:30-18:00\n"
+        "    rotate: 0 → 90\n"
         "    ~ site/index.html\n"
-        "    The browser restarts.\n"
-        "    hall differs:\n"
-        "      with    screen_hours: always on → tue-sun 09:30-18:00\n"
-        "      with    rotate: 0 → 90\n"
-        "      with    The screen restarts.\n\n"
+        "    4 system files. The screen restarts.\n"
+        "  on lobby:\n"
+        "    ~ site/index.html\n"
+        "    The browser restarts.\n\n"
     )
 
 
 def test_a_machine_differs_by_its_setting_or_else_by_our_file():
     text = report(record_lines("odd"))
-    assert "lobby differs:\n      with    rotate: 0 → 180\n      without rotate: 0 → 90\n\n" in text
+    assert "on hall:\n    rotate: 0 → 90\n" in text
+    assert "on lobby:\n    rotate: 0 → 180\n" in text
     drift = {"status": "changed", "changes": [Change(path="/etc/x", before="a", after="b")]}
     text = report(with_result(record_lines("page"), "write-the-service", ["lobby"], **drift))
-    assert "lobby differs:\n      with    /etc/x  changed" in text
+    assert "on lobby:\n    ~ site/index.html\n    1 system file." in text
 
 
 @pytest.mark.tier("quick")
@@ -179,7 +188,7 @@ async def test_a_machine_that_differs_has_a_box_for_all_its_steps():
     async with open_console(record_lines("odd"), live=False) as console:
         console.app.action_go("review")
         await console.press("down", "down", "space")
-        await console.sees("1 of 2 changes selected", "with rotate: 0 → 180")
+        await console.sees("1 of 2 changes selected", "lobby    rotate: 0 → 180")
         review = console.app.store.differences.review("a")
         assert any(group.is_conditional for group in console.app.store.differences.groups())
         assert {name: [*tasks] for name, tasks in review.approved.items()} == {

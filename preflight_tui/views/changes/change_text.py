@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from preflight.events import Change
 from preflight.text import format_bytes
+from preflight_tui.views.changes.blocks import FEW_BLOCKS, block_sections, blocks_of, is_described
 from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
-from preflight_tui.views.changes.kiosk import KioskChange
 from preflight_tui.views.changes.outlook import (
     deleted_paths,
     detail_lines,
@@ -108,7 +108,11 @@ class ChangeText:
         heading = self._layout.heading(
             [*title, ("  on", "muted")], task.targets, self._limits.names
         )
-        body = self._in_full(task) if self._layout.in_full else self._in_short(task)
+        body = self._blocks(task)
+        if self._layout.in_full:
+            body += self._in_full(task)
+        elif not body:
+            body = self._in_short(task)
         if not body and sign == "?":
             body = self._layout.wrap("waits for the changes above")
         return heading + body + self._deletions(task, body)
@@ -133,26 +137,31 @@ class ChangeText:
     def _in_short(self, task: UserTask) -> list[Parts]:
         """Show the usual change, and then how the other machines depart from it."""
         comparison = self._comparer.compare(task.groups)
-        if task.is_kiosk:
-            lines = self._kiosk(comparison.usual.sample)
-        else:
-            lines = [line for group in comparison.usual.sample for line in self._step(task, group)]
-            lines = self._layout.cut(lines, self._limits.lines)
+        lines = [line for group in comparison.usual.sample for line in self._step(task, group)]
+        lines = self._layout.cut(lines, self._limits.lines)
         if note := sample_note(comparison):
             self._layout.is_shortened = True
-            if task.is_kiosk:  # beside the first setting, it would seem to be about that alone
-                lines = self._layout.wrap(f"{note}:", "muted") + lines
-            elif lines:
+            if lines:
                 lines = self._layout.with_note(lines, note)
         for packages in _recommended_packages(task):
             lines += self._layout.wrap(f"recommended, but left out: {packages}", "muted")
         return lines + _indented(exception_lines(comparison, self._limits.exceptions))
 
-    def _kiosk(self, groups: Sequence[Difference]) -> list[Parts]:
-        self._layout.is_shortened = True
+    def _blocks(self, task: UserTask) -> list[Parts]:
+        """Show an action's own description, if it has one."""
+        layout, limits = self._layout, self._limits
+        blocks = blocks_of(task, self._differences)
+        if layout.in_full:
+            shown = block_sections(blocks)
+        else:
+            layout.is_shortened |= bool(blocks)
+            count = min(FEW_BLOCKS, limits.exceptions.variants)
+            shown = block_sections(blocks, count, limits.paths, limits.names)
         lines: list[Parts] = []
-        for line in KioskChange(groups, self._differences).lines(self._limits.paths):
-            lines += self._layout.wrap(*line[0]) if len(line) == 1 else _indented([line])
+        for heading, body in shown:
+            lines += layout.wrap(heading, "bold", indent="  ") if heading else []
+            for line in body:
+                lines += layout.wrap(*line[0]) if len(line) == 1 else _indented([line])
         return lines
 
     def _step(self, task: UserTask, group: Difference) -> list[Parts]:
@@ -262,7 +271,7 @@ class ChangeText:
         text = deletion_total(task, len(task.targets) if self._layout.in_full else 3)
         if not text or (not more and _sign(task) == "-" and first.deletions == 1):
             return []
-        is_listed = self._layout.in_full or task.is_kiosk
+        is_listed = self._layout.in_full or is_described(task)
         if not is_listed and (paths := self._unlisted_deletions(task, shown)):
             text += f", such as {', '.join(paths)}"
         return self._layout.wrap(text, "error")
@@ -309,7 +318,7 @@ def _script_lines(group: Difference) -> list[str]:
 
 def _sign(task: UserTask) -> str:
     signs = {group.sign for group in task.groups if group.is_change} or {"?"}
-    if task.is_kiosk:  # "-" would read as if the kiosk were removed
+    if is_described(task):  # "-" would read as if all that it has set up were removed
         return "~"
     return signs.pop() if len(signs) == 1 else "~"
 

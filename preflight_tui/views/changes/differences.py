@@ -7,10 +7,11 @@ joins the steps of a built-in action.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import reduce
 from hashlib import sha256
 from itertools import zip_longest
+from typing import NamedTuple
 
 import msgspec
 
@@ -72,11 +73,6 @@ class Difference(msgspec.Struct, kw_only=True):
     may_delete_more: bool = False  # only a check lists all deletions
     summary: str = ""
     """The cached one-line summary."""
-    kiosk_step: str = ""
-    """For a step of ``linux-kiosk``, its key within that action."""
-    source: str = ""
-    """The user's folder that a step of ``linux-kiosk`` copies to ``dest``."""
-    dest: str = ""
 
     @property
     def may_delete(self) -> bool:
@@ -104,16 +100,13 @@ class UserTask(msgspec.Struct):
     key: str
     name: str
     steps: list[list[Difference]] = []
+    uses: str = ""
+    """The built-in action that it is."""
 
     @property
     def is_action(self) -> bool:
         """Whether it is a built-in action."""
         return self.steps[0][0].task != self.key
-
-    @property
-    def is_kiosk(self) -> bool:
-        """Whether it is a ``linux-kiosk`` with a change, which has a description of its own."""
-        return any(group.kiosk_step and group.is_change for group in self.groups)
 
     @property
     def may_delete(self) -> bool:
@@ -128,10 +121,24 @@ class UserTask(msgspec.Struct):
         return sorted({target for group in self.groups for target in group.targets})
 
     def with_only(self, groups: Iterable[Difference]) -> UserTask:
-        return UserTask(self.key, self.name, by_task(groups))
+        return UserTask(self.key, self.name, by_task(groups), self.uses)
 
     def step_name(self, group: Difference) -> str:
         return group.name.removeprefix(f"{self.name}: ") if self.is_action else ""
+
+
+class ActionSteps(NamedTuple):
+    """The results of a built-in action on one machine. A step's key is that within the action."""
+
+    groups: Mapping[str, Difference]
+    folders: Mapping[str, tuple[str, str]]
+    """The ``src`` and ``dest`` of those steps that copy a folder."""
+    exists: Callable[[str], bool]
+    """Whether the action had a step, in the release that ran it."""
+    is_off: Callable[[str], bool]
+    """Whether a step's ``when`` was false."""
+    is_apply: bool
+    is_complete: bool
 
 
 class Differences:
@@ -144,7 +151,8 @@ class Differences:
         self.own_names = OwnNames()
         self.completed: set[str] = set()
         """The targets that have reached the end of their tasks."""
-        self._folders: dict[tuple[str, str], tuple[str, str]] = {}  # a kiosk's source and dest
+        self._folders: dict[tuple[str, str], tuple[str, str]] = {}  # src and dest of a sync
+        self._off: dict[str, set[str]] = {}  # the targets on which a step's condition is false
         self._is_retry = False
         self._places: dict[str, int] = {}  # of tasks in a retry
         self._commands: dict[tuple[str, str], ItemFinished] = {}  # the first of each loop
@@ -192,8 +200,8 @@ class Differences:
         elif isinstance(event, TaskFinished):
             self._finish_task(event)
         elif isinstance(event, TaskStarted) and event.module == "sync" and "src" in event.params:
-            if self._kiosk_step(event.task):
-                folders = event.params["src"].rstrip("/\\"), event.params["dest"]
+            if builtin_action_of(event.task, self._actions):
+                folders = event.params["src"].rstrip("/\\"), event.params.get("dest", "")
                 self._folders[event.target, event.task] = folders
         elif isinstance(event, TargetFinished) and not (
             event.counts.failed or event.counts.cancelled
@@ -228,8 +236,32 @@ class Differences:
         for variants in by_task(groups):
             own_name = reduce(_shared_name, (group.own_name for group in variants))
             key, name = self.user_task(variants[0].task, own_name)
-            tasks.setdefault(key, UserTask(key, name)).steps.append(variants)
+            tasks.setdefault(key, UserTask(key, name, uses=self.uses(key))).steps.append(variants)
         return list(tasks.values())
+
+    def uses(self, key: str) -> str:
+        """Return which action has that key, or "" for a task."""
+        return self._actions[key].uses if key in self._actions else ""
+
+    def steps_on(self, target: str, action: str, groups: Iterable[Difference]) -> ActionSteps:
+        """Add what else is known to the ``groups`` that an action has on one target."""
+
+        def exists(step: str) -> bool:
+            return f"{action}/{step}" in self._planned
+
+        def is_off(step: str) -> bool:
+            return target in self._off.get(f"{action}/{step}", ())
+
+        steps = {group.task.removeprefix(f"{action}/"): group for group in groups}
+        folders = {step: self._folders.get((target, group.task)) for step, group in steps.items()}
+        return ActionSteps(
+            groups=steps,
+            folders={step: paths for step, paths in folders.items() if paths},
+            exists=exists,
+            is_off=is_off,
+            is_apply=self.is_apply,
+            is_complete=target in self.completed,
+        )
 
     def changed_tasks(self) -> list[UserTask]:
         return self.user_tasks(group for group in self.groups() if group.is_change)
@@ -326,13 +358,10 @@ class Differences:
         actions = enclosing_actions(task, self._actions)
         return ": ".join([*(self._actions[key].name for key in actions), name])
 
-    def _kiosk_step(self, task: str) -> str:
-        action = builtin_action_of(task, self._actions)
-        is_kiosk = action and self._actions[action].uses == "preflight/linux-kiosk"
-        return task.removeprefix(f"{action}/") if is_kiosk else ""
-
     def _finish_task(self, event: TaskFinished) -> None:
         self._checked_at = self._checked_at or event.ts
+        if event.reason == Reason.WHEN_FALSE and builtin_action_of(event.task, self._actions):
+            self._off.setdefault(event.task, set()).add(event.target)
         item_changes = self._items.pop((event.target, event.task), [])
         changes = item_changes or event.changes
         labels = self._labels.pop((event.target, event.task), [])
@@ -361,8 +390,7 @@ class Differences:
             changes = [_with_contents(change) for change in changes]
         message = event.message or event.error
         outlook = event.outlook or Outlook()
-        source, dest = self._folders.get((event.target, event.task), ("", ""))
-        identity = event.task, changes or message, outlook, errors, labels, source
+        identity = event.task, changes or message, outlook, errors, labels
         key = sha256(msgspec.json.encode(identity)).digest()
         group = self._groups.get(key)
         if group is None:
@@ -387,9 +415,6 @@ class Differences:
                 deletions=len(deleted_paths(changes, outlook)),
                 may_delete_more=self.is_apply and may_omit_deletions(changes),
                 is_conditional=is_conditional(event),
-                kiosk_step=self._kiosk_step(event.task),
-                source=source,
-                dest=dest,
             )
             self._names.setdefault(event.task, group.name)
         group.own_name = _shared_name(group.own_name, event.name)

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from preflight_tui.views.changes.blocks import NOT_COMPARED, is_described
 from preflight_tui.views.changes.diff import around_difference, visible_edit
 from preflight_tui.views.changes.differences import UserTask
 from preflight_tui.views.changes.odd_words import Phrase, position_of
@@ -15,7 +16,6 @@ from preflight_tui.views.text.sanitize import one_line, plain
 from preflight_tui.views.text.wording import join_names, pluralize
 
 _EDIT_STYLES = {"+": "ok", "-": "error"}
-_NOT_COMPARED = "hidden content is not compared"
 _PLACE_CHARS = 20
 _MIN_CHARS = 34
 _NEARBY = 8  # facts with which a long one is compared, to cut it where it differs
@@ -40,7 +40,7 @@ def sample_note(comparison: Comparison) -> str:
     if comparison.most_differ:
         return f"on {plain(first)}; {own_values_note(comparison)}"
     if comparison.has_hidden and rest:
-        return f"on {plain(join_names([first, *rest], 1))}; {_NOT_COMPARED}"
+        return f"on {plain(join_names([first, *rest], 1))}; {NOT_COMPARED}"
     if not comparison.is_exact:
         return (
             f"on {plain(first)}; {f'{len(rest)} more' if comparison.others else 'the rest'} alike"
@@ -51,7 +51,7 @@ def sample_note(comparison: Comparison) -> str:
 def own_values_note(comparison: Comparison) -> str:
     """Say that most machines differ, and whether there is anything to look at."""
     if not comparison.exceptions and comparison.has_hidden:
-        return _NOT_COMPARED
+        return NOT_COMPARED
     if not comparison.exceptions:
         who = "each has its" if comparison.all_differ else "most have their"
         return f"{who} own values, none stands out"
@@ -78,8 +78,9 @@ def exception_lines(comparison: Comparison, room: Room) -> list[Parts]:
 
 def deletion_total(task: UserTask, max_names: int) -> str:
     """Count a task's deletions on all its machines, or return "" if it has none."""
-    # A kiosk removes its own files, such as the timetable, only for an input that it names.
-    groups = [g for g in task.groups if g.deletions and (g.source or not g.kiosk_step)]
+    groups = [group for group in task.groups if group.deletions]
+    if is_described(task):  # its blocks name all that it removes, except in a large folder
+        groups = [group for group in groups if group.module == "sync"]
     if not groups:
         return ""
     count = sum(group.deletions * len(group.targets) for group in groups)
@@ -112,7 +113,6 @@ def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> lis
     named = {fact.path for fact in extra if fact.kind == "file"}
     steps = {group.task: group.own_name for group in [*comparison.usual.sample, *variant.sample]}
     nearby = [fact.text for fact in [*extra[:_NEARBY], *missing[:_NEARBY]]]
-    is_kiosk = bool(variant.groups[0].kiosk_step)
 
     lines: list[tuple[_Section, int, Parts]] = []
     for label, facts in (("with", extra), ("without", missing)):
@@ -120,8 +120,7 @@ def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> lis
         counts: Counter[_Section] = Counter()
         for fact in shown:
             place = ""
-            is_setting = is_kiosk and not (fact.is_internal or fact.path)
-            if comparison.has_many_places and fact.path not in named and not is_setting:
+            if comparison.has_many_places and fact.path not in named:
                 place = split_path(fact.path)[1] or (steps[fact.step] if len(steps) > 1 else "")
             text = _fact(fact, place, nearby, variant.lacks, room.chars)
             section = _section(fact, list(steps))
@@ -162,7 +161,7 @@ def _fact(
         ]
     prefix = f"{_end_of(one_line(place), _PLACE_CHARS)}: " if place else ""
     chars = max(_MIN_CHARS, chars - len(prefix))
-    if fact.kind in ("note", "effect"):
+    if fact.kind == "note":
         others = (one_line(text) for text in nearby if text != fact.text)
         return [(prefix, "muted"), (_cut(one_line(fact.text), others, lacks, chars), "")]
     if fact.is_digest:  # with a sign, a size would look like a negative number

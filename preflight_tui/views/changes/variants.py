@@ -25,7 +25,6 @@ from msgspec.structs import replace
 
 from preflight_tui.views.changes.diff import change_kind, edited_lines
 from preflight_tui.views.changes.differences import Difference, Differences
-from preflight_tui.views.changes.kiosk import KioskChange, users_files
 from preflight_tui.views.changes.odd_words import Oddity, Phrase, WordComparison, outlines
 from preflight_tui.views.changes.outlook import DELETES_UNLISTED, detail_lines
 from preflight_tui.views.changes.own_names import OwnNames, Pattern
@@ -38,7 +37,7 @@ _MIN_OWN_FOLDERS = 3  # of two folders, one may as well be a mistake
 class Fact(NamedTuple):
     """One thing that a step does. A ``file`` is followed by the ``edit`` of each of its lines."""
 
-    kind: Literal["file", "edit", "deletion", "note", "effect"]
+    kind: Literal["file", "edit", "deletion", "note"]
     step: str
     """The key of the task."""
     path: str
@@ -47,8 +46,6 @@ class Fact(NamedTuple):
     """Whether it is the size or hash that stands for the content of a file."""
     command: str = ""
     """The command that the text quotes."""
-    is_internal: bool = False
-    """Whether it is about a kiosk's own files and commands."""
 
     @property
     def is_content(self) -> bool:
@@ -156,7 +153,7 @@ class Comparer:
         facts: dict[str, list[Fact]] = {}
         for group in groups:
             if id(group) not in self._facts:
-                self._facts[id(group)] = group, self._facts_of(group)
+                self._facts[id(group)] = group, list(_facts(group, self.differences.is_apply))
             for machine in group.targets:
                 facts.setdefault(machine, []).extend(self._facts[id(group)][1])
         keys = _keys(facts, self.differences.own_names)
@@ -168,12 +165,10 @@ class Comparer:
         variants = _variants(list(alike.values()), groups)
         most_differ = _most_differ(variants)
 
-        def rank(variant: Variant) -> tuple[bool, int, int, int, str]:
+        def rank(variant: Variant) -> tuple[bool, int, int, str]:
             machine = variant.machines[0]
             weight = norm.weights[machine]
-            # Of two kiosks, the one with a further setting is the exception.
-            length = len(facts[machine]) if groups[0].kiosk_step else 0
-            return most_differ and weight > 0, -len(variant.machines), weight, length, machine
+            return most_differ and weight > 0, -len(variant.machines), weight, machine
 
         usual, *others = sorted(variants, key=rank)
         first = usual.machines[0]
@@ -187,18 +182,6 @@ class Comparer:
             has_many_places=any(len({(f.step, f.path) for f in own}) > 1 for own in facts.values()),
             has_hidden=any(fact.text == _HIDDEN for fact in facts[first]),
         )
-
-    def _facts_of(self, group: Difference) -> list[Fact]:
-        """Return a step's facts. Those of a kiosk begin with what its description says."""
-        if group.source:
-            group = replace(group, changes=users_files(group))
-        facts = list(_facts(group, self.differences.is_apply))
-        if group.source or not group.kiosk_step:
-            return facts
-        change = KioskChange([group], self.differences)
-        told = [Fact("note", group.task, "", text) for text in change.settings()]
-        told += [Fact("effect", group.task, "", text) for text in change.screen_restart()]
-        return told + [fact._replace(is_internal=True) for fact in facts]
 
 
 class _Norm:
@@ -247,8 +230,6 @@ class _Norm:
         unknown = [key for key in keys[usual] if key.kind == "edit" and key.place in hidden]
         extra = _surplus(facts[machine], keys[machine], keys[usual])
         missing = _surplus(facts[usual], keys[usual], [*keys[machine], *unknown])
-        if not all(fact.is_internal or fact.kind == "effect" for fact in [*extra, *missing]):
-            extra, missing = ([f for f in side if not f.is_internal] for side in (extra, missing))
         return variant._replace(
             extra=extra,
             missing=missing,

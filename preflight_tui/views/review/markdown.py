@@ -10,8 +10,14 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight_tui.views.changes.blocks import (
+    FEW_BLOCKS,
+    Block,
+    block_sections,
+    blocks_of,
+    is_described,
+)
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
-from preflight_tui.views.changes.kiosk import KioskChange
 from preflight_tui.views.changes.outlook import (
     NameOf,
     deletion_count,
@@ -136,7 +142,7 @@ def _sections(
     listing = ScriptListing()
     tasks = differences.unconditional_tasks()
     changes = ["\n".join(_task_lines(task, comparer, listing, limits)) + "\n" for task in tasks]
-    listed = set[str]() if limits.in_full else {task.key for task in tasks if task.is_kiosk}
+    listed = set[str]() if limits.in_full else {task.key for task in tasks if is_described(task)}
     later = differences.conditional_tasks()
     if conditional := [task for task in later if task.key not in listed or task.may_delete]:
         changes.append("\nThese tasks change nothing now, but might after earlier ones:\n\n")
@@ -180,6 +186,8 @@ def _task_lines(
 ) -> Iterator[str]:
     differences = comparer.differences
     yield f"\n**{escape(task.name)}** on {limits.machines(task.targets, differences.fleet)}\n"
+    blocks = blocks_of(task, differences)
+    yield from _block_lines(blocks, limits)
     if limits.in_full:
         for group in listing.of_task(task).groups:
             names = sorted(group.targets)
@@ -188,22 +196,27 @@ def _task_lines(
                 yield f"\n*{label}*\n"
             yield from _group_lines(group, differences.name_of, limits)
         return
-    comparison = comparer.compare(task.groups)
-    if note := sample_note(comparison):
-        yield f"\n*{escape(note)}*\n"
-    if task.is_kiosk:
-        lines = KioskChange(comparison.usual.sample, differences).lines(limits.lines)
-        yield fenced("\n".join(limits.line(text_of(line)) for line in lines), "diff")
-    else:
+    if not blocks:
+        comparison = comparer.compare(task.groups)
+        if note := sample_note(comparison):
+            yield f"\n*{escape(note)}*\n"
         for group in listing.of_task(task.with_only(comparison.usual.sample)).groups:
             if label := escape(task.step_name(group)):
                 yield f"\n*{label}*\n"
             folded = replace(group, outlook=differences.outlook_of(group))
             yield from _group_lines(folded, differences.name_of, limits)
-    if comparison.exceptions:
-        yield f"\n{limits.exceptions(comparison)}"
+        if comparison.exceptions:
+            yield f"\n{limits.exceptions(comparison)}"
     if len(task.targets) > 1 and (total := deletion_total(task, limits.names)):
         yield f"\n**{escape(total)}**"
+
+
+def _block_lines(blocks: Sequence[Block], limits: _Limits) -> Iterator[str]:
+    count = len(blocks) if limits.in_full else min(FEW_BLOCKS, limits.variants)
+    for heading, lines in block_sections(blocks, count, limits.lines, limits.names):
+        if heading:
+            yield f"\n*{escape(heading)}*\n"
+        yield fenced("\n".join(limits.line(text_of(line)) for line in lines), "diff")
 
 
 def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterator[str]:

@@ -8,9 +8,15 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from preflight_tui.views.changes.blocks import (
+    FEW_BLOCKS,
+    Block,
+    block_sections,
+    blocks_of,
+    in_one_line,
+)
 from preflight_tui.views.changes.diff import diff_lines
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask, by_task
-from preflight_tui.views.changes.kiosk import KioskChange
 from preflight_tui.views.changes.outlook import headline, outlook_lines, task_list
 from preflight_tui.views.changes.variant_text import (
     Room,
@@ -45,6 +51,7 @@ class ReviewLine(NamedTuple):
     comparison: Comparison | None = None  # of the task or action
     variant: Variant | None = None  # of a nested line
     action: UserTask | None = None  # the built-in action whose steps it joins
+    blocks: Sequence[Block] = ()  # in place of a comparison, if that action describes itself
 
 
 def entries(comparer: Comparer, *, with_steps: bool = False) -> list[ReviewLine]:
@@ -60,7 +67,10 @@ def entries(comparer: Comparer, *, with_steps: bool = False) -> list[ReviewLine]
         if task.is_action and not with_steps:
             conditional = later.pop(task.key).groups if task.key in later else []
             entry = ReviewLine([*task.groups, *conditional], title=task.name, action=task)
-            result += _with_variants(entry, comparer.compare(task.groups))
+            if blocks := blocks_of(task, differences):
+                result += _with_blocks(entry._replace(blocks=blocks))
+            else:
+                result += _with_variants(entry, comparer.compare(task.groups))
         else:
             for groups in task.steps:
                 result += _with_variants(ReviewLine(groups), comparer.compare(groups))
@@ -83,12 +93,30 @@ def _with_variants(entry: ReviewLine, comparison: Comparison) -> list[ReviewLine
     if not others:
         return result
     for variant in (comparison.usual, *others):
-        groups, machines = list(variant.groups), set(variant.machines)
-        for group in (group for group in entry.groups if group.is_conditional):
-            own = {name: seen for name, seen in group.targets.items() if name in machines}
-            groups += [replace(group, targets=own)] if own else []
+        later = (group for group in entry.groups if group.is_conditional)
+        groups = [*variant.groups, *_only_on(variant.machines, later)]
         result.append(entry._replace(groups=groups, nested=True, variant=variant))
     return result
+
+
+def _with_blocks(entry: ReviewLine) -> list[ReviewLine]:
+    """Follow an entry with a line for each of its first blocks, and one for all the others."""
+    if len(entry.blocks) == 1:
+        return [entry]
+    result = [entry]
+    first, rest = entry.blocks[:FEW_BLOCKS], entry.blocks[FEW_BLOCKS:]
+    for blocks in filter(None, [*([block] for block in first), rest]):
+        groups = _only_on([name for block in blocks for name in block.machines], entry.groups)
+        result.append(entry._replace(groups=groups, nested=True, blocks=blocks))
+    return result
+
+
+def _only_on(machines: Iterable[str], groups: Iterable[Difference]) -> list[Difference]:
+    names, shares = set(machines), list[Difference]()
+    for group in groups:
+        if own := {name: seen for name, seen in group.targets.items() if name in names}:
+            shares.append(replace(group, targets=own))
+    return shares
 
 
 def lines(differences: Differences, entries: Sequence[ReviewLine], width: int) -> Sequence[Parts]:
@@ -117,6 +145,8 @@ def detail(entry: ReviewLine, comparer: Comparer, only: str = "") -> list[Parts]
     """Return how an entry's machines differ and their usual diff, or the diff on ``only``."""
     differences = comparer.differences
     lines: list[Parts] = []
+    if entry.blocks:
+        return _block_detail(entry, differences, only)
     if only:
         groups = [group for group in entry.groups if only in group.targets]
         return _diffs(entry, groups if entry.action else groups[:_MAX_DIFFS], differences)
@@ -139,13 +169,23 @@ def detail(entry: ReviewLine, comparer: Comparer, only: str = "") -> list[Parts]
     return lines
 
 
+def _block_detail(entry: ReviewLine, differences: Differences, only: str) -> list[Parts]:
+    blocks, later = entry.blocks, [group for group in entry.groups if group.is_conditional]
+    if only:
+        blocks = [Block([only], block.description) for block in blocks if only in block.machines]
+        later = _only_on([only], later)
+    lines: list[Parts] = []
+    for title, body in block_sections(
+        blocks, 0 if entry.nested else FEW_BLOCKS, max_names=_ROOM.names
+    ):
+        lines += [[(title, "bold")], *body] if title else body
+    return lines + _diffs(entry, later, differences)
+
+
 def _diffs(
     entry: ReviewLine, groups: Sequence[Difference], differences: Differences
 ) -> list[Parts]:
     lines: list[Parts] = []
-    if entry.action and entry.action.is_kiosk:
-        lines = KioskChange(groups, differences).lines()
-        groups = [group for group in groups if group.is_conditional]
     for group in groups:
         if entry.action and group.is_conditional and not group.may_delete:
             continue
@@ -230,7 +270,10 @@ def _line(differences: Differences, entry: ReviewLine, available: int) -> Parts:
     total = sum(len(group.targets) for group in groups)
     warning = next(filter(None, (consequence(differences, group) for group in groups)), "")
     warning = warning or _departure(entry)
-    summary = warning or _entry_summary(entry, differences)
+    if entry.blocks and not warning:
+        summary, is_warning = in_one_line(entry.blocks)
+    else:
+        summary, is_warning = warning or _entry_summary(entry, differences), bool(warning)
     changed = {name for group in groups if group.is_change for name in group.targets}
     count = f" {len(changed):>4} ", "bold"
     if not changed:  # not counted in the heading
@@ -240,7 +283,7 @@ def _line(differences: Differences, entry: ReviewLine, available: int) -> Parts:
         count,
         (f" {fit_width(plain(_label(entry)), available)}  ", ""),
         *_absentees(differences, entry),
-        (f"  {summary}" if entry.nested else summary, "warning" if warning else "muted"),
+        (f"  {summary}" if entry.nested else summary, "warning" if is_warning else "muted"),
     ]
 
 
@@ -258,7 +301,7 @@ def _departure(entry: ReviewLine) -> str:
 
 def _absentees(differences: Differences, entry: ReviewLine) -> Parts:
     """Name the few machines that lack a change which the others have."""
-    if entry.comparison is None or entry.nested:
+    if not (entry.comparison or entry.blocks) or entry.nested:
         return []
     machines = entry.action.targets if entry.action else target_names(entry)
     but = most_of(machines, differences.fleet, _MAX_NAMES).exceptions
@@ -284,8 +327,6 @@ def _entry_summary(entry: ReviewLine, differences: Differences) -> str:
     group = entry.groups[0]
     if entry.action and entry.comparison:
         steps = (entry.variant or entry.comparison.usual).sample
-        if entry.action.is_kiosk:
-            return "; ".join(line[0][0] for line in KioskChange(steps, differences).lines(1))
         return one_line(first_few([step.own_name for step in steps], 2))
     if entry.title and entry.nested:
         return pluralize(len({group.task for group in entry.groups}), "step")

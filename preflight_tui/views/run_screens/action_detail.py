@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from preflight_tui.views.changes.kiosk import KioskChange
 from preflight_tui.views.run_screens.detail import action_state_line, state_reason
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.outline import Branch
@@ -35,13 +34,6 @@ def action_lines(store: Store, row: int, action: Branch, unfold_key: str) -> lis
     if state is not State.WOULD_CHANGE:  # or they may only be waiting for those changes
         lines += [label("ignored", [(state_reason(store, row, step), "error")]) for step in ignored]
     return lines
-
-
-def kiosk_change(store: Store, row: int, action: Branch) -> list[Parts]:
-    """Describe what ``linux-kiosk`` changes on one target. For any other action, return nothing."""
-    target, prefix = store.grid.rows[row].target, f"{action.action}/"
-    steps = (g for g in store.changes.groups() if g.kiosk_step and g.task.startswith(prefix))
-    return KioskChange([g for g in steps if target in g.targets], store.changes).lines()
 
 
 def changing_steps(store: Store, row: int, action: Branch) -> list[int]:

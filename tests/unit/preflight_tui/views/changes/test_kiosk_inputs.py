@@ -11,7 +11,7 @@ from preflight.events import Change
 from preflight.plan.offline import OfflineRenderer
 from preflight.redaction import hidden
 from preflight.request import Request
-from preflight_tui.views.changes.kiosk_inputs import changed_inputs
+from preflight_tui.views.changes.kiosk.inputs import changed_inputs
 from preflight_tui.views.changes.own_scripts import describe_file
 
 PAGE = {"url": "http://127.0.0.1/a", "refresh_seconds": 30}
@@ -35,6 +35,10 @@ EDITS = {
     "rotate": (90, "rotate: 0 → 90"),
     "hide_pointer": (True, "hide_pointer: false → true"),
 }
+
+
+def named(changes):
+    return list(map(str, changed_inputs(list(changes), are_noted=True)))
 
 
 def rendered_files(folder, inputs):
@@ -67,8 +71,8 @@ def edit(tmp_path):
             change = Change(path=path, before=old.get(path, [None])[0], after=text)
             if change.before != change.after:
                 changes.append(hidden(change) if is_private else change)
-        lines = changed_inputs(changes)
-        assert changed_inputs(map(describe_file, changes)) == lines  # as the report gets them
+        lines = named(changes)
+        assert named(map(describe_file, changes)) == lines  # as the report gets them
         return lines
 
     return describe
@@ -92,7 +96,7 @@ def test_a_new_kiosk_has_no_old_values_and_no_defaults(edit):
 def test_the_players_args_and_the_end_of_hours(edit):
     films = {"media_folder": "films"}
     assert edit(films | {"screen_hours": ["08:00-17:00"]}, films | {"args": ["--mute"]}) == [
-        "screen_hours: mon-sun 08:00-17:00 → always on",
+        "screen_hours: removed, so always on",
         "args: none → --mute",
     ]
 
@@ -113,4 +117,4 @@ def test_a_login_without_a_password_is_not_shown_either(edit):
 
 def test_a_damaged_old_value_is_left_out():
     change = Change(path="/etc/preflight/screen.sh", before="rotate='1\n", after="rotate=90\n")
-    assert changed_inputs([change]) == ["rotate: 90"]
+    assert named([change]) == ["rotate: 90"]

@@ -1,0 +1,11 @@
+"""The built-in actions that describe their own changes. All others are shown by their steps."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from preflight_tui.views.changes.description import Description
+from preflight_tui.views.changes.differences import ActionSteps
+from preflight_tui.views.changes.kiosk import steps
+
+DESCRIBERS: Mapping[str, Callable[[ActionSteps], Description]] = {steps.USES: steps.describe}

@@ -1,0 +1,1 @@
+"""What ``linux-kiosk`` changes, in the words of its user. Only ``describers`` imports it."""

@@ -1,0 +1,183 @@
+"""Read the changed inputs of ``linux-kiosk`` from the diffs of the files that hold them.
+
+An old value is what the machine's own file says, so it stays true after a partial apply, an edit by
+hand, or an apply by another release. What a diff hides stays hidden. Only the folders' names and
+``allowed_urls`` show in no such diff, so the action notes those in files for this purpose.
+
+A new input needs no entry here: a line ``NAME=VALUE`` in ``settings.j2`` is enough.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from functools import cache, lru_cache
+from itertools import groupby
+
+import msgspec
+
+from preflight.builtin_actions import BUILTIN_FOLDERS
+from preflight.events import Change
+from preflight.parsing.addresses import hide_login
+from preflight_tui.views.changes.description import Setting
+
+HIDDEN = "(hidden)"
+ALL_SITES = "all sites"
+
+_CHANGED = f"changed {HIDDEN}"
+_SETTINGS = "/etc/preflight/kiosk/settings"
+_NOTED = "/etc/preflight/kiosk/inputs.json"
+_WHOLE_LIST = "/etc/preflight/kiosk/allowed-urls.json"
+_BROWSER = "/etc/preflight/browser.sh"
+_PLAYER = "/etc/preflight/apps/player/next/settings"
+_TIMETABLE = "/etc/preflight/kiosk/timetable"
+_LOGINS = "/etc/preflight/kiosk/logins.json"
+_POLICY = "/etc/chromium/policies/managed/preflight-kiosk.json"
+_OWN_SITE = "http://127.0.0.1:28417/"
+_LAST_OWN_FLAG = "--ozone-platform=wayland"
+
+_HELD_BY = {
+    "/etc/preflight/screen.sh": ("rotate", "hide_pointer"),
+    _BROWSER: ("url", "idle_minutes", "refresh_seconds", "next_urls", "args"),
+    _PLAYER: ("args",),
+    _TIMETABLE: ("screen_hours",),
+}
+_HIDDEN_NAMES = {
+    _SETTINGS: "username or another setting of the session",
+    _BROWSER: "url or another setting of the browser",
+    _PLAYER: "args or another setting of the player",
+    _LOGINS: "an address with a login",
+}
+_ALWAYS_ON = "always on"
+# Their sites are in the browser's policy too.
+_PAGES = {"url", "next_urls", _HIDDEN_NAMES[_BROWSER]}
+_ASSIGNMENT = re.compile(r"^(\w+)=(.*)", re.MULTILINE)
+_COMMAND = re.compile(r"^set -- (.*)", re.MULTILINE)
+_SPAN = re.compile(r"^(\w+) (\d\d:\d\d) (\d\d:\d\d)$", re.MULTILINE)
+_DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
+
+
+def changed_inputs(changes: Sequence[Change], *, are_noted: bool) -> list[Setting]:
+    """Return settings such as ``rotate: 0 → 90``. Up to 0.13.0, no inputs ``are_noted``."""
+    by_path = {change.path: change for change in changes}
+    edited = {path for path, change in by_path.items() if change.before is not None}
+    noted = by_path.get(_NOTED, Change(path=_NOTED))
+    old, new = _noted(noted.before), _noted(noted.after)
+    settings = [
+        Setting(name, _transition(old[name], new[name]))
+        for name in ("site_folder", "media_folder")
+        if name in old.keys() & new.keys() and old[name] != new[name]
+    ]
+    settings += [setting for change in changes for setting in _settings_in(change)]
+
+    before, after = old.get("allowed_urls"), new.get("allowed_urls")
+    if None not in (before, after) and before != after:
+        settings.append(
+            Setting("allowed_urls", _transition(before or ALL_SITES, after or ALL_SITES))
+        )
+    elif before is None and after is not None:  # a new page, or the first note after an upgrade
+        if _POLICY in edited or (after and _POLICY in by_path):
+            settings.append(Setting("allowed_urls", _shown(after or ALL_SITES)))
+    elif {_WHOLE_LIST, _POLICY} <= edited:
+        settings.append(Setting("allowed_urls", f"a path, port or secret changed {HIDDEN}"))
+    elif _POLICY in edited and not (are_noted and any(name in _PAGES for name, _ in settings)):
+        settings.append(Setting("allowed_urls or another lock of the browser", _CHANGED))
+    return list(dict.fromkeys(settings))
+
+
+def _noted(text: str | None) -> dict[str, str]:
+    """Read what ``inputs.json.j2`` writes. A missing or damaged file has no values."""
+    try:
+        values = msgspec.json.decode(text or "", type=dict[str, list[str]])
+    except msgspec.DecodeError:
+        return {}
+    return {name: "\n".join(items) for name, items in values.items()}
+
+
+@cache
+def _defaults() -> Mapping[str, str]:
+    """Return the default of each input, as the machine's files would have it."""
+    action = msgspec.yaml.decode((BUILTIN_FOLDERS[0] / "linux-kiosk/action.yml").read_bytes())
+    values = {name: declared.get("default", "") for name, declared in action["inputs"].items()}
+    return {name: _as_text(value) for name, value in values.items()} | {"screen_hours": _ALWAYS_ON}
+
+
+def _as_text(default: object) -> str:
+    if default in ([], {}, None):
+        return ""
+    return default if isinstance(default, str) else json.dumps(default)
+
+
+@lru_cache(maxsize=256)  # most machines of a fleet have the same diffs
+def _settings_in(change: Change) -> list[Setting]:
+    """A new file has no old values, and its defaults are not worth a line."""
+    names = _defaults() if change.path == _SETTINGS else _HELD_BY.get(change.path, ())
+    if change.after_kind:  # hidden, or too large for a diff
+        name = _HIDDEN_NAMES.get(change.path) or " or ".join(names)
+        return [Setting(name, _CHANGED)] if name and (change.before is not None or names) else []
+    if not names:
+        return []
+    if change.after is None:  # the diff of a removal has no content
+        return [Setting(name, f"removed, so {_shown(_defaults()[name])}") for name in names]
+    old, new = _values(change.path, change.before), _values(change.path, change.after)
+    if change.path == _SETTINGS:  # it may leave out the line of a default
+        new = {name: _defaults()[name] for name in old} | new
+    return [
+        Setting(name, _transition(old.get(name), new[name]))
+        for name in names
+        if name in new and new[name] != old.get(name, _defaults()[name])
+    ]
+
+
+def _transition(old: str | None, new: str) -> str:
+    shown = [_shown(value) for value in (old, new) if value is not None]
+    return " → ".join(shown) if len(set(shown)) == len(shown) else _CHANGED
+
+
+def _shown(value: str) -> str:
+    """``value`` has a line for each item of a list."""
+    return ", ".join(map(hide_login, value.split("\n"))) or "none"
+
+
+def _values(path: str, text: str | None) -> dict[str, str]:
+    """Return the inputs that a file holds. A line that was damaged by hand is left out."""
+    if path == _TIMETABLE:
+        hours = _ALWAYS_ON if text is None else _periods(text)
+        return {"screen_hours": hours} if hours else {}
+    values: dict[str, str] = {}
+    for variable, quoted in _ASSIGNMENT.findall(text or ""):
+        name = "username" if variable == "account" else variable
+        if name in _defaults() and name not in values:
+            with suppress(ValueError, TypeError):
+                value = " ".join(shlex.split(quoted))
+                values[name] = "\n".join(json.loads(value)) if name == "next_urls" else value
+    for command in _COMMAND.findall(text or ""):
+        with suppress(ValueError):
+            words = shlex.split(command)
+            args = words[1:] if path == _PLAYER else _users_flags(words)
+            values["args"] = "\n".join(args)
+    if values.get("url") == _OWN_SITE:
+        values["url"] = ""
+    return values
+
+
+def _users_flags(words: list[str]) -> list[str]:
+    """Take away what the action puts around the browser's ``args``. Raises ``ValueError``."""
+    flags = words[words.index(_LAST_OWN_FLAG) + 1 :]
+    return [flag for flag in flags if not flag.startswith(("--preflight-logins", "--app="))]
+
+
+def _periods(timetable: str) -> str:
+    """Join lines such as ``Tue 09:30 18:00`` into ``tue-sun 09:30-18:00``."""
+    days: dict[str, set[str]] = {}
+    for day, start, end in _SPAN.findall(timetable):
+        days.setdefault(f"{start}-{end}", set()).add(day.lower())
+    periods: list[str] = []
+    for times, open_days in days.items():
+        runs = [list(run) for is_open, run in groupby(_DAYS, open_days.__contains__) if is_open]
+        ranges = (run[0] if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
+        periods.append(f"{','.join(ranges)} {times}")
+    return "; ".join(periods)

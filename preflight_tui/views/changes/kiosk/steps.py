@@ -1,0 +1,141 @@
+"""Describe what ``linux-kiosk`` changes on one machine, from the results of its steps."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from preflight.events import Change
+from preflight_tui.views.changes.description import VERBS, Description, File, Setting, sign_of
+from preflight_tui.views.changes.differences import ActionSteps, Difference
+from preflight_tui.views.changes.kiosk.inputs import ALL_SITES, HIDDEN, changed_inputs
+from preflight_tui.views.text.wording import join_names
+
+USES = "preflight/linux-kiosk"
+
+_FILE_MODULES = ("file", "file_line")
+_OWN_MODULES = (*_FILE_MODULES, "shell", "assert", "debug")
+_MAX_PACKAGES = 6
+_SERVICE = "/etc/systemd/system/preflight-kiosk.service"
+_BROWSER = "/etc/preflight/browser.sh"
+_GIVE_BACK = "give-the-machine-back"
+_REMOVE_PAGE = "remove-the-page"
+_REMOVE_APP = "remove-the-former-player-or-server"
+_LOCK = "lock-the-browser"
+_RESTART = "The screen restarts.", "The screen restarted."
+# What visitors see of a step, in a check and in an apply. The first that applies covers the rest.
+_EFFECTS = {
+    _GIVE_BACK: ("The kiosk is removed.", "The kiosk was removed."),
+    "start-the-session-afresh": _RESTART,
+    "keep-it-started": _RESTART,
+    "copy-site-folder": ("The browser restarts.", "The browser restarted."),
+    "copy-media-folder": ("The player restarts.", "The player restarted."),
+    "player-or-server/start": ("Its player or server restarts.", "Its player or server restarted."),
+    "browser/start-a-stopped-browser": ("The browser starts.", "The browser started."),
+}
+_TAKEOVER = "The kiosk takes over the screen.", "The kiosk took over the screen."
+_NO_EFFECT = "Nothing restarts.", "Nothing restarted."
+_REMOVALS = {
+    _REMOVE_PAGE: "the browser closes",
+    _REMOVE_APP: "the former folder stays on the disk, but is not shown",
+}
+_FOLDER_INPUTS = {  # by the file that is new when a kiosk begins to show such a folder
+    "/etc/preflight/apps/player/next/settings": "media_folder",
+    "/etc/preflight/apps/kiosk-site/next/settings": "site_folder",
+}
+
+_Steps = Mapping[str, Difference]
+
+
+def describe(steps: ActionSteps) -> Description:
+    changed = {key: group for key, group in steps.groups.items() if group.is_change}
+    own = [c for group in changed.values() if group.module in _FILE_MODULES for c in group.changes]
+    new_files = {change.path for change in own if change.before is None}
+    copies = [
+        (changed[key].changes, *paths) for key, paths in steps.folders.items() if key in changed
+    ]
+
+    settings = changed_inputs(own, are_noted=steps.exists("note-the-inputs"))
+    named = {setting.name for setting in settings}
+    settings[:0] = [each for each in _content(steps, changed, new_files) if each.name not in named]
+    told = Description(
+        settings=tuple(settings),
+        warnings=tuple(dict.fromkeys(_warnings(steps, changed, settings))),
+        notes=tuple(dict.fromkeys(_notes(steps, changed))),
+        files=tuple(file for copy in copies for file in _files(*copy)),
+        unlisted_files=sum(each.omitted or 0 for changes, _, _ in copies for each in changes),
+        has_hidden=any(HIDDEN in setting.text for setting in settings),
+    )
+    effect = _effect(steps, changed, new_files)
+    if told != Description():
+        return told._replace(system_files=len({each.subject for each in own}), effect=effect)
+    # Only our own files and commands differ, so name them.
+    commands = (g.own_name for key, g in changed.items() if g.has_no_diff and key not in _EFFECTS)
+    return Description(notes=tuple(commands), files=tuple(_files(own)), effect=effect)
+
+
+def _content(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> Iterator[Setting]:
+    """Tell from the apps that come and go which kind of content does. This needs no old value."""
+    if _GIVE_BACK in changed:
+        yield Setting("state", "absent")
+        return
+    if _REMOVE_APP in changed:
+        keeps_browser = not steps.is_off(_LOCK) and _BROWSER not in new_files
+        had_browser = _REMOVE_PAGE in changed or keeps_browser
+        yield Setting("site_folder" if had_browser else "media_folder", "removed")
+    elif _REMOVE_PAGE in changed and steps.is_off(_REMOVE_APP):
+        yield Setting("url", "removed")
+    source = next((source for source, _ in steps.folders.values()), "changed")
+    yield from (Setting(name, source) for path, name in _FOLDER_INPUTS.items() if path in new_files)
+
+
+def _warnings(steps: ActionSteps, changed: _Steps, settings: Sequence[Setting]) -> Iterator[str]:
+    if any(name == "allowed_urls" and text.endswith(ALL_SITES) for name, text in settings):
+        yield "visitors may then open any site"
+    has_no_content = steps.is_off(_LOCK) and steps.is_off("copy-media-folder")
+    if has_no_content and changed.keys() & _REMOVALS and not steps.is_off("keep-it-started"):
+        yield "nothing is left to show, unless you run an app of your own"
+    for group in steps.groups.values():
+        yield from (f"{group.own_name}: ignored: {error}" for error in group.errors)
+        # On a new machine, our own files wait for the account as a matter of course.
+        if group.waits and group.module not in _OWN_MODULES:
+            yield f"{group.own_name}: waits: {group.error_cause or group.message}"
+
+
+def _notes(steps: ActionSteps, changed: _Steps) -> Iterator[str]:
+    """Yield the packages, accounts and removals, and what an unknown kind of step says."""
+    for key, group in changed.items():
+        if key in _REMOVALS:
+            yield _REMOVALS[key]
+        elif group.module == "system_package" and group.changes:
+            for sign, verb in VERBS.items():
+                if names := [change.path for change in group.changes if sign_of(change) == sign]:
+                    limit = len(names) if sign == "-" else _MAX_PACKAGES
+                    yield f"packages {verb}: {join_names(names, limit)}"
+        elif group.module not in _OWN_MODULES and key not in steps.folders:
+            yield group.message or group.own_name
+
+
+def _effect(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> str:
+    effect = next((texts for step, texts in _EFFECTS.items() if step in changed), _NO_EFFECT)
+    if _SERVICE in new_files and effect == _RESTART:
+        effect = _TAKEOVER
+    if effect == _NO_EFFECT and changed.keys() & _REMOVALS:
+        return ""  # an app closes, so "Nothing restarts" would be false comfort
+    if not (changed and steps.is_complete) and effect not in (_RESTART, _TAKEOVER):
+        return ""  # a step that has not run may restart the whole screen
+    return effect[steps.is_apply]
+
+
+def _files(changes: Iterable[Change], source: str = "", dest: str = "") -> Iterator[File]:
+    """Yield each path once. Those in ``dest`` get the name that they have in the project."""
+
+    def renamed(path: str) -> str:
+        is_inside = path == dest or path.startswith((f"{dest}/", f"{dest} ("))
+        return source + path.removeprefix(dest) if is_inside else path
+
+    for path, change in {each.path: each for each in changes if not each.omitted}.items():
+        kept = ""
+        if change.moved_to:  # a backup is outside the folder
+            is_backup = not change.moved_to.startswith(f"{dest}/")
+            kept = "backup kept" if is_backup else f"renamed to {renamed(change.moved_to)}"
+        yield File(sign_of(change), renamed(path), kept)
