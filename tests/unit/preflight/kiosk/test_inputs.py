@@ -1,7 +1,10 @@
 """The kiosk refuses exactly what its browser's step would refuse later."""
 
+import re
+from inspect import getmodule, getsource
 from itertools import product, takewhile
 
+import pytest
 import yaml
 
 from preflight.builtin_actions import BUILTIN_FOLDERS
@@ -49,3 +52,19 @@ def test_rules_agree_with_those_of_the_browser():
 def test_player_is_free_of_the_browsers_rules():
     inputs = {"media_folder": "films", "idle_minutes": -1, "args": ["--incognito"]}
     assert not any(find_problems(defaults(KIOSK) | inputs))
+
+
+@pytest.mark.parametrize("content", ["url", "site_folder", "media_folder"])
+def test_rules_need_only_the_inputs_that_a_bundle_of_0_13_passes(content):
+    passed = (
+        "url site_folder media_folder screen_hours username allowed_urls forget_visitors "
+        "idle_minutes refresh_seconds next_urls args"
+    )
+    inputs = {name: defaults(KIOSK)[name] for name in passed.split()}
+    assert not any(find_problems(inputs | {content: "a"}))
+
+
+def test_first_step_passes_each_input_that_a_rule_reads():
+    read = set(re.findall(r'inputs(?:\[|\.get\()"(\w+)"', getsource(getmodule(find_problems))))
+    passed = set(re.findall(r"'(\w+)': \1\b", KIOSK["tasks"][0]["for_each"]))
+    assert {"url"} <= read <= passed, "add it to the step 'Check the inputs' in action.yml"
