@@ -11,7 +11,7 @@ from jinja2.runtime import Context
 from preflight.builtin_actions import ALL_RULES
 from preflight.parsing.addresses import Address, parse_address
 from preflight.templating.derived import TakenApart
-from preflight.templating.filters import ON_DERIVED
+from preflight.templating.filters import ON_DERIVED, USES_SECRET
 from preflight.templating.values import as_text, plain
 
 
@@ -29,6 +29,12 @@ def _address(context: Context, value: object) -> dict[str, object]:
     return _parse_masked(context, value)._asdict()
 
 
+@pass_context
+def _uses_secret(context: Context, name: str) -> bool:
+    """Return whether any part of the input with that name is made from a secret."""
+    return context[USES_SECRET](name)
+
+
 def _as_filter(declared: Callable[..., object]) -> object:
     @pass_context
     def call(context: Context, *values: object) -> object:
@@ -39,5 +45,6 @@ def _as_filter(declared: Callable[..., object]) -> object:
 
 ACTION_FILTERS: Mapping[str, object] = {
     "_address": _address,
+    "_uses_secret": _uses_secret,
     **{name: _as_filter(each) for rules in ALL_RULES for name, each in rules.filters.items()},
 }

@@ -50,6 +50,7 @@ if TYPE_CHECKING:
 
 _Key = str | int | None
 ON_DERIVED = "on derived"  # a context key that templates cannot name
+USES_SECRET = "uses secret"  # likewise
 _MAX_DIGITS = 300  # precision of the round filter
 _HASHES = ("md5", "sha1", "sha224", "sha256", "sha384", "sha512")
 _UUID_NAMESPACE = "361e6d51-faec-444a-9079-341386da8e2e"  # Ansible's, to get the same UUIDs

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from functools import lru_cache
+from functools import lru_cache, partial
 from itertools import filterfalse
 from typing import NamedTuple, cast
 
@@ -16,7 +16,7 @@ from preflight.parsing.nested import texts_in
 from preflight.templating.ansible_vars import WithAnsibleNames
 from preflight.templating.dialect import Dialect, Rewriter
 from preflight.templating.errors import wrap_errors
-from preflight.templating.filters import ON_DERIVED
+from preflight.templating.filters import ON_DERIVED, USES_SECRET
 from preflight.templating.lazy import (
     ActionVars,
     LazyMap,
@@ -88,6 +88,7 @@ class Renderer:
             **item_names(scope.item),
             REFERENCE: scope.secret,
             ON_DERIVED: scope.on_derived,
+            USES_SECRET: partial(_uses_secret, scope),
         }
         self._loop_names = tuple(scope.item)
 
@@ -195,6 +196,13 @@ class Renderer:
             if self._like_ansible:
                 return with_final_newlines(_compile_role_value(text)(self.names), text)
             return compile_text(text).evaluate(self.names)
+
+
+def _uses_secret(scope: Scope, name: str) -> bool:
+    """Render a variable afresh, since one that is already resolved would read no secret."""
+    decrypted: dict[str, None] = {}
+    Renderer(scope.tracking_secrets(decrypted)).value(f"{{{{ {name} }}}}")
+    return bool(decrypted)
 
 
 def _outer_scopes(scope: Scope) -> Iterator[Scope]:

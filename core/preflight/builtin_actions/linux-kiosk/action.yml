@@ -295,6 +295,22 @@ tasks:
       group: "{{ prepared.stdout_lines[0] }}"
       mode: "0640"
 
+  # No program reads these two files, so they restart nothing. Their diffs let a report name an edit.
+  - name: Note the inputs
+    when: *present
+    file: {dest: /etc/preflight/kiosk/inputs.json, content_template: inputs.json.j2, mode: "0600", owner: root, show_diff: true}
+
+  # This diff is hidden. It only tells an edit of the list from other changes of the policy.
+  - name: Note all of allowed_urls
+    when: *present
+    file:
+      dest: /etc/preflight/kiosk/allowed-urls.json
+      ensure: "{{ 'present' if allowed_urls else 'absent' }}"
+      content: |
+        {{ allowed_urls | to_json }}
+      mode: "0600"
+      owner: root
+
   - name: Remove the page
     _check_ahead: true
     when: state == 'present' and url ~ site_folder == ''

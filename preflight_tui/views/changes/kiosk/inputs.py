@@ -82,7 +82,7 @@ def changed_inputs(changes: Sequence[Change], *, are_noted: bool) -> list[Settin
         if _POLICY in edited or (after and _POLICY in by_path):
             settings.append(Setting("allowed_urls", _shown(after or ALL_SITES)))
     elif {_WHOLE_LIST, _POLICY} <= edited:
-        settings.append(Setting("allowed_urls", f"a path, port or secret changed {HIDDEN}"))
+        settings.append(Setting("allowed_urls", f"an entry changed {HIDDEN}"))
     elif _POLICY in edited and not (are_noted and any(name in _PAGES for name, _ in settings)):
         settings.append(Setting("allowed_urls or another lock of the browser", _CHANGED))
     return list(dict.fromkeys(settings))

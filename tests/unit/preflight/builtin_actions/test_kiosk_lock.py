@@ -103,3 +103,23 @@ def test_with_a_keyboard_any_window_with_an_address_bar_is_closed(page):
 def test_touch_turns_with_the_picture(rotate, matrices):
     found = find_in_rc("libinput/device[@category='touch']/calibrationMatrix", {"rotate": rotate})
     assert [each.text for each in found] == matrices
+
+
+@pytest.mark.parametrize(
+    ("entry", "noted"),
+    [
+        ("https://a.test:8/zq?zq", "https://a.test:8"),
+        ("https://zq:zq@a.test", "(hidden)"),
+        ("zq:1/zq@a.test", "(hidden)"),
+        ("secret:site", "(hidden)"),
+        ("{{ secret('site') | lower }}.test", "(hidden)"),
+    ],
+)
+def test_note_of_the_inputs_has_no_login_secret_or_path(entry, noted):
+    inputs = {"url": URL, "site_folder": "secret:site", "media_folder": "/home/bo/films/"}
+    scope = Scope(vars=inputs | {"allowed_urls": [entry]}, secret=lambda _name: "ZQ")
+    assert json.loads(render_text((ACTION / "inputs.json.j2").read_text("utf-8"), scope)) == {
+        "allowed_urls": [noted],
+        "site_folder": ["(hidden)"],
+        "media_folder": [".../films"],
+    }

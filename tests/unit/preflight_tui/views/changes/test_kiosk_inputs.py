@@ -1,48 +1,61 @@
-"""A kiosk's changed inputs, read from the files that the real action renders."""
+"""A kiosk's changed inputs, from the module ``file``'s diffs of what the real action renders."""
 
 import json
 
 import pytest
 import yaml
+from msgspec.structs import replace
 
 from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.engine.preparation import prepare
 from preflight.events import Change
 from preflight.plan.offline import OfflineRenderer
-from preflight.redaction import hidden
 from preflight.request import Request
 from preflight_tui.views.changes.kiosk.inputs import changed_inputs
 from preflight_tui.views.changes.own_scripts import describe_file
+from tests.support.modules import workbench
 
-PAGE = {"url": "http://127.0.0.1/a", "refresh_seconds": 30}
+pytestmark = pytest.mark.tier("ci")
+
+NOTE = "/etc/preflight/kiosk/inputs.json"
+PAGE = {"url": "http://127.0.0.1/a"}
+FILMS = {"media_folder": "films"}
+# For each input: the others that it needs, two values, and the text for an edit between those.
 EDITS = {
-    "url": ("http://127.0.0.1/it's", "url: http://127.0.0.1/a → http://127.0.0.1/it's"),
+    "url": ({}, "127.0.0.1/a", "127.0.0.1/it's", "127.0.0.1/a → 127.0.0.1/it's"),
+    "site_folder": ({}, "films", "./clips/", "films → clips"),
+    "media_folder": ({}, "films", "clips", "films → clips"),
     "screen_hours": (
+        FILMS,
+        "08:00-17:00",
         ["mon,wed-fri 9:30-18:00", "sun 10:00-12:00"],
-        "screen_hours: always on → mon,wed-fri 09:30-18:00; sun 10:00-12:00",
+        "mon-sun 08:00-17:00 → mon,wed-fri 09:30-18:00; sun 10:00-12:00",
     ),
-    "username": ("guest", "username: kiosk → guest"),
-    "allowed_urls": (
-        ["127.0.0.1:9"],
-        "allowed_urls or another lock of the browser: changed (hidden)",
+    "username": (PAGE, "guest", "visitor", "guest → visitor"),
+    "allowed_urls": (PAGE, ["a.test/x"], ["a.test/x", "b.test:9?y"], "a.test → a.test, b.test:9"),
+    "forget_visitors": (PAGE, True, False, "true → false"),
+    "keyboard": (PAGE, True, False, "true → false"),
+    "idle_minutes": (PAGE, 5, 0, "5 → 0"),
+    "refresh_seconds": (PAGE, 30, 60, "30 → 60"),
+    "next_urls": (
+        PAGE | {"refresh_seconds": 30},
+        ["a.test"],
+        ["b.test", "c.test"],
+        "a.test → b.test, c.test",
     ),
-    "forget_visitors": (True, "forget_visitors: false → true"),
-    "keyboard": (True, "keyboard: false → true"),
-    "idle_minutes": (0, "idle_minutes: 3 → 0"),
-    "refresh_seconds": (60, "refresh_seconds: 30 → 60"),
-    "next_urls": (["127.0.0.1/b", "127.0.0.1/c"], "next_urls: none → 127.0.0.1/b, 127.0.0.1/c"),
-    "args": (["--lang=de", "--user-agent=a b"], "args: none → --lang=de, --user-agent=a b"),
-    "rotate": (90, "rotate: 0 → 90"),
-    "hide_pointer": (True, "hide_pointer: false → true"),
+    "args": (PAGE, ["--lang=de"], ["--a", "--user-agent=a b"], "--lang=de → --a, --user-agent=a b"),
+    "rotate": (PAGE, 90, 180, "90 → 180"),
+    "hide_pointer": (PAGE, True, False, "true → false"),
 }
+_RENDERED = {}  # planning the action takes most of the time
 
 
-def named(changes):
-    return list(map(str, changed_inputs(list(changes), are_noted=True)))
+def named(changes, *, are_noted=True):
+    return list(map(str, changed_inputs(list(changes), are_noted=are_noted)))
 
 
 def rendered_files(folder, inputs):
-    """Return the text of each file that the action renders, and whether its mode hides the diff."""
+    """Return the params of each file that the action renders or removes, by its path."""
     task = {"uses": "preflight/linux-kiosk", "with": inputs}
     (folder / "site.yml").write_text(json.dumps({"become": True, "tasks": [task]}))
     plan = prepare(Request(playbook=folder / "site.yml", folder=folder, dry_run=True)).plans[0]
@@ -51,66 +64,99 @@ def rendered_files(folder, inputs):
         if step.module != "file" or renderer.is_disabled(step):
             continue
         for scope in renderer.item_scopes(step, renderer.for_each(step).value):
-            args = renderer.value(step.params, scope).value or step.params
-            text = args.get("content")
-            if template := args.get("content_template"):
-                text = renderer.file((step.file.parent / template).read_text(), scope).value
-            files[args["dest"]] = text, args.get("mode", "4").endswith("0")
+            args = dict(renderer.value(step.params, scope).value or step.params)
+            if name := args.get("content_template"):
+                args["content"] = renderer.file((step.file.parent / name).read_text(), scope).value
+            kept = args.keys() & {"content", "mode", "ensure", "show_diff"}
+            files[args["dest"]] = {name: args[name] for name in kept}
     return files
 
 
 @pytest.fixture
-def edit(tmp_path):
+async def edit(tmp_path):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
-    (tmp_path / "films").mkdir()
-    (tmp_path / "films/a.png").write_text("picture")
+    for path in ("films/a.png", "films/index.html", "clips/a.png", "clips/index.html"):
+        (tmp_path / path).parent.mkdir(exist_ok=True)
+        (tmp_path / path).write_text("picture")
 
-    def describe(before, after):
-        old, changes = rendered_files(tmp_path, before) if before else {}, []
-        for path, (text, is_private) in rendered_files(tmp_path, after).items():
-            change = Change(path=path, before=old.get(path, [None])[0], after=text)
-            if change.before != change.after:
-                changes.append(hidden(change) if is_private else change)
-        lines = named(changes)
-        assert named(map(describe_file, changes)) == lines  # as the report gets them
+    def files(inputs):
+        if (key := json.dumps(inputs)) not in _RENDERED:
+            _RENDERED[key] = rendered_files(tmp_path, inputs)
+        return _RENDERED[key]
+
+    async def describe(before, after, lacks=(), **options):
+        old, changes = {} if before is None else files(before), []
+        for path, args in files(after).items():
+            if args != old.get(path) or path in lacks:
+                (file := tmp_path / "stand-in").unlink(missing_ok=True)
+                if path in old and path not in lacks:
+                    await bench.apply("file", dest=str(file), **old[path])
+                result = await bench.check("file", dest=str(file), **args)
+                changes += [
+                    replace(each, path=each.path.replace(str(file), path))
+                    for each in result.redacted
+                ]
+        lines = named(changes, **options)
+        assert named(map(describe_file, changes), **options) == lines  # as the report gets them
         return lines
 
-    return describe
+    async with workbench(tmp_path) as bench:
+        yield describe
 
 
 def test_each_input_is_covered():
+    """Commands remove a page or the kiosk, so ``tui/test_kiosk_task.py`` has records of that."""
     action = yaml.safe_load((BUILTIN_FOLDERS[0] / "linux-kiosk/action.yml").read_text())
-    assert action["inputs"].keys() - EDITS.keys() == {"site_folder", "media_folder", "state"}
+    assert action["inputs"].keys() - EDITS.keys() == {"state"}, f"add it to EDITS in {__file__}"
 
 
 @pytest.mark.parametrize("name", EDITS)
-def test_an_edit_names_only_its_input(edit, name):
-    value, line = EDITS[name]
-    assert edit(PAGE, PAGE | {name: value}) == [line]
+async def test_an_input_is_named_when_added_edited_and_removed(edit, name):
+    base, first, second, text = EDITS[name]
+    own, hint = base | {name: first}, "give it a line NAME=VALUE in linux-kiosk/settings.j2"
+    assert await edit(own, base | {name: second}) == [f"{name}: {text}"], hint
+    for before, after in [(base, own)] + [(own, base)] * (name != "url"):
+        assert [line.partition(": ")[0] for line in await edit(before, after)] == [name]
 
 
-def test_a_new_kiosk_has_no_old_values_and_no_defaults(edit):
-    assert edit(None, {"url": "127.0.0.1", "rotate": 90}) == ["url: 127.0.0.1", "rotate: 90"]
+async def test_a_new_kiosk_has_no_old_values_and_no_defaults(edit):
+    assert await edit(None, {"url": "127.0.0.1", "rotate": 90}) == ["url: 127.0.0.1", "rotate: 90"]
 
 
-def test_the_players_args_and_the_end_of_hours(edit):
-    films = {"media_folder": "films"}
-    assert edit(films | {"screen_hours": ["08:00-17:00"]}, films | {"args": ["--mute"]}) == [
+async def test_the_players_args_and_the_end_of_hours(edit):
+    assert await edit(FILMS | {"screen_hours": ["08:00-17:00"]}, FILMS | {"args": ["--mute"]}) == [
         "screen_hours: removed, so always on",
         "args: none → --mute",
     ]
 
 
+async def test_an_edit_of_allowed_urls_is_told_from_one_of_the_page(edit):
+    old, moved = ({"url": url, "allowed_urls": ["c.test/1"]} for url in ("a.test", "b.test"))
+    assert await edit(old, moved) == ["url: a.test → b.test"]
+    _, line = await edit(old, moved | {"allowed_urls": ["c.test/2"]})
+    assert line == "allowed_urls: an entry changed (hidden)"
+    _, line = await edit(old, moved, are_noted=False)
+    assert line == "allowed_urls or another lock of the browser: changed (hidden)"
+
+
+async def test_without_an_old_list_the_new_one_is_given(edit):
+    locked = PAGE | {"allowed_urls": ["a.test"]}
+    assert await edit(PAGE, locked, lacks=[NOTE]) == ["allowed_urls: a.test"]
+    assert await edit(locked, PAGE, lacks=[NOTE]) == ["allowed_urls: all sites"]
+    assert await edit(locked, locked, lacks=[NOTE]) == []
+
+
 @pytest.mark.parametrize("login", ["http://staff:{}@", "staff:{}@", "http://staff:1/{}@", "{}@"])
-def test_a_login_is_not_shown(edit, login):
-    old, new = (PAGE | {"next_urls": [f"{login.format(word)}127.0.0.1"]} for word in ("zq1", "zq2"))
-    (line,) = edit(old, new)
+async def test_a_login_is_not_shown(edit, login):
+    page = PAGE | {"refresh_seconds": 30}
+    old, new = (page | {"next_urls": [f"{login.format(word)}127.0.0.1"]} for word in ("zq1", "zq2"))
+    (line,) = await edit(old, new)
     assert line.endswith(": changed (hidden)")
-    assert "zq" not in str([line, edit(PAGE, new), edit(old, PAGE)])
+    assert "zq" not in str([line, await edit(page, new), await edit(old, page)])
 
 
-def test_a_login_without_a_password_is_not_shown_either(edit):
-    assert edit(PAGE, PAGE | {"args": ["http://zq@127.0.0.1"]}) == [
+async def test_a_login_without_a_password_is_not_shown_either(edit):
+    assert await edit(PAGE, PAGE | {"args": ["http://zq@127.0.0.1"]}) == [
         "args: none → http://…@127.0.0.1"
     ]
 
@@ -118,3 +164,9 @@ def test_a_login_without_a_password_is_not_shown_either(edit):
 def test_a_damaged_old_value_is_left_out():
     change = Change(path="/etc/preflight/screen.sh", before="rotate='1\n", after="rotate=90\n")
     assert named([change]) == ["rotate: 90"]
+    assert named([Change(path=NOTE, before="[1", after='{"media_folder": ["a"]}')]) == []
+
+
+def test_any_input_in_the_settings_is_named_even_if_its_default_has_no_line():
+    change = Change(path="/etc/preflight/kiosk/settings", before="rotate=90\n", after="url='a b'\n")
+    assert named([change]) == ["url: a b", "rotate: 90 → 0"]
