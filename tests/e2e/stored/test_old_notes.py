@@ -1,4 +1,4 @@
-"""The records and notes of two unfinished applies of 0.7.0 to 0.12.0 still guide the next one.
+"""The records and notes of two unfinished applies of 0.7.0 to 0.13.0 still guide the next one.
 
 Each commit wrote its ``records`` (its ``.preflight``) and ``notes`` in a copy of PROJECT. Only
 the paths and the name of the controller were replaced. Never regenerate them.
@@ -25,7 +25,7 @@ PROJECT = Path(__file__).with_name("rollout_0c8820c") / "project"
 NOTES = "home/.local/state/preflight-tui/notes"
 
 
-@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d"])
+@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"])
 def stored(request):
     return Path(__file__).with_name(f"rollout_{request.param}")
 

@@ -1,9 +1,9 @@
-"""What releases 0.7.0 to 0.12.0 stored for a playbook with two roles and a plugin still holds.
+"""What releases 0.7.0 to 0.13.0 stored for a playbook with two roles and a plugin still holds.
 
 Each commit wrote these files in a copy of PROJECT, as root and with KEY. Never regenerate
 them, and do not edit the project.
 
-- ``seen.json``, a review of version 7, 8 or 9: ``check plays/site.yml --save seen.json``
+- ``seen.json``, a review of version 7 to 10: ``check plays/site.yml --save seen.json``
 - ``format-6.zip`` or ``format-7.zip``: ``stage plays/site.yml``
 - ``state.json`` and ``targets/``: ``apply plays/site.yml --skip-tags late``
 
@@ -50,7 +50,7 @@ EDITS = {
 as_root = pytest.mark.skipif(os.getuid() != 0, reason="the digests cover the login, which was root")
 
 
-@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d"])
+@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"])
 def stored(request):
     return Path(__file__).with_name(f"roles_{request.param}")
 
