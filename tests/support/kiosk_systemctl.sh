@@ -26,7 +26,9 @@ case $* in
   *is-active\ preflight-kiosk*) pgrep -x labwc >/dev/null ;;
   *MainPID*) pgrep -ox labwc ;;
   *NRestarts*) echo 0 ;;
-  restart*) stop && start ;;
+  # As with systemd, the job goes on if its client is cancelled. cat waits for its end.
+  restart*) env -i PATH="$PATH" setsid -f "$0" run-restart 2>&1 | cat ;;
+  run-restart) stop && start ;;
   *enable*) ln -sf $unit $link ;;
   *disable*) stop && rm -f $link ;;
   *) exit 1 ;;

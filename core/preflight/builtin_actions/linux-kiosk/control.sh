@@ -16,7 +16,7 @@ folder=/etc/preflight/kiosk units=/etc/systemd/system unit=preflight-kiosk.servi
 enabled=$units/multi-user.target.wants/$unit
 policy=/etc/chromium/policies/managed/preflight-kiosk.json
 no_sysrq=/etc/sysctl.d/zz-preflight-kiosk.conf
-account=''
+account='' job=''
 [ ! -e $folder/settings ] || . $folder/settings
 export LC_ALL=C PATH="$PATH:/usr/local/bin:/usr/sbin"
 umask 022
@@ -81,10 +81,29 @@ stop_rivals() {
   done
 }
 
+# --- Cancels
+
+# A cancel sends SIGTERM, and SIGKILL a second later. The first misses a command that has only just
+# started, and the shell would put off its trap until that has ended. It does not during "wait".
+interruptibly() {
+  "$@" &
+  job=$!
+  wait $job
+  job_code=$? job=''
+  return $job_code
+}
+
+# End the job first, since it may be about to hold an app.
+bring_apps_back() {
+  trap '' INT TERM
+  [ -z "$job" ] || kill -KILL "$job" 2>/dev/null
+  for_apps shorten-hold
+}
+
 # --- The session
 
 list_apps() { grep -lsxE "account=($account|'')" /etc/preflight/apps/*/settings | cut -d/ -f5; }
-for_apps() { for app in $(list_apps); do preflight-app "$1" "$app" >/dev/null; done; }
+for_apps() { for app in $(list_apps); do interruptibly preflight-app "$1" "$app" >/dev/null; done; }
 
 # PAM moves the session's processes out of the service, so they would outlive it.
 end_sessions() {
@@ -122,11 +141,14 @@ turn_off_sysrq() {
   sysctl -qep $no_sysrq
 }
 
+# After a cancel in here, systemd finishes the restart, or starts a session that has ended.
+restart_session() { stop_rivals && systemctl daemon-reload && { end_sessions; systemctl restart $unit; }; }
+
 take_over() {
   turn_off_sysrq
   $folder/system.sh apply # the kiosk also works without these settings
   for_apps hold # so that they can save before they lose their display
-  stop_rivals && systemctl daemon-reload && { end_sessions; systemctl restart $unit; }
+  interruptibly restart_session
   code=$?
   for_apps release
   [ $code = 0 ] && wait_for_session && systemctl -q enable $unit && sync
@@ -148,7 +170,7 @@ give_back() {
 # A kiosk that has worked before stays locked, and keeps trying.
 start() {
   trap '' HUP PIPE # a desktop may take its Wi-Fi, and so our connection, with it
-  trap '[ -e $enabled ] || give_back; exit 1' INT TERM
+  trap 'bring_apps_back; [ -e $enabled ] || give_back; exit 1' INT TERM
   began=$(date +%s)
   take_over && echo "the kiosk is on the screen" && return
   cause=$(journalctl -qo cat -t preflight-kiosk --since "@$began" | sed -n '1{s/^.*\] //;p}')

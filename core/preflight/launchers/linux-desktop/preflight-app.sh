@@ -59,6 +59,7 @@ FAULT_S=10        # with either fault, until the app is unhealthy
 SLOW_START_S=300  # for the probe's first pass, and for the window that follows a splash screen
 TRY_S=5           # between two tries of the probe, and the limit of each
 HOLD_S=300
+NOTICE_S=5        # for a launcher to see that its app has ended during a hold, and so has not crashed
 PATIENCE_S=120    # for a launcher or an app to come up
 PAGE_S=120        # for the browser's first report, and from that to a page
 SILENT_LOOKS=30   # of a second each, without a report from the browser, until that is a fault
@@ -1149,6 +1150,16 @@ block() {
 
 hold() { block; close_app; }
 
+# A cancel leaves us one second. That is too short for "release", which would also signal an app that
+# is still saving. So let the hold expire soon. Its file stays, and "start" later finishes the job.
+shorten_hold() {
+  read -r held_boot held_until 2>/dev/null <"$app/held" || return 0
+  read_clock
+  deadline=$((now + NOTICE_S))
+  [ -z "$(processes)" ] || deadline=$((deadline + $(print_stop_timeout "$app")))
+  [ "$held_until" -le $deadline ] || write held "$held_boot $deadline"
+}
+
 # Succeed if this app's folder, its command or an argument lies in the given folder.
 runs_from() (
   given=$(realpath -ms "$1") real=$(realpath -m "$1")
@@ -1285,17 +1296,20 @@ control() {
   case $name in '' | *[!A-Za-z0-9_-]*) false ;; *) [ -d "$app" ] ;; esac ||
     die "there is no app '$name'; this machine has: $(app_names | paste -sd' ' | grep . || echo none)"
   require_root
+  # These end their own hold. After "hold", only the caller knows whether the app's files are whole.
+  case $verb in start | start-afresh | restart | remove) trap 'trap "" TERM; shorten_hold; exit 143' TERM ;; esac
   case $verb in
     start | start-afresh) start ;;
     restart) restart ;;
     stop) [ -e "$app/stopped" ] || write stopped ''; close_app; echo "stopped $name" ;;
-    remove) hold; rm -f "$app/settings"; rm -r "$app" && echo "removed $name" ;;
+    remove) hold; rm -f "$app/settings"; rm -rf "$app" && echo "removed $name" ;;
     health) health ;;
     is-started) is_started && describe ;;
     program) print_program ;;
     processes) processes ;;
     other-copies) warn_of_other_copy ;;
     hold) hold_folder ;;
+    shorten-hold) shorten_hold; for_neighbours shorten_hold ;;
     release) make_programs_executable; release_if_held; for_neighbours release_if_held ;; # after a failed swap
     renew)
       make_programs_executable
@@ -1370,7 +1384,7 @@ status() {
 case $verb in
   start | start-afresh | restart | stop | remove | is-started) control ;;
   health) if [ $# = 1 ]; then health_of_all; else control; fi ;;
-  program | processes | other-copies | hold | release | renew) control ;;
+  program | processes | other-copies | hold | shorten-hold | release | renew) control ;;
   status) shift; status "$@" ;;
   pause | resume)
     [ -z "$name" ] || die "'preflight-app $verb' acts on all apps: leave out the name"

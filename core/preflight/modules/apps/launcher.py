@@ -54,13 +54,22 @@ async def app_closed(name: str | None, ctx: TaskContext) -> AsyncGenerator[None]
             expect(held, f"cannot close the app {name}")
         yield
     except BaseException:
-        with suppress(PreflightError, TimeoutError):  # the first error is the one to report
-            async with asyncio.timeout(_RELEASE_AFTER_FAILURE_S):
-                await _launcher("release", name, ctx)
+        await _try_to_start("release", name, ctx)
         raise
     ctx.pipeline.on_changed()
-    if not _why_missing(name, held):
+    if _why_missing(name, held):
+        return
+    try:
         expect(await _launcher("renew", name, ctx), f"cannot start the app {name}")
+    except asyncio.CancelledError:
+        await _try_to_start("renew", name, ctx)  # the new files need the new settings
+        raise
+
+
+async def _try_to_start(verb: str, name: str, ctx: TaskContext) -> None:
+    with suppress(PreflightError, TimeoutError):  # the first error is the one to report
+        async with asyncio.timeout(_RELEASE_AFTER_FAILURE_S):
+            await _launcher(verb, name, ctx)
 
 
 async def expect_program(
