@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -39,6 +40,11 @@ class Release:
         subprocess.run(["tar", "-x"], cwd=root, input=archive.stdout, check=True)
         self.path = os.pathsep.join(map(str, (root, root / "core", root / "plugins")))
         assert self.preflight(root, "--version").out.strip() == version
+
+    @property
+    def shell_command(self) -> str:
+        """What takes the place of ``preflight`` in a script."""
+        return shlex.join(["env", f"PYTHONPATH={self.path}", sys.executable, "-c", _MAIN])
 
     def preflight(self, folder: Path, *args: str) -> Outcome:
         """Run the release's command in ``folder``."""

@@ -4,26 +4,14 @@ The real labwc is in ``tests/e2e/debian13``, and the real systemd in ``tests/e2e
 """
 
 import json
-import shutil
-import subprocess
-import sys
-from pathlib import Path
 
 import pytest
 
-from tests.support.kiosk import needs_namespaces
-from tests.support.pages import ROOT
 from tests.support.waiting import wait_until
+from tests.support.xvfb_kiosk import NEEDS_XVFB_KIOSK, xvfb_kiosk
 
-pytestmark = [
-    needs_namespaces,
-    pytest.mark.skipif(
-        not all(map(shutil.which, ["chromium", "Xvfb", "/usr/sbin/apache2"])),
-        reason="Chromium, Xvfb or Apache is not installed",
-    ),
-]
+pytestmark = NEEDS_XVFB_KIOSK
 
-NAMESPACES = ["--mount", "--pid", "--net"]
 SERVER_LOG = "/home/kiosk/.local/state/preflight/kiosk-site.log"
 # The server logs each missing file. "localhost" is the same server, but not an allowed site.
 PAGE = """<body bgcolor=green onload="fetch('/loaded.report')">
@@ -51,27 +39,7 @@ ThreadingHTTPServer(("127.0.0.1", 8080), Page).serve_forever()
 
 @pytest.fixture
 def run(tmp_path):
-    """Yield a function that runs a script on the machine, and returns its output."""
-
-    def run(script):
-        path = f"{Path(sys.executable).parent}:/usr/local/bin:/usr/sbin:/usr/bin"
-        enter = ["nsenter", f"--target={first_pid}", *NAMESPACES, "env", "-C", tmp_path]
-        done = subprocess.run(
-            [*enter, "sh", "-c", script],
-            env={"PATH": path, "HOME": str(tmp_path)},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            check=False,
-        )
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
-
-    boot = ["bash", ROOT / "tests/support/xvfb_kiosk.sh"]
-    command = ["unshare", *NAMESPACES, "--kill-child", "--mount-proc", *boot]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as machine:
-        assert machine.stdout.readline(), "the machine did not start"
-        first_pid = int(subprocess.check_output(["pgrep", "-P", str(machine.pid)]))
+    with xvfb_kiosk(tmp_path) as run:
         yield run
 
 

@@ -82,6 +82,17 @@ def test_only_a_changed_site_loses_its_offline_copy(tmp_path, machine):
     wait_for_reports(machine, "127.0.0.1-b-from-worker-a-a-b")
 
 
+def test_upgrade_keeps_the_offline_copy_of_an_unchanged_site(tmp_path, tmp_path_factory, machine):
+    old = Release("0.13.0", tmp_path_factory.mktemp("release"))
+    write_playbook(tmp_path)
+    build(tmp_path, "a")
+    assert old.preflight(tmp_path, "apply", "site.yml").code == 0
+    wait_for_reports(machine, "127.0.0.1-a-")
+    machine.wait_for(f"grep -r {SITE} '{PROFILE}/Local Storage'")
+    run(tmp_path, "preflight apply site.yml")
+    wait_for_reports(machine, "127.0.0.1-a-from-worker")
+
+
 def test_upgrade_cures_a_stuck_kiosk(tmp_path, tmp_path_factory, machine):
     old = Release("0.12.0", tmp_path_factory.mktemp("release"))
     write_playbook(tmp_path, keyboard=True)

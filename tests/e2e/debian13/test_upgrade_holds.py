@@ -21,7 +21,14 @@ SHOWS = "grep -rqs {}-exhibit /etc/preflight /var/lib/preflight-kiosk/site"
 
 @pytest.mark.parametrize("ending", ["fix", "revert"])
 @pytest.mark.parametrize(
-    ("version", "content"), [("0.11.0", "url"), ("0.12.0", "url"), ("0.12.0", "site_folder")]
+    ("version", "content"),
+    [
+        ("0.11.0", "url"),
+        ("0.12.0", "url"),
+        ("0.12.0", "site_folder"),
+        ("0.13.0", "url"),
+        ("0.13.0", "site_folder"),
+    ],
 )
 def test_upgrade_releases_no_held_page(tmp_path, tmp_path_factory, version, content, ending):
     site, earlier = Site(tmp_path / "museum"), Release(version, tmp_path_factory.mktemp("release"))

@@ -25,7 +25,9 @@ PROJECT = Path(__file__).with_name("rollout_0c8820c") / "project"
 NOTES = "home/.local/state/preflight-tui/notes"
 
 
-@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"])
+@pytest.fixture(
+    params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"]
+)
 def stored(request):
     return Path(__file__).with_name(f"rollout_{request.param}")
 

@@ -50,7 +50,9 @@ EDITS = {
 as_root = pytest.mark.skipif(os.getuid() != 0, reason="the digests cover the login, which was root")
 
 
-@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"])
+@pytest.fixture(
+    params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"]
+)
 def stored(request):
     return Path(__file__).with_name(f"roles_{request.param}")
 

@@ -81,7 +81,9 @@ class Checkout(Site):
         return self.apply("-t", "hall", "--tags", tag, code=code)
 
 
-@pytest.fixture(params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"])
+@pytest.fixture(
+    params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3"]
+)
 def stored(request):
     return Path(__file__).with_name(f"team_{request.param}")
 
