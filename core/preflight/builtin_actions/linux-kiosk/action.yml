@@ -334,6 +334,7 @@ tasks:
             [ $app != "$APP" ] || [ "$STATE" = absent ] || continue
             grep -qs '^set -- .*/etc/preflight/kiosk/' /etc/preflight/apps/$app/next/settings || continue
             [ "$0" = apply ] || { echo "the app $app would be removed"; exit 1; }
+            [ "$STATE" = absent ] || /etc/preflight/kiosk/control.sh show-page
             rm -f /etc/xdg/autostart/preflight-app-$app.desktop
             [ $app = player ] || rm -f /etc/preflight/apps/browser/build # status would still name the site
             /usr/local/bin/preflight-app remove $app || exit

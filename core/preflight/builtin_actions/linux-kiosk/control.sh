@@ -180,6 +180,9 @@ start() {
   die "the kiosk did not start, so the screen was given back: $advice"
 }
 
+# Before the former player or server goes, since a cancel may keep the session from restarting.
+show_page() { [ ! -e $policy ] || preflight-app restart browser >/dev/null 2>&1; }
+
 # Without our policy, the browser is that of another task.
 remove_page() {
   [ -e $policy ] || return 0
@@ -204,6 +207,7 @@ case $1 in
   start) start ;;
   is-started) is_started ;;
   remove) remove ;;
+  show-page) show_page ;;
   remove-page) remove_page ;;
   warn-of-consoles) warn_of_consoles ;;
   before-session) lock_console ;;
