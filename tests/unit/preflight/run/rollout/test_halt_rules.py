@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from preflight.notes.answers import EarlierRollouts
 from preflight.notes.halts import with_halts
 from preflight.notes.storage import Halt, Note, Run
-from preflight.run.rollout.halt_rules import decide, goes_first
+from preflight.run.rollout.halt_rules import decide, goes_first, open_entries
 
 RUN, OTHER_RUN = Run("bad", "2026-03-01"), Run("other", "2099-01-01")
 HALT = Halt(
@@ -69,3 +69,27 @@ def test_a_note_keeps_the_latest_twenty_entries_by_arrival_and_drops_spent_ones_
     halts[5] = replace(halts[5], suspects=frozenset())
     note = with_halts(halts[19:], Note(halts=(*halts[:20],)))
     assert note.halts == (*halts[1:5], *halts[6:])
+
+
+@pytest.mark.parametrize(
+    ("other", "expected"),
+    [
+        (EarlierRollouts(passed_at="1"), True),
+        (EarlierRollouts(passed_at="2"), True),
+        (EarlierRollouts(passed_at="3", unproven_at="3"), True),
+        (EarlierRollouts(passed_at="3"), False),
+    ],
+)
+def test_interrupted_soak_goes_first_until_another_machine_ends_a_later_one(other, expected):
+    assert goes_first("a", {"a": EarlierRollouts(unproven_at="2"), "b": other}) is expected
+
+
+@pytest.mark.parametrize("ended", [GONE_ON, replace(HALT, is_repaired=True)])
+def test_one_copy_of_an_entry_ends_the_wait_for_all(ended):
+    other = replace(HALT, target="z")
+    notes = {"b": EarlierRollouts(halts=(HALT, other)), "c": EarlierRollouts(halts=(ended,))}
+    assert open_entries(notes) == [other]
+
+
+def test_machine_that_has_got_all_suspects_waits_for_nobody():
+    assert open_entries({"b": EarlierRollouts(halts=(replace(HALT, suspects=frozenset()),))}) == []
