@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from preflight.interfaces.effects import EffectIndex, Effects, on_path, overlaps, undoes
+from preflight.interfaces.effects import EffectIndex, Effects, Touch, on_path, overlaps, undoes
 from preflight.interfaces.resources import path_resource
 from preflight.module_support.paths.inspection import PathState
 from preflight.run.inputs.path_marks import marks_left, marks_watched
@@ -128,3 +128,10 @@ def test_a_new_environment_file_outdates_shells_and_every_check(path, expected):
     )
     assert overlaps(created, later) is expected
     assert Effects(on_path("writes", path)).outdates_shells is expected
+
+
+@pytest.mark.parametrize("verb", ["reads", "tests", "writes", "edits", "replaces", "deletes"])
+def test_only_a_task_that_replaces_or_deletes_a_path_may_delete_files(verb):
+    on_folder = Touch(verb, path_resource("/films"), "/films")
+    effects = Effects(touches=(on_folder, on_folder._replace(path="")))
+    assert effects.deletions == ([on_folder] if verb in ("replaces", "deletes") else [])
