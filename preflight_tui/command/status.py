@@ -171,7 +171,7 @@ def _without(value: Struct | None, *internal: str) -> dict[str, object] | None:
 
 
 def _reason(uncertainty: Uncertainty) -> dict[str, object]:
-    fields = _without(uncertainty, "is_tolerated", "action", "waits") or {}
+    fields = _without(uncertainty, "is_tolerated", "action", "waits", "actions") or {}
     return {name: None if value == "" else value for name, value in fields.items()}
 
 
@@ -207,5 +207,6 @@ def _fields(status: TargetStatus) -> dict[str, object]:
             "is_unreachable",
             "is_awaited",
             "is_closed",
+            "follows_change",
         ),
     }

@@ -1,6 +1,8 @@
 """By itself, home repeats only the health checks as they were last asked for."""
 
 import asyncio
+import json
+import signal
 import subprocess
 from pathlib import Path
 
@@ -9,10 +11,11 @@ import pytest
 from preflight.plugins.discovery import PluginSearch
 from preflight.run.sudo.messages import Nobody
 from preflight.watch.refresh.messages import Done, Order, Orders
+from preflight.watch.refresh.sources import Sources
 from preflight.watch.refresh.visits import Visits
 from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.home.health import doubt_health
-from tests.support.command import preflight
+from tests.support.command import RunningCommand, preflight
 from tests.support.secret_project import encrypt, make_project, ssh_key
 from tests.support.waiting import eventually
 from tests.tui.harness import open_app
@@ -101,9 +104,9 @@ async def test_a_git_switch_runs_nothing_new_before_it_is_asked_for(change):
     git("switch", "-c", "draft")
     edit(*change)
     git("commit", "-am", "Draft")
-    for branch in ("main", "draft", "main"):
+    for branch, skipped in (("main", "unasked"), ("draft", "edited"), ("main", "edited")):
         git("switch", branch)
-        assert (await refresh(), checked()) == ("edited", [])
+        assert (await refresh(), checked()) == (skipped, [])
         assert (await refresh(asked=["alpha"]), checked()) == ("", ["alpha"])
 
 
@@ -126,13 +129,14 @@ async def test_checks_that_cannot_be_loaded_count_as_edited():
     await refresh("beta", asked=["alpha"])
     edit("site.yml", "health:", "health:\n  - {directory: {path: misplaced}}")
     assert (await refresh(), checked()) == ("edited", [])
+    assert (await refresh(asked=["alpha"]), checked()) == ("", [])
 
 
 @pytest.mark.tier("full")
 async def test_a_new_playbook_waits_while_the_other_goes_on():
     await refresh(asked=["alpha"])
     edit("new.yml", "", FILES["site.yml"].replace("echo {{ target.name }}", "echo new"))
-    assert (await refresh(), checked()) == ("edited", ["alpha", "alpha"])
+    assert (await refresh(), checked()) == ("unasked", ["alpha", "alpha"])
     assert (await refresh(asked=["alpha"]), checked()) == ("", ["alpha", "new"])
 
 
@@ -141,15 +145,15 @@ async def test_a_new_playbook_waits_while_the_other_goes_on():
     [
         ("apply", ""),
         ("health", ""),
-        ("check", "edited"),
-        ("watch", "edited"),
-        ("health --skip-tags deep", "edited"),
+        ("check", "unasked"),
+        ("watch", "unasked"),
+        ("health --skip-tags deep", "unasked"),
     ],
 )
 async def test_a_run_asks_only_for_the_checks_that_it_ran(command, skipped):
     await run(*command.split(), "site.yml", "-t", "alpha")
     assert checked() == ([] if command == "check" else ["alpha"])
-    assert [await refresh("alpha"), await refresh("beta")] == [skipped, "edited"]
+    assert [await refresh("alpha"), await refresh("beta")] == [skipped, "unasked"]
 
 
 async def test_only_the_machine_that_a_rollout_is_changing_is_left_out():
@@ -245,3 +249,47 @@ async def test_only_an_order_of_the_operator_asks_to_unlock_the_sudo_password(tm
     reply = await carry_out(Order(target="alpha", kind="login", is_asked=is_asked))
     assert bool(reply.question) == is_asked
     assert is_asked or not reply.error
+
+
+async def test_asking_keeps_what_a_run_has_asked_for_meanwhile():
+    edit("site.yml", "targets: all\n", "")
+    edit("other.yml", "", "targets: all\ntasks: [{debug: {msg: hello}}]")
+    sources = Sources(Orders({}, {}, {}, ["alpha"]), PluginSearch(), "", None)
+    assert await sources.playbooks_of("alpha") == []
+    await run("health", "site.yml", "-t", "alpha")
+    await sources.note_asked()
+    assert (await refresh(), checked()) == ("", ["alpha", "alpha"])
+
+
+@pytest.mark.tier("full")
+async def test_home_calls_checks_that_were_never_asked_for_new():
+    async with open_app(ConsoleApp(), (120, 35)) as ui:
+        await ui.press("r")
+        await ui.sees("LIVE", "2 healthy")
+        edit("new.yml", "", FILES["site.yml"].replace("echo {{ target.name }}", "echo new"))
+        doubt_health(ui.app.home, ["alpha"])
+        await ui.sees("new checks: r runs them")
+        await ui.press("r")
+        await ui.sees("LIVE")
+
+
+@pytest.mark.parametrize(("command", "meanwhile"), [("health", "healthy"), ("apply", "unknown")])
+async def test_an_awaited_verdict_counts_once_its_run_has_changed_something_or_died(
+    command, meanwhile
+):
+    async def verdict():
+        (status,) = json.loads((await run("status", "-t", "alpha", "--output", "json")).out)
+        return status["health"]["verdict"]
+
+    await run("health", "site.yml", "-t", "alpha")
+    waits = "{shell: {script: 'touch began; until [ -e go ]; do sleep 0.1; done'}}"
+    edit("new.yml", "", f"health: [{waits}]\ntasks: [{{file: {{dest: page, content: new}}}}]")
+    with RunningCommand(Path.cwd(), [command, "new.yml", "-t", "alpha"]) as running:
+        try:
+            await eventually(Path("began").exists)
+            assert await verdict() == meanwhile
+            running.send(signal.SIGKILL)
+        finally:
+            Path("go").touch()
+        running.finish()
+    assert await verdict() == "unknown"

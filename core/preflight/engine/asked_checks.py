@@ -1,13 +1,13 @@
 """Remember the health checks that the operator last asked for. A console repeats only those.
 
-Each target has a small file with a digest for each playbook. A key that refreshes replaces all of
-them, and a run replaces that of its own playbook. A file that is lost only makes the console wait.
+Each target has a small file with a digest for each playbook. A key that refreshes renews those
+that count today, and a run that of its own playbook. A lost file only makes the console wait.
 """
 
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from functools import cache, partial
 from pathlib import Path
@@ -24,6 +24,7 @@ from preflight.records.last_seen import last_seen_path
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, canonical_json
 from preflight.system.atomic import atomic_write
+from preflight.system.locks import file_lock
 from preflight.templating.scope import Scope
 from preflight.templating.template import render
 
@@ -69,12 +70,17 @@ def read_asked(project: Path, target: str) -> dict[str, str]:
         return {}
 
 
-def save_asked(project: Path, target: str, digests: Mapping[str, str]) -> None:
-    """Replace a target's digests. Raises ``OSError``."""
-    if digests != read_asked(project, target):
-        path = _path(project, target)
-        path.parent.mkdir(parents=True, exist_ok=True)
-        atomic_write(path, msgspec.json.encode(digests))
+def save_asked(
+    project: Path, target: str, digests: Mapping[str, str], *, forget: Collection[str] = ()
+) -> None:
+    """Update a target's digests, and ``forget`` those of some playbooks. Raises ``OSError``."""
+    if not forget and digests.items() <= read_asked(project, target).items():
+        return
+    path = _path(project, target)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with file_lock(path.parent):  # a run and a console may both be adding a playbook
+        kept = {name: it for name, it in read_asked(project, target).items() if name not in forget}
+        atomic_write(path, msgspec.json.encode({**kept, **digests}))
 
 
 def record_asked(project: Path, playbook: str, digests: Mapping[str, str], event: Event) -> None:
@@ -83,7 +89,7 @@ def record_asked(project: Path, playbook: str, digests: Mapping[str, str], event
         return
     if not (event.partial or event.is_unreachable or event.phase == "before"):
         with suppress(OSError):
-            save_asked(project, target, read_asked(project, target) | {playbook: digests[target]})
+            save_asked(project, target, {playbook: digests[target]})
 
 
 def _path(project: Path, target: str) -> Path:

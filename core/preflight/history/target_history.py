@@ -100,8 +100,9 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     ``check_keys`` lists the checks that the playbook had then, and ``failed_check`` is the name
     with which an unhealthy ``reason`` begins. Earlier releases did not store them.
     ``cause`` and ``is_unreachable`` are as in ``health_checked``. A verdict ``is_awaited`` if it
-    only stands in for the first one. A healthy one ``is_closed`` if nothing has failed, but the
-    screen was dark because of its ``screen_hours``.
+    only stands in for the first one, and it ``follows_change`` once a task has begun to change the
+    target. A healthy one ``is_closed`` if nothing has failed, but the screen was dark because of
+    its ``screen_hours``.
     """
 
     verdict: Verdict
@@ -115,6 +116,7 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
     is_unreachable: bool = False
     is_awaited: bool = False
     is_closed: bool = False
+    follows_change: bool = False
 
     def withdrawn(self, reason: str) -> Health:
         """Return the verdict as unknown, because what was found no longer counts."""
@@ -419,6 +421,8 @@ class _Summary:
         if (last := health.get(run.playbook)) is not None and last.verdict == "healthy":
             reason = "changed since its health was last checked"
             health[run.playbook] = Health("unknown", reason, change.ts, run.run_id, run.playbook)
+        elif last is not None and last.is_awaited:
+            health[run.playbook] = replace(last, follows_change=True)
 
     def _begin_run(self, run: Run, event: RunStarted, groups: set[str]) -> None:
         checksum = keys_checksum(run.keys) if event.format >= 3 else None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import mmap
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -231,7 +231,11 @@ def fleet_status(
     """Return the status of ``hosts``. Runs recorded in another project are ignored."""
     folder = runs_folder(project).resolve()
     runs = [run for run in runs if run.folder.parent == folder]
+    # Before the records are read, or a run that ends in between would seem to have died.
+    live = {run.run_id for run in runs if not run.finished and is_listening(run.folder)}
     sightings, histories = read_last_seen(project), summarize_runs(project, runs)
+    for history in histories.values():
+        _drop_awaited(history, live)
     for target, sighting in sightings.items():
         if sighting.unjudged:
             _add_unjudged(histories.setdefault(target, TargetHistory()), sighting)
@@ -245,7 +249,7 @@ def fleet_status(
     for run in runs:
         if run.started is None or run.finished or run.started.health_only:
             continue
-        if not is_pass(run.folder) and is_listening(run.folder):
+        if run.run_id in live and not is_pass(run.folder):
             waits[run.run_id] = waiting_rollout(run)
             for target in run.started.targets:
                 if not _has_finished(histories.get(target), run.run_id):
@@ -266,6 +270,13 @@ def fleet_status(
         )
         for host in hosts
     ]
+
+
+def _drop_awaited(history: TargetHistory, live: Collection[str]) -> None:
+    """Awaiting a first verdict casts no doubt while its run lives and has changed nothing."""
+    for playbook, health in [*history.health.items()]:
+        if health.is_awaited and health.run_id in live and not health.follows_change:
+            del history.health[playbook]
 
 
 def _add_unjudged(history: TargetHistory, sighting: Sighting) -> None:

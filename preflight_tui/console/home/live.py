@@ -112,14 +112,16 @@ class Live:
 
     def waiting_note(self, names: Collection[str], key_id: str) -> Item | None:
         """Say so if the health checks of any of these machines wait for a key."""
-        if not self._edited(names):
+        reasons = {self._skipped[name] for name in self._waiting(names)}
+        if not reasons:
             return None
+        subject = "checks edited" if "edited" in reasons else "new checks"
         key = key_name(key_id, self._home.app.key_overrides)
-        return Item([(f"checks edited: {key} runs them", "warning")])
+        return Item([(f"{subject}: {key} runs them", "warning")])
 
-    def _edited(self, names: Collection[str]) -> list[str]:
-        edited = [name for name in names if self._skipped.get(name) == "edited"]
-        return [each.host.name for each in self._home.statuses(edited)]  # still in the inventory
+    def _waiting(self, names: Collection[str]) -> list[str]:
+        waiting = [name for name in names if self._skipped.get(name) in ("edited", "unasked")]
+        return [each.host.name for each in self._home.statuses(waiting)]  # still in the inventory
 
     def is_open(self, status: TargetStatus) -> bool:
         home, host = self._home, status.host
@@ -161,7 +163,7 @@ class Live:
 
     def _ask_for_checks(self, names: Collection[str]) -> None:
         self.refresher.ask_for_checks(names)
-        for name in self._edited(names):
+        for name in self._waiting(names):
             del self._skipped[name]
 
     async def repeat(self, names: Sequence[str]) -> None:
@@ -175,9 +177,9 @@ class Live:
         finally:
             if not (self.names or self._wall or self.refresher.has_orders):
                 self.refresher.close()
-        if edited := self._edited(names):
+        if waiting := self._waiting(names):
             key = key_name("home.refresh", home.app.key_overrides)
-            home.app.notify(f"The health checks of {_describe(edited)} wait for {key}.")
+            home.app.notify(f"The health checks of {_describe(waiting)} wait for {key}.")
 
     def stop(self) -> None:
         self.names, self._asked, self._answering = set(), set(), set()

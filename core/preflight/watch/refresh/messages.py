@@ -6,7 +6,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-Skipped: TypeAlias = Literal["", "edited", "busy"]
+Skipped: TypeAlias = Literal["", "edited", "unasked", "busy"]
 """Why health checks did not run: nobody has asked for them as they are, or an apply is at work."""
 
 

@@ -31,7 +31,7 @@ from preflight.status.targets import TargetStatus, fleet_status
 from preflight.watch.applies import Applies
 from preflight.watch.imports import import_count
 from preflight.watch.playbook_check import errors_of_health, with_hours
-from preflight.watch.refresh.messages import Order, Orders
+from preflight.watch.refresh.messages import Order, Orders, Skipped
 
 
 class Sources:
@@ -96,11 +96,22 @@ class Sources:
             for name, digest in (await _digest(prepared, digests)).items():
                 digests[name][playbook] = digest
         for name, by_playbook in digests.items():
-            save_asked(self.project.folder, name, by_playbook)
+            # Other playbooks keep their entries: a run may have asked since the status was read.
+            stored = read_asked(self.project.folder, name)
+            lost = [playbook for playbook in stored if not self._can_load(playbook)]
+            save_asked(self.project.folder, name, by_playbook, forget=lost)
 
-    async def is_as_asked(self, playbook: str, name: str) -> bool:
+    def _can_load(self, playbook: str) -> bool:
+        loaded = self._library.load(playbook)
+        return loaded is not None and loaded.prepared is not None
+
+    async def reason_to_wait(self, playbook: str, name: str) -> Skipped:
+        """Return why a playbook's checks may not be repeated, or "" if they are as last asked."""
         today = await _digest(self._checks[playbook], [name])
-        return today[name] == read_asked(self.project.folder, name).get(playbook)
+        asked = read_asked(self.project.folder, name).get(playbook)
+        if asked is None:
+            return "unasked"
+        return "" if asked == today[name] else "edited"
 
     def has_lost_checks(self, name: str) -> bool:
         """Return whether health checks that were asked for can no longer be loaded."""

@@ -196,8 +196,8 @@ class _Visit:
             if is_refused or self._gives_way():
                 break
             try:
-                if not await sources.is_as_asked(playbook, name):
-                    self.skipped = "edited"
+                if reason := await sources.reason_to_wait(playbook, name):
+                    self.skipped = self.skipped or reason
                     continue
                 engine = sources.health_run(playbook, name)
                 engine.borrow(self._host, target, self._asker, may_wake_screen=self._order.may_wake)
