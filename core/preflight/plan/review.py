@@ -110,6 +110,7 @@ class Review(msgspec.Struct, frozen=True, kw_only=True):
     unreachable: Sequence[str] = []
     encrypted_key: str = ""
     checked_at: str = ""  # the timestamp of the check's first result
+    release: str = ""  # of preflight, at the check; not stored up to 0.13.0
 
     def approval(self, target: str, task: str) -> str | None:
         """Return the text of a task's fingerprint, or ``None`` if it was not approved."""

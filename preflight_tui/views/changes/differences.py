@@ -166,7 +166,7 @@ class Differences:
         self._approved: dict[str, set[str]] = {}
         self._actions: dict[str, PlannedAction] = {}
         self._names: dict[str, str] = {}
-        self._checked_at = ""
+        self._checked_at = self._release = ""
         self._health: dict[str, str] = {}
         self.health_checks: dict[str, None] = {}
         """The names of the health checks, which an apply runs too."""
@@ -177,6 +177,7 @@ class Differences:
             self.health_checks.update(dict.fromkeys(event.health_of_apply))
         if isinstance(event, RunStarted):
             self.fleet = event.targets
+            self._release = event.version
             self.is_apply = event.mode == "apply"
             self._is_retry = bool(event.retry_of)
         elif isinstance(event, TargetStarted):
@@ -351,6 +352,7 @@ class Differences:
             health=dict(self._health),
             unreachable=sorted(self._unreachable),
             checked_at=self._checked_at,
+            release=self._release,
         )
 
     def _qualified_name(self, task: str, name: str) -> str:

@@ -29,6 +29,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from preflight import __version__
 from preflight.advice import Advice, for_inputs
 from preflight.errors import Reason
 from preflight.events import Status, Violation
@@ -38,13 +39,14 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.comparing import ComparingReview
 from preflight.run.review.old_formats import OldComparingReview, is_old
-from preflight.run.review.refusal import CHECK_AGAIN, ReviewError
+from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, UNSEEN, ReviewError
 from preflight.run.review.target_review import TargetReview
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.task.task_run import TaskRun
 from preflight.templating.results import Result
 
 _ONLY_KNOWN_HERE = f"it is still due from an earlier run{Advice.REVIEW_HERE}"
+_PLAIN_DIFFERENCES = f"{CHANGED}: {CHECK_AGAIN}", f"{UNSEEN}: {CHECK_AGAIN}"
 
 
 class Rehearsal(SilentPass):
@@ -77,7 +79,25 @@ class Rehearsal(SilentPass):
         known |= plan.left_out_by_retry
         for key in review.approved.get(plan.host.name, ()):
             if key not in known:
-                self._refuse(key, "", f"it was approved, but is no longer there: {CHECK_AGAIN}")
+                missing = f"it was approved, but is no longer there: {CHECK_AGAIN}"
+                self._refuse(key, "", self._upgrade_refusal(key) or missing)
+
+    def _upgrade_refusal(self, key: str) -> str:
+        """Return the message for a step of a built-in action that another release has reviewed.
+
+        Its scripts and steps come with the release, so their names would mean nothing to the user.
+        """
+        review = self.context.review
+        if review is None or review.release == __version__:
+            return ""
+        actions = filter(None, (spec.builtin_action for spec in self._plan.tasks))
+        if not any(key.startswith(f"{action.key}/") for action in actions):
+            return ""
+        release = f"release {review.release}" if review.release else "an earlier release"
+        return (
+            f"it was reviewed with {release} of preflight, and an upgrade can change a built-in "
+            f"action: {CHECK_AGAIN}"
+        )
 
     def _review(self, context: TargetContext, inputs: TaskInputs) -> ComparingReview:
         key = inputs.spec.key
@@ -118,6 +138,8 @@ class Rehearsal(SilentPass):
             review.compare()
         except ReviewError as refusal:
             message = for_inputs(refusal.message, spec.builtin_inputs)
+            if message.endswith(_PLAIN_DIFFERENCES):
+                message = self._upgrade_refusal(spec.key) or message  # other advice still holds
             # An interrupted task may have left its guard path, such as that of ``creates``, so
             # other controllers take it for done. Without one, any check finds the unfinished work.
             guard = self.context.module_inputs(spec.module).effects(spec.params).guard_path
