@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import sys
 from argparse import ArgumentParser, Namespace
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TypeAlias
 
@@ -12,6 +14,7 @@ from preflight.engine.validation import all_errors, all_warnings
 from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.project.actions import name_of
 from preflight.project.inventory.loader import find_project
+from preflight.project.playbook.model import TaskSpec
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import with_name
@@ -96,9 +99,9 @@ def _validate_playbook(args: Namespace) -> _Result:
     prepared = prepare_request(playbook_request(args), args, all_errors, find_warnings=all_warnings)
     playbook, targets = prepared.playbook, len(prepared.plans)
     warnings = sort_problems(all_warnings(prepared))
-    result = f"ok; targets {targets}, tasks {len(playbook.main_tasks)}"
+    result = f"ok; targets {targets}, tasks {_count(playbook.main_tasks)}"
     if playbook.has_health:
-        result += f", health checks {len(playbook.tasks) - len(playbook.main_tasks)}"
+        result += f", health checks {_count([task for task in playbook.tasks if task.is_health])}"
     if prepared.vault.entries and not prepared.vault.has_identity:
         result += "; secrets not decrypted (no key)"
     if playbook.empty_reason:
@@ -115,6 +118,13 @@ def _validate_playbook(args: Namespace) -> _Result:
         "remarks": [str(warning) for warning in warnings],
         "warnings": [problem_json(warning) for warning in warnings],
     }, warnings
+
+
+def _count(tasks: Sequence[TaskSpec]) -> int:
+    """Count a built-in action once on a terminal. Scripts rely on the number with its steps."""
+    if not sys.stdout.isatty():
+        return len(tasks)
+    return len({(task.builtin_action or task).key for task in tasks})
 
 
 def _report(result: str, warnings: list[NamedWarning], args: Namespace) -> None:

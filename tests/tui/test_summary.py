@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from preflight.events import Diagnostic
+from preflight.events import Diagnostic, RunFinished, RunStarted, TargetStarted, decode
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.run_screens.summary import find_problems
+from tests.support.kiosk_records import record_lines
 from tests.tui.harness import Opener
 from tests.unit.preflight_tui.views.test_store import store_from
 
@@ -173,3 +174,10 @@ def test_a_plugins_stack_is_left_out_of_the_reason() -> None:
     error = f"{reason}; stderr:\nTraceback (most recent call last):\n    import lib"
     scene.end("pc", 0, "failed", reason="plugin_start", error=error)
     assert [problem.reason for problem in find_problems(store_from(scene.lines))] == [reason]
+
+
+async def test_an_unfinished_builtin_action_counts_once(console: Opener) -> None:
+    kinds = (RunStarted, TargetStarted, RunFinished)  # so no step has finished
+    lines = [line for line in record_lines("page") if isinstance(decode(line), kinds)]
+    async with console(lines, live=False, size=(80, 24), keys=("6",)) as ui:
+        await ui.sees("Unfinished: 2 tasks on 2 machines")

@@ -39,7 +39,8 @@ class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
     ``at`` and ``run_id`` identify the run that the cause refers to, if any. A failure
     ``is_tolerated`` if it did not fail the run: it was ignored, or a check could not decide.
     It ``waits`` if earlier changes may resolve it.
-    ``action`` names the built-in action that the first task is a step of.
+    ``action`` names the built-in action that the first task is a step of, and ``actions`` that of
+    each step among ``tasks``.
     """
 
     cause: Cause
@@ -51,6 +52,12 @@ class Uncertainty(msgspec.Struct, frozen=True, omit_defaults=True):
     is_tolerated: bool = False
     action: str = ""
     waits: bool = False
+    actions: dict[str, str] = {}
+
+    @property
+    def user_tasks(self) -> list[str]:
+        """The names of the tasks, with each built-in action in place of its steps."""
+        return [*dict.fromkeys((self.tasks | self.actions).values())]
 
     @property
     def is_failure(self) -> bool:

@@ -73,7 +73,7 @@ from preflight.run.state.files import VERSION, read_state
 from preflight.run.state.model import PlaybookState
 from preflight.status.playbooks import LoadedPlaybook, Playbooks, always_changes, masked_scopes
 from preflight.status.shared_health import superseded_health
-from preflight.status.state_diff import may_run, owed_items, owed_tasks
+from preflight.status.state_diff import builtin_action_name, may_run, owed_items, owed_tasks
 from preflight.status.targets import TargetStatus
 from preflight.templating.scope import Scope
 from preflight.templating.template import render
@@ -381,19 +381,6 @@ def _handler_verdict(spec: TaskSpec, found: _Verdict, *, is_due: bool) -> _Verdi
     return found._replace(is_pending=True, uncertainty=found.uncertainty if entry else None)
 
 
-def _builtin_action(spec: TaskSpec, scopes: Scopes) -> str:
-    """Return the name of the outermost built-in action that a task is a step of, or ""."""
-    for action in reversed([*spec.actions]):
-        if action.ref.startswith(BUILTIN_PREFIX):
-            with suppress(PreflightError):
-                is_unnamed_app = action.name.endswith("-app") and action.ref.endswith(action.name)
-                if is_unnamed_app:
-                    return f"{action.name} {render('{{ name }}', scopes.within(action))}"
-                return str(render(action.name, scopes.of(action)))
-            return action.name
-    return ""
-
-
 def _because(cause: Cause, run: Evidence | Attempt) -> Uncertainty:
     return Uncertainty(cause, at=run.at, run_id=run.run_id)
 
@@ -450,9 +437,10 @@ class _Assessor:
     def add(self, uncertainty: Uncertainty) -> Uncertainty:
         """Keep one uncertainty for each cause and playbook, and return it."""
         key = uncertainty.cause, uncertainty.playbook
-        known = self._uncertainties.setdefault(key, replace(uncertainty, tasks={}))
+        known = self._uncertainties.setdefault(key, replace(uncertainty, tasks={}, actions={}))
         if known.is_tolerated and not uncertainty.is_tolerated:  # a real failure matters more
-            known = self._uncertainties[key] = replace(uncertainty, tasks=known.tasks)
+            known = replace(uncertainty, tasks=known.tasks, actions=known.actions)
+            self._uncertainties[key] = known
         return known
 
     def add_problem(self, playbook: str, problem: Problem) -> None:
@@ -586,7 +574,7 @@ class _Assessor:
         name = entry.name if entry is not None and entry.key == spec.key else spec.name
         with suppress(PreflightError):
             name = str(render(spec.name, task.inputs.scope))
-        action = _builtin_action(spec, scopes)
+        action = builtin_action_name(spec, scopes)
         if verdict.ignored is not None:
             ignored = replace(
                 verdict.ignored, playbook=playbook, tasks={spec.key: name}, action=action
@@ -603,4 +591,7 @@ class _Assessor:
         if uncertainty is not None and verdict.identity not in self._uncertain_tasks:
             self._uncertain_tasks.add(verdict.identity)
             uncertainty = replace(uncertainty, playbook=playbook, action=action)
-            self.add(uncertainty).tasks[spec.key] = name
+            known = self.add(uncertainty)
+            known.tasks[spec.key] = name
+            if action:
+                known.actions[spec.key] = action

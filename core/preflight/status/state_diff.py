@@ -20,6 +20,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import cache, partial
 from typing import Literal, NamedTuple, cast
 
@@ -32,6 +33,7 @@ from preflight.events import Basis
 from preflight.events.masking import Secrets
 from preflight.plan.ansible_facts import usable_facts
 from preflight.plan.planner import TargetPlan
+from preflight.project.actions import BUILTIN_PREFIX
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.run.inputs.state_digests import content_digests, due_indexes
@@ -77,10 +79,11 @@ def load_states(
 
 
 async def diff_states(
-    prepared: Prepared, facts: Mapping[str, Mapping[str, object]]
+    prepared: Prepared, facts: Mapping[str, Mapping[str, object]], *, joins_steps: bool = False
 ) -> dict[str, list[TaskComparison]]:
     """Compare each target's plan with its state. ``facts`` is keyed by target name.
 
+    With ``joins_steps``, a built-in action is one task.
     Raises :class:`ConfigError` for a damaged state file.
     """
     paths, playbook = prepared.state_paths, prepared.playbook
@@ -159,7 +162,58 @@ async def diff_states(
             TaskComparison("removed", key, before.name, before.module, (), before)
             for key, before in sorted(each_once(removed), key=lambda entry: entry[0])
         ]
+        if joins_steps:
+            comparisons[target] = _join_steps(rows, plan, scopes, secrets.mask)
     return comparisons
+
+
+def _join_steps(
+    rows: Sequence[TaskComparison], plan: TargetPlan, scopes: Scopes, mask: Callable[[str], str]
+) -> list[TaskComparison]:
+    """Replace the steps of each built-in action, also those that an upgrade removed, by one row."""
+    actions = {action.key: (action, task) for task in plan.tasks if (action := task.builtin_action)}
+    joined: list[TaskComparison] = list(rows)
+    for key, (action, any_step) in actions.items():
+        steps = [row for row in rows if row.key.startswith(f"{key}/")]
+        if not steps:
+            continue
+        name = mask(builtin_action_name(any_step, scopes))
+        last = _joint_result([step.before for step in steps if step.before])
+        whole = TaskComparison(_joint_verdict(steps), key, name, action.ref, (), last)
+        joined[joined.index(steps[0])] = whole
+        joined = [row for row in joined if not row.key.startswith(f"{key}/")]
+    return joined
+
+
+def _joint_result(results: Sequence[TaskState]) -> TaskState | None:
+    """Return the gravest result that the latest run had among an action's steps."""
+    if not results:
+        return None
+    latest = max(results, key=lambda each: each.at)
+    by_status = {each.status: each for each in results if each.run_id == latest.run_id}
+    return next(
+        (by_status[it] for it in ("failed", "cancelled", "changed") if it in by_status), latest
+    )
+
+
+def _joint_verdict(steps: Sequence[TaskComparison]) -> Verdict:
+    verdicts = {step.verdict for step in steps}
+    if len(verdicts) == 1:
+        return steps[0].verdict
+    return "unfinished" if "unfinished" in verdicts else "changed"
+
+
+def builtin_action_name(spec: TaskSpec, scopes: Scopes) -> str:
+    """Return the name of the outermost built-in action that a task is a step of, or ""."""
+    for action in reversed([*spec.actions]):
+        if action.ref.startswith(BUILTIN_PREFIX):
+            with suppress(PreflightError):
+                is_unnamed_app = action.name.endswith("-app") and action.ref.endswith(action.name)
+                if is_unnamed_app:
+                    return f"{action.name} {render('{{ name }}', scopes.within(action))}"
+                return str(render(action.name, scopes.of(action)))
+            return action.name
+    return ""
 
 
 def _keep_latest(results: dict[str, TaskState], key: str, result: TaskState | None) -> None:

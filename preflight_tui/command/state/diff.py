@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from argparse import ArgumentParser, Namespace
 
 from msgspec import structs
@@ -54,7 +55,8 @@ def run(args: Namespace) -> int:
     )
     facts = {host.name: result for host, result in results if isinstance(result, dict)}
     failed = [(host.name, result) for host, result in results if isinstance(result, PreflightError)]
-    comparisons = run_until_signal(diff_states(prepared, facts))
+    joins_steps = args.output != "json" and sys.stdout.isatty()  # scripts rely on each step's row
+    comparisons = run_until_signal(diff_states(prepared, facts, joins_steps=joins_steps))
     for name, exc in failed:
         print_error(f"{name}: {exc.message}")
         del comparisons[name]

@@ -112,7 +112,7 @@ def _health_lines(status: TargetStatus, now: float) -> Iterator[Parts]:
 
 def _uncertainty_line(uncertainty: Uncertainty, now: float) -> Parts:
     if uncertainty.cause in _TASK_LABELS and uncertainty.tasks:
-        tasks = plain(first_few([*uncertainty.tasks.values()], _MAX_NAMED_TASKS))
+        tasks = plain(first_few(uncertainty.user_tasks, _MAX_NAMED_TASKS))
         return _fact(_TASK_LABELS[uncertainty.cause], (tasks, ""), uncertainty.playbook)
     if uncertainty.cause is Cause.MISSED:
         return _fact("missed", (fleet.fill_in(fleet.MISSED_APPLY, uncertainty, now), ""))

@@ -279,6 +279,7 @@ async def test_a_builtin_action_is_one_change_that_one_apply_settles(site, monke
     steps += [PAGE | {"when": "note.changed"}]
     site.write("actions/ours/action.yml", json.dumps({"name": "ours", "tasks": steps}))
     monkeypatch.setattr("preflight.status.assessment.BUILTIN_PREFIX", "ours")  # real ones need root
+    monkeypatch.setattr("preflight.status.state_diff.BUILTIN_PREFIX", "ours")  # real ones need root
     site.playbook({"name": "Kiosk", "uses": "ours"})
     await site.check()
     assert reason_for(await site.status(), 0) == "1 change: Kiosk"
