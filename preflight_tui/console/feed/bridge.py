@@ -71,12 +71,12 @@ class Bridge:
         """Return the current output of a built-in action. Marks keep its lines in place too."""
         key = self.store.grid.rows[row].target, action.action
         if isinstance(log := self._readers.get(key), ActionLog):
-            log.catch_up(row, action.columns)
+            log.catch_up(row, action)
             if keep_lines or log.marks or not log.can_shrink:
                 return log
         self._evict_readers()
         log = self._readers[key] = ActionLog(self.record, self.store)
-        log.catch_up(row, action.columns)
+        log.catch_up(row, action)
         return log
 
     def _evict_readers(self) -> None:

@@ -61,14 +61,16 @@ def blocks_of(task: UserTask, differences: Differences) -> list[Block]:
     return sorted(blocks, key=lambda block: -len(block.machines))
 
 
-def machine_lines(machine: str, action: str, differences: Differences) -> list[Parts]:
+def machine_lines(
+    machine: str, action: str, differences: Differences, max_files: int = sys.maxsize
+) -> list[Parts]:
     """Return one machine's block for the action with that key, or nothing if it has none."""
     describe = DESCRIBERS.get(differences.uses(action))
     if describe is None:
         return []
     own = (group for group in differences.groups() if machine in group.targets)
     groups = [group for group in own if group.task.startswith(f"{action}/")]
-    return describe(differences.steps_on(machine, action, groups)).lines()
+    return describe(differences.steps_on(machine, action, groups)).lines(max_files)
 
 
 def block_sections(
