@@ -194,3 +194,61 @@ async def test_a_machine_that_differs_has_a_box_for_all_its_steps():
         assert {name: [*tasks] for name, tasks in review.approved.items()} == {
             "lobby": review.seen["lobby"]
         }
+
+
+@pytest.mark.parametrize(
+    ("name", "setting", "warning"),
+    [
+        ("unlocked", "allowed_urls: a.test → all sites", "visitors may then open any site"),
+        ("emptied", "media_folder: films/hall → none", "nothing is left to show"),
+        ("no-page", "url: removed", "nothing is left to show"),
+    ],
+)
+def test_a_removed_input_is_named_with_what_follows(name, setting, warning):
+    text = report(record_lines(f"signs-{name}"))
+    assert f"    {setting}\n    {warning}" in text
+    assert "Nothing restarts" not in text
+
+
+def many_signs(count):
+    """Repeat the check of one sign under other names, each with its own folder."""
+    start, *lines, end = record_lines("signs-check")
+    names = [f"s{number:03}" for number in range(count)]
+    own = [line for line in lines if decode(line).target == "hall"]
+    copies = [line.replace(b"hall", name.encode()) for name in names for line in own]
+    return [encode(replace(decode(start), targets=names)).rstrip(), *copies, end]
+
+
+def test_many_signs_are_summed_up_unless_verbose():
+    lines = many_signs(8)
+    for text in (report(lines), markdown(lines)):
+        assert "+ films/s002/concert.png" in text
+        assert "films/s003" not in text
+        assert "10 files: 5 removed, 5 added" in text
+        assert "/var/lib" not in text
+    assert "+ films/s007/concert.png" in report(lines, in_full=True)
+
+
+async def test_the_review_has_one_box_for_the_other_signs_and_a_row_for_each():
+    async with open_console(many_signs(6), live=False) as console:
+        console.app.action_go("review")
+        await console.press(*["down"] * 4, "space")
+        await console.sees("3 of 6 changes selected", "on 3 machines, summed up:")
+        assert [*console.app.store.differences.review("a").approved] == ["s003", "s004", "s005"]
+        console.app.screen.query_one("#targets").focus()
+        await console.press("down")
+        await console.sees("+ films/s004/concert.png")
+
+
+async def test_a_finished_run_shows_the_selected_signs_block():
+    lines = record_lines("signs-apply")
+    end = next(at for at, line in enumerate(lines) if b'"target_finished"' in line)
+    async with open_console(lines[:end], size=(80, 24)) as console:
+        await console.press("up")
+        await console.sees("Copy media_folder")
+        await console.push(lines[end:])
+        await console.press("1")
+        await console.sees("+ films/lobby/tickets.png", "The screen restarted.")
+        assert "/var/lib" not in console.text
+        await console.press("down")
+        await console.sees("- films/hall/summer.png")

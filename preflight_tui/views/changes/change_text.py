@@ -155,8 +155,7 @@ class ChangeText:
             shown = block_sections(blocks)
         else:
             layout.is_shortened |= bool(blocks)
-            count = min(FEW_BLOCKS, limits.exceptions.variants)
-            shown = block_sections(blocks, count, limits.paths, limits.names)
+            shown = block_sections(blocks, FEW_BLOCKS, limits.paths, limits.names)
         lines: list[Parts] = []
         for heading, body in shown:
             lines += layout.wrap(heading, "bold", indent="  ") if heading else []
