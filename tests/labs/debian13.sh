@@ -9,7 +9,7 @@ packages=(
   gstreamer1.0-tools gstreamer1.0-pipewire gstreamer1.0-plugins-good
   labwc xwayland grim libjpeg-turbo-progs wlopm wlr-randr x11-xserver-utils libgl1-mesa-dri
   chromium firefox-esr fonts-dejavu-core
-  mpv apache2-bin media-types pipewire-pulse pipewire-alsa wl-clipboard tzdata
+  mpv apache2-bin media-types pipewire-pulse pipewire-alsa wl-clipboard tzdata poppler-utils poppler-data
 )
 # These wait in a repository, /srv/apt, so that a test sees whether a recipe installs what it needs.
 offered=(kanshi wayvnc pulseaudio-utils cups cups-client libnss3-tools nodejs python3 x11-apps)

@@ -14,7 +14,7 @@ base=(
 offered=(
   labwc xwayland grim libjpeg-turbo-progs wlopm wlr-randr kbd procps libpam-systemd dbus-user-session
   pipewire-pulse wireplumber fonts-dejavu-core fonts-noto-color-emoji ca-certificates chromium
-  squeekboard librsvg2-common libglib2.0-bin
+  squeekboard librsvg2-common libglib2.0-bin poppler-utils poppler-data
   mpv apache2-bin media-types pipewire-alsa wl-clipboard fonts-liberation fonts-noto-core fonts-wqy-microhei
   lightdm lightdm-gtk-greeter xserver-xorg-core xserver-xorg-input-libinput openbox x11-apps pulseaudio-utils
 )
