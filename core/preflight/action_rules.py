@@ -56,15 +56,26 @@ class Mistake(NamedTuple):
     is_certain: bool = True
 
 
+class Folder(NamedTuple):
+    """A folder of the user's, which an action copies to the target."""
+
+    source: str  # as the playbook names it
+    names: Sequence[str]  # of its files
+    switched_on: frozenset[str] = frozenset()  # those of the rules' ``switches`` that are true
+
+
+_Trial = Callable[[Folder, Mapping[str, str], RunScript], Awaitable[list[NamedWarning]]]
+
+
 class FolderRules(NamedTuple):
-    """What ``sync`` does for a folder that an action fills. The functions get its source's name."""
+    """What ``sync`` does for a folder that an action fills."""
 
     source: Callable[[Use], str] = lambda _use: ""
-    """Returns that name, if ``validate`` can know it and should judge the files' names."""
-    judge_names: Callable[[str, Sequence[str]], Iterable[NamedWarning]] | None = None
-    try_files: (
-        Callable[[str, Mapping[str, str], RunScript], Awaitable[list[NamedWarning]]] | None
-    ) = None
+    """Returns the user's folder, if ``validate`` can know it and should judge the files' names."""
+    switches: tuple[str, ...] = ()
+    """The inputs that the rules depend on. Each is a bool that defaults to false."""
+    judge_names: Callable[[Folder], Iterable[NamedWarning]] | None = None
+    try_files: _Trial | None = None
     """Gets the staged path of each new file, by its name, before the folder changes."""
     guards_build: bool = False
     """Whether it gets ``older_version`` although it is an app's build."""

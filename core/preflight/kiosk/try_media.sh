@@ -11,7 +11,7 @@ try() {
   chmod a+r "$2" && ln -s /proc/self/fd/0 "$links/$1$3" || return
   timeout -s KILL 20 setpriv --reuid=65534 --regid=65534 --clear-groups \
     mpv --no-config --no-terminal --osc=no --ytdl=no --access-references=no \
-    --vo=null --aid=no --frames=1 "$links/$1$3" <"$2"
+    --vo=null --aid=no --frames=1 --image-display-duration=0 "$links/$1$3" <"$2"
   case $? in
     2) echo "unplayable $1" ;; # any other failure is mpv's own, and no verdict
     124 | 137) timeouts=$((timeouts + 1)) ;;

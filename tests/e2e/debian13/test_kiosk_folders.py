@@ -81,8 +81,10 @@ def colour_on(machine, place="20,20"):
     return "#" + "".join("f" if int(part) > 127 else "0" for part in pixel.split())
 
 
-def wait_for_colour(machine, colour):
-    wait_until(lambda: colour_on(machine) == colour, lambda: machine.run(f"cat {LOGS}/*.log"), 90)
+def wait_for_colour(machine, colour, place="20,20"):
+    wait_until(
+        lambda: colour_on(machine, place) == colour, lambda: machine.run(f"cat {LOGS}/*.log"), 90
+    )
 
 
 def apps_on(machine):
@@ -339,4 +341,6 @@ def test_player_that_starts_in_the_dark_fills_the_screen_in_the_morning(tmp_path
     machine.run("wlopm --off '*'", "kiosk")
     machine.run("preflight-app restart player && preflight-app health player")
     machine.run("wlopm --on '*'", "kiosk")
-    wait_until(lambda: colour_on(machine) == colour_on(machine, "1270,710") == "#00f", poll_s=0.5)
+    wait_until(
+        lambda: colour_on(machine) == colour_on(machine, "1270,710") == "#00f", poll_s=0.5
+    )

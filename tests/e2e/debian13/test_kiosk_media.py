@@ -2,12 +2,9 @@
 
 import json
 import re
-import shutil
-from pathlib import Path
 
 import pytest
 
-import preflight
 from tests.e2e.debian13.test_kiosk_folders import (
     COPIES,
     add_film,
@@ -81,15 +78,16 @@ def copy(folder, code=0):
 def test_only_what_will_not_show_stops_the_swap(tmp_path, machine):
     add_picture(tmp_path, "known by its suffix.tga", "red")
     names = ["a.srt", "notes.txt", "Thumbs.db", "a.THM", "desktop.ini", "$(cut).mp4", "sale.pdf"]
+    names += ["a.sbv", "a.md5", "SHA256SUMS", "a.rtf", "known by its suffix.de.wav", "notes.wav"]
     films = write_tree(tmp_path / "films", dict.fromkeys(names, b"x"))
     assert "films: 'sale.pdf' (export" in copy(tmp_path, 1)
     (films / "sale.pdf").unlink()
-    assert "films: '$(cut).mp4' (damaged" in copy(tmp_path, 1)
+    assert "films: '$(cut).mp4', 'notes.wav' (damaged" in copy(tmp_path, 1)
     assert machine.run(f"ls {COPIES}/media") == ""
 
     config = tmp_path / "preflight.yml"
     config.write_text(config.read_text().replace("media_unplayable: error", ""))
-    assert "films: '$(cut).mp4' (damaged" in copy(tmp_path)
+    assert "films: '$(cut).mp4', 'notes.wav' (damaged" in copy(tmp_path)
     assert "media_unplayable" not in copy(tmp_path)  # no film is opened again
 
 
@@ -98,28 +96,3 @@ def test_mpv_that_hangs_gives_no_verdict(tmp_path, machine):
     write_tree(tmp_path / "films", {"a.mp4": b"x"})
     copy(tmp_path)
     assert machine.run(f"cat /tmp/asked; ls {COPIES}/media") == "nobody\na.mp4"
-
-
-REPORT_TWO_STARTS = """
-local loads, starts = 0, 0
-mp.register_event("file-loaded", function() loads = loads + 1 end)
-mp.register_event("playback-restart", function()
-  io.write(loads, " ", mp.get_property("dscale"), "\\n")
-  starts = starts + 1
-  if starts == 2 then mp.command("quit") end
-end)
-"""
-
-
-def test_single_film_is_opened_once_and_only_pictures_are_scaled_smoothly(tmp_path, machine):
-    add_picture(tmp_path, "a.png", "red")
-    add_film(tmp_path, machine, "b.mp4", "blue")
-    films = shutil.copytree(tmp_path / "films", machine.root / "srv/films")
-    action = Path(preflight.__file__).parent / "builtin_actions/linux-kiosk"
-    shutil.copytree(action, machine.root / "etc/preflight/kiosk")
-    (machine.root / "srv/report.lua").write_text(REPORT_TWO_STARTS)
-    play = "cd /srv/films; XDG_RUNTIME_DIR=/tmp bash /etc/preflight/kiosk/player.sh --no-terminal"
-    play += " --vo=null --hwdec=no --image-display-duration=3 --script=/srv/report.lua"
-    assert machine.run(play) == "1 hermite\n2 bilinear"
-    (films / "a.png").rename(films / "Thumbs.db")
-    assert machine.run(play) == "1 bilinear\n1 bilinear"

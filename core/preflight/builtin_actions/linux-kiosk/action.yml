@@ -214,7 +214,13 @@ tasks:
     when: state == 'present' and media_folder != ''
     ignore_warnings: [app_unknown, app_edits_saved] # a film that was copied by hand just moves aside
     # By this dest, sync knows to try the files: see kiosk/__init__.py.
-    sync: {src: "{{ media_folder }}", dest: /var/lib/preflight-kiosk/media, app: player, delete: true, backup: true}
+    sync:
+      src: "{{ media_folder }}"
+      dest: /var/lib/preflight-kiosk/media
+      exclude: ["#recycle/", "@Recycle/"] # of Synology and QNAP
+      app: player
+      delete: true
+      backup: true
 
   # --- The session, and what runs in it.
 
@@ -247,7 +253,7 @@ tasks:
 
   - name: Write how the folder is shown
     when: *has_folder
-    for_each: "{{ ['player.sh', 'player.lua'] if media_folder else ['server.conf', 'any-case.sh'] }}"
+    for_each: "{{ ['frames.lua', 'player.lua', 'player.sh'] if media_folder else ['server.conf', 'any-case.sh'] }}"
     file:
       dest: /etc/preflight/kiosk/{{ item }}
       src: "{{ item }}"

@@ -1,10 +1,14 @@
--- Written by preflight/linux-kiosk. Runs inside mpv: it keeps the window large, logs the files that
--- are skipped, and shows the launcher that the others play.
+-- Written by preflight/linux-kiosk. Runs inside mpv: it keeps the window large, fits pictures to the
+-- GPU, logs the files that are skipped, and shows the launcher that the others play.
 --
 -- While they do, it creates a file every second. The app's probe deletes that file, and so fails if
 -- it has not come back. If mpv hangs, so does our request for a property.
 
-local path, position
+package.path = "/etc/preflight/kiosk/?.lua"
+local frames = require("frames")
+
+local folder = mp.get_property("working-directory") .. "/"
+local path, name, position, loaded_at
 local moved_at = -math.huge
 local logged = {}
 
@@ -40,6 +44,7 @@ mp.add_periodic_timer(2, keep_size)
 -- mpv waits for a hook, whereas an event may arrive when it has gone on to the next file.
 mp.add_hook("on_load", 50, function()
   path, position = mp.get_property("path"), nil
+  name = path:sub(1, #folder) == folder and path:sub(#folder + 1) or path
 end)
 
 -- The fast profile's scaler makes a large poster's text jagged. Films keep it, for slow machines.
@@ -49,19 +54,47 @@ local function scale_smoothly()
   mp.set_property("file-local-options/correct-downscaling", "yes")
 end
 
--- A single film rewinds, which is quicker than opening it again. Each round comes here.
-mp.register_event("playback-restart", function()
-  local loops_alone = mp.get_property_number("playlist-count") == 1 and mp.get_property("loop-playlist") == "inf"
-  if loops_alone and mp.get_property_number("duration", 0) > 1 and mp.get_property("video-out-params/w") then
-    mp.set_property("file-local-options/loop-file", "inf")
-    position = nil
+-- A GPU shows blue in place of a picture that exceeds its largest texture: 2,048 pixels on a
+-- Raspberry Pi 3, and 4,096 on a Pi 4. The box is square, so no rotation matters.
+local function shrink_for_gpu()
+  local side = math.max(2048, mp.get_property_number("display-width") or 4096, mp.get_property_number("display-height") or 0)
+  for _, option in ipairs({ "video-unscaled", "video-crop", "video-zoom", "panscan" }) do
+    -- These args show a part of the picture, which needs more of its pixels.
+    if mp.get_property_bool("option-info/" .. option .. "/set-from-commandline") then side = math.max(side, 4096) end
   end
+  local graph = ("scale='min(iw,%d)':'min(ih,%d)':force_original_aspect_ratio=decrease"):format(side, side)
+  local filters = mp.get_property_native("vf") -- the user's come first, and get the original
+  table.insert(filters, { name = "lavfi", params = { graph = graph } })
+  mp.set_property_native("file-local-options/vf", filters)
+end
+
+-- A single film rewinds, which is quicker than opening it again. An animated GIF rewinds until it
+-- has had a picture's time.
+local may_rewind = not mp.get_property_bool("option-info/loop-file/set-from-commandline")
+local function decide_rewind()
+  local track = mp.get_property_native("current-tracks/video")
+  if not (may_rewind and track and mp.get_property("video-out-params/w")) or track.image then return end
+  local length = mp.get_property_number("duration", 0)
+  local loops_alone = mp.get_property_number("playlist-count") == 1 and mp.get_property("loop-playlist") == "inf"
+  local shown_at_end = mp.get_time() - loaded_at + mp.get_property_number("time-remaining", 0)
+  local has_time = track.codec == "gif" and shown_at_end < mp.get_property_number("image-display-duration")
+  mp.set_property("file-local-options/loop-file", (has_time or loops_alone and length > 1) and "inf" or "no")
+end
+
+-- Each round comes here.
+mp.register_event("playback-restart", function()
+  position = nil
+  decide_rewind()
 end)
 
 -- Sound alone would leave the screen black. With no track selected, mpv skips the file.
 mp.add_hook("on_preloaded", 50, function()
+  loaded_at = mp.get_time()
   for _, track in ipairs(mp.get_property_native("track-list")) do
-    if track.image then scale_smoothly() end
+    if track.image then
+      shrink_for_gpu()
+      scale_smoothly()
+    end
     if track.type == "video" then return end
   end
   log_skip("it has no picture")
@@ -72,7 +105,20 @@ mp.register_event("end-file", function(event)
   if event.reason == "error" then log_skip(event.file_error or "it cannot be played") end
 end)
 
+-- The launcher shows the first line in its status, and the second in its health check too.
+local details_path, written = os.getenv("PREFLIGHT_DETAILS"), nil
+local function write_details()
+  local figures, remark = frames.describe()
+  local text = figures .. "\n" .. (remark or ""):gsub("\n", " ") .. "\n"
+  local file = details_path and text ~= written and io.open(details_path .. ".new", "w")
+  if not file then return end
+  file:write(text)
+  if file:close() and os.rename(details_path .. ".new", details_path) then written = text end
+end
+
 mp.add_periodic_timer(1, function()
+  frames.sample(name)
+  write_details()
   local file = is_playing() and io.open(os.getenv("PREFLIGHT_PLAYING"), "w")
   if file then file:close() end
 end)

@@ -7,9 +7,9 @@ export PREFLIGHT_PLAYING=$XDG_RUNTIME_DIR/preflight-playing
 rm -f "$PREFLIGHT_PLAYING"
 
 # Given a folder, mpv would silently leave out extensions that it does not list, such as a camera's .MTS.
-# The hidden files include those of an upload that is under way. The others are thumbnails.
+# The hidden files include those of an upload that is under way. The others are thumbnails, and a NAS's recycle bin.
 # kiosk/media.py has these names too.
-left_out=(-name '.?*' -o -iname '*thumbs.db' -o -iname '*.thm' -o -iname @eaDir)
+left_out=(-name '.?*' -o -iname '*thumbs.db' -o -iname '*.thm' -o -iname @eaDir -o -iname '[#@]recycle')
 mapfile -d '' files < <(find . \( "${left_out[@]}" \) -prune -o -xtype f -print0 | LC_ALL=C sort -zfV)
 if [ ${#files[@]} = 0 ]; then
   echo "there is nothing to play: put films or pictures into media_folder, and apply" >&2

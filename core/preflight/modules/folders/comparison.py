@@ -10,7 +10,6 @@ import stat
 from typing import NamedTuple
 
 from preflight.advice import ParamAdvice
-from preflight.builtin_actions import folder_rules
 from preflight.errors import TargetError
 from preflight.interfaces.effects import containers
 from preflight.interfaces.module import TaskContext
@@ -23,6 +22,7 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
+from preflight.modules.folders.action_checks import judge_names
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
 from preflight.modules.folders.saving import BackupCleanup, plan_savings
 from preflight.system.listing import first_few
@@ -185,10 +185,7 @@ async def inspect_folder(
     elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
-    if judge_names := folder_rules(goal.path).judge_names:
-        files = (name for name, item in goal.select(dest).items() if item.entry.kind == "file")
-        for warning in judge_names(goal.origin, list(files)):
-            ctx.warn(warning)
+    judge_names(goal, dest, ctx)
     # This comes before an apply too, so that as an error it stops the change.
     saved = await plan_saving(found, found.plan, ctx)
     if goal.delete:

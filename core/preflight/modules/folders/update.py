@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from preflight.builtin_actions import folder_rules
 from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.modules.apps.launcher import (
@@ -22,6 +21,7 @@ from preflight.modules.apps.launcher import (
 )
 from preflight.modules.apps.manifest import write_entries, write_manifest
 from preflight.modules.apps.stamps import write_stamps
+from preflight.modules.folders.action_checks import try_new_files
 from preflight.modules.folders.comparison import (
     Comparison,
     compare,
@@ -136,24 +136,8 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     staged = await stage(found)
     if part := plan.steps.moves.get(program):
         await expect_startable(program, f"{staged.root}/{staged.place_of(part)}", ctx)
-    await _try_new_files(found, staged, ctx)
+    await try_new_files(found.goal, dest, plan.steps.moves, staged, ctx)
     return staged
-
-
-async def _try_new_files(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
-    """Let the folder's action try the staged files. Raise if one of its warnings is an error."""
-    if not (try_files := folder_rules(found.goal.path).try_files):
-        return
-
-    async def run(script: str) -> str:
-        return (await reconnecting(lambda connected: connected.exec(script), ctx)).text
-
-    moves = found.plan.steps.moves
-    paths = {name: f"{staged.root}/{staged.place_of(part)}" for name, part in moves.items()}
-    for warning in await try_files(found.goal.origin, paths, run):
-        ctx.warn(warning)
-    if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
-        raise error
 
 
 async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
