@@ -111,3 +111,12 @@ def test_cancel_between_player_and_browser(tmp_path, machine):
     for inputs, rotate in ((BROWSER, 180), (PLAYER, 0)):
         write_playbook(tmp_path, **inputs, rotate=rotate)
         cancel_after(tmp_path, machine, "mv */screen.sh*")  # the former app has been removed
+
+
+def test_half_installed_browser_is_locked_after_a_reboot(tmp_path, machine):
+    set_up(tmp_path, machine, PLAYER)
+    write_playbook(tmp_path, **BROWSER)
+    cancel_after(tmp_path, machine, "mv */browser.sh*")
+    machine.run("systemctl restart preflight-kiosk")
+    machine.wait_for("pgrep -x chromium")
+    machine.run(IS_LOCKED)

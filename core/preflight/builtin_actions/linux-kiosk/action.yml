@@ -273,8 +273,19 @@ tasks:
       probe: "{{ ['sh', '-c', 'rm $XDG_RUNTIME_DIR/preflight-playing'] if media_folder else 'http://127.0.0.1:28417/' }}"
       desktop: labwc
 
-  - name: Browser
+  # This comes first, so that a cancel leaves no browser without it.
+  # Chromium skips a policy that it cannot read, so other accounts do not get this one.
+  - name: Lock the browser
     when: &has_page state == 'present' and url ~ site_folder != ''
+    file:
+      dest: &policy /etc/chromium/policies/managed/preflight-kiosk.json
+      content_template: policy.json.j2
+      owner: root
+      group: "{{ prepared.stdout_lines[0] }}"
+      mode: "0640"
+
+  - name: Browser
+    when: *has_page
     uses: preflight/linux-browser
     with:
       username: "{{ username }}"
@@ -290,16 +301,6 @@ tasks:
         '--disable-print-preview', '--ozone-platform=wayland'] + args
         + (['--preflight-logins'] if (url | _kiosk_pages(next_urls, args)).logins else [])
         + (['--app=' ~ ((url | _kiosk_pages(next_urls, args)).url | _address).url] if keyboard else []) }}
-
-  # Chromium skips a policy that it cannot read, so other accounts do not get this one.
-  - name: Lock the browser
-    when: *has_page
-    file:
-      dest: &policy /etc/chromium/policies/managed/preflight-kiosk.json
-      content_template: policy.json.j2
-      owner: root
-      group: "{{ prepared.stdout_lines[0] }}"
-      mode: "0640"
 
   # No program reads these two files, so they restart nothing. Their diffs let a report name an edit.
   - name: Note the inputs
