@@ -549,6 +549,29 @@ def test_kiosk_of_release_0_4_is_taken_over_without_a_second_browser(exhibit, re
     exhibit.has_run("old new new")
 
 
+def test_details_reach_the_operator_as_plain_text_until_the_next_start(exhibit):
+    exhibit.build("1", start=b'#!/bin/sh\necho "$PREFLIGHT_DETAILS" >~/details\n' + APP)
+    exhibit.deploy(state="stopped")
+    exhibit.start_with(HEALTHY_S=0)
+    exhibit.has_run("1")
+    file = Path((exhibit.home / "details").read_text().strip())
+    assert file.parent == exhibit.reports
+    remark = 'größe "\\n" %s $(id).mp4 stutters'
+    file.write_bytes(b"soft\t\x1b\xff\xc2\x9b\xf5\x80\x80\x80ware\n%s\r\nmore\n" % remark.encode())
+    exhibit.wait_for_status("healthy", 0)
+    expected = {"details": "software", "remark": remark, "reason": None}
+    assert expected.items() <= exhibit.status().items()
+    assert exhibit.control("status")[1].splitlines()[2:] == ["  software", f"  {remark}"]
+    assert f" s; {remark}\n" in exhibit.control("health")[1]
+    check = {"shell": {"cmd": "/usr/local/bin/preflight-app", "args": ["health"]}}
+    (exhibit.folder / "play.yml").write_text(json.dumps({"health": [check], "tasks": []}))
+    assert f"show: {remark}" in exhibit.preflight("health", 0)
+
+    exhibit.control("restart", "show")
+    exhibit.has_run("1 1")
+    assert not file.exists()
+
+
 @pytest.mark.tier("full")
 def test_health_rule_and_status(exhibit):
     # Until it has become sleep, the forked shell still has the trap, and would swallow a TERM.

@@ -37,6 +37,8 @@
 # The launcher keeps its log, its status, a lock and the desktop's variables in the account's
 # ~/.local/state/preflight. Root reads none of them. The count of crashes ends with the launcher.
 # The browser's reports are in /dev/shm, where they need no free disk and wear no SD card.
+# So is $PREFLIGHT_DETAILS, which an app may replace with two lines: details for "status", and a
+# remark for "health" too. Neither changes a verdict.
 #
 # An app's processes are recognised by a mark: their limit of file locks, which Linux hands down to
 # every child but does not enforce. Other marks get lost: a stub's child changes its parent, a daemon
@@ -617,10 +619,10 @@ enter_session() {
 is_my_app() { read_settings "$app" && { [ -z "$account" ] || [ "$(id -un)" = "$account" ]; }; }
 has_launcher() { [ -e "$state/$name.lock" ] && ! flock -ns 0 <"$state/$name.lock"; }
 
-# Set $reports to the folder for the browser's reports. Another account could have taken its name.
+# Set $reports to the folder for the apps' reports. Another account could have taken its name.
 find_reports() {
   reports=/dev/shm/preflight-$(id -u)-$(stat -Lc %d-%i "$HOME") # containers may share /dev/shm
-  [ "$name" != browser ] || [ -d "$reports" ] || mkdir -m 700 "$reports" 2>/dev/null
+  [ -d "$reports" ] || mkdir -m 700 "$reports" 2>/dev/null
   if [ ! -O "$reports" ] || [ -L "$reports" ]; then reports=$state; fi
 }
 
@@ -719,8 +721,8 @@ run_once() {
   open_terminal
   find_reports # each time, since logind removes it when the account's previous session has ended
   export PREFLIGHT_REPORT="$reports/$name.page" PREFLIGHT_ALIVE="$reports/$name.alive"
-  export PREFLIGHT_CRASHES="$reports/$name.crashes"
-  rm -f "$PREFLIGHT_WAITING" "$PREFLIGHT_CRASHES" "$PREFLIGHT_REPORT" "$PREFLIGHT_ALIVE" "$state/$name.page"
+  export PREFLIGHT_CRASHES="$reports/$name.crashes" PREFLIGHT_DETAILS="$reports/$name.details"
+  rm -f "$PREFLIGHT_WAITING" "$PREFLIGHT_CRASHES" "$PREFLIGHT_REPORT" "$PREFLIGHT_ALIVE" "$PREFLIGHT_DETAILS" "$state/$name.page"
   log "starting $program"
   read_clock
   started=$now awaited=''
@@ -862,7 +864,18 @@ assess() {
   fi
 }
 
-# Print the verdict with its figures, and on a second line its reason.
+# Pass on short lines of valid UTF-8, without the characters that control a terminal or end a line.
+plain_lines() {
+  cut -b -500 | iconv -c -f UTF-8 -t UTF-16LE | iconv -f UTF-16LE -t UTF-8 | # glibc's UTF-8 goes beyond Unicode
+    LC_ALL=C sed -E 's/[[:cntrl:]]|\xc2[\x80-\x9f]|\xe2\x80[\xa8-\xae]//g'
+} 2>/dev/null
+
+print_details() {
+  find_reports
+  [ ! -f "$reports/$name.details" ] || head -n 2 "$reports/$name.details"
+}
+
+# Print a line each: the verdict with its figures, its reason, and a running app's details and remark.
 own_status() {
   assess
   read_clock
@@ -874,6 +887,7 @@ own_status() {
     starting:*) problem=${problem:-has been up for less than $HEALTHY_S s} ;;
   esac
   printf '%s\n' "$problem" | sed 's|//[^/]*@|//|' # without a password
+  [ -z "$uptime" ] || print_details
 }
 
 # Print the app's last three distinct lines since its deploy or sign-in, as one short and plain line.
@@ -905,7 +919,9 @@ own_health() {
   while ! is_blocked; do
     assess
     if [ $verdict = healthy ] && [ -z "$problem" ]; then
-      echo "$name has been running for $uptime s"
+      remark=$(print_details | sed 1d | plain_lines)
+      printf '%s\n' "$name has been running for $uptime s${remark:+; $remark}"
+      [ -z "$remark" ] || warn app_remark "$name: $remark" # a report leaves out the message of a check that passes
       return
     elif [ $verdict = not-running ]; then
       if [ "$now" -ge $BOOT_S ] || has_lasted "$began" $PATIENCE_S; then fail_without_launcher; fi
@@ -1323,8 +1339,8 @@ control() {
 
 read_status() {
   app=$apps/$name declared=false
-  { read -r verdict uptime crashes forgiven ago last_cause; read -r why; } <<END
-$(as_account own-status 2>/dev/null | LC_ALL=C tr -cd '\n -~')
+  { read -r verdict uptime crashes forgiven ago last_cause; read -r why; read -r details; read -r remark; } <<END
+$(as_account own-status 2>/dev/null | plain_lines)
 END
   # The account wrote these, and some shells run commands that they find in arithmetic.
   case ${uptime#null}$crashes$forgiven$ago in '' | *[!0-9]*) verdict=not-running uptime=null crashes=0 forgiven=0 ;; esac
@@ -1350,6 +1366,7 @@ status_objects() {
     [ "$crashes" != 0 ] || ago=null
     printf '{"name":"%s","state":"%s","build":%s,' "$name" "$verdict" "$(json_text "$build")"
     printf '"reason":%s,"is_declared":%s,' "$(json_text "$why")" "$declared"
+    [ -z "$details$remark" ] || printf '"details":%s,"remark":%s,' "$(json_text "$details")" "$(json_text "$remark")"
     printf '"uptime_s":%s,"crashes":%s,"forgiven_crashes":%s,' "$uptime" "$crashes" "$forgiven"
     printf '"last_crash_s_ago":%s,"last_crash_cause":%s}\n' "$ago" "$(json_text "$last_cause")"
   done
@@ -1363,13 +1380,16 @@ status_rows() {
     [ "$crashes" = 0 ] || crashes="$crashes, last $(duration "$ago") ago"
     [ "$forgiven" = 0 ] || crashes="$crashes, and $forgiven before a change"
     printf '%s\t%s\t%s\t%s\t%s\t%s\n' "$name" "$verdict" "$uptime" "$crashes" "${build:--}" "${why:--}"
+    for note in "$details" "$remark"; do [ -z "$note" ] || printf '  %s\n' "$note"; done
   done
 }
 
+# A line without columns is a note on the row above it.
 align_columns() {
   awk -F '\t' '
-    { for (i = 1; i <= 6; i++) { cell[NR, i] = $i; if (length($i) > width[i]) width[i] = length($i) } }
-    END { for (n = 1; n <= NR; n++) { for (i = 1; i < 6; i++) printf "%-" width[i] "s  ", cell[n, i]; print cell[n, 6] } }'
+    NF == 1 { cell[rows, 6] = cell[rows, 6] "\n" $0; next }
+    { rows++; for (i = 1; i <= 6; i++) { cell[rows, i] = $i; if (length($i) > width[i]) width[i] = length($i) } }
+    END { for (n = 1; n <= rows; n++) { for (i = 1; i < 6; i++) printf "%-" width[i] "s  ", cell[n, i]; print cell[n, 6] } }'
 }
 
 status() {
@@ -1379,6 +1399,7 @@ status() {
   elif [ -z "$(app_names)" ]; then echo "this machine has no apps"
   else status_rows | align_columns
   fi
+  if [ $# = 0 ] && [ -x /etc/preflight/kiosk/outputs.sh ]; then /etc/preflight/kiosk/outputs.sh status | plain_lines; fi
 }
 
 case $verb in

@@ -168,6 +168,7 @@ remove() {
 
 case $1 in
   '') follow ;;
+  is-closed) is_closed ;; # for outputs.sh
   wake) wake ;;
   report) report ;;
   remove) remove ;;
