@@ -65,6 +65,7 @@ def find_problems(inputs: Values) -> _Problems:
         yield ("screen_hours",), f"screen_hours is not valid: {problem}"
     yield from _content_problems(inputs)
     yield from _browser_problems(inputs)
+    yield from _output_problems(inputs)
 
 
 def screen_periods(hours: object) -> tuple[list[str], str]:
@@ -98,6 +99,18 @@ def _content_problems(inputs: Values) -> _Problems:
     elif (address := parse_address(url)).scheme in ("http", "https") and not address.host:
         fix = "if it has a password, encode that with urlencode, and write a / in it as %2F"
         yield ("url",), f"url needs a valid host and port; {fix}"
+
+
+def _output_problems(inputs: Values) -> _Problems:
+    def fits(value: object, pattern: str) -> bool:
+        return value in (None, "") or re.fullmatch(pattern, str(value)) is not None
+
+    if not fits(inputs.get("resolution"), r"[1-9][0-9]*x[1-9][0-9]*"):
+        yield ("resolution",), "resolution must be a width and a height, such as 1920x1080"
+    if not fits(inputs.get("sound_output"), r"[\w.:+@-]+"):
+        yield ("sound_output",), "sound_output must be hdmi, jack, usb, or a name without spaces"
+    if not fits(inputs.get("volume"), r"100|[1-9]?[0-9]"):
+        yield ("volume",), "volume must be a whole number from 0 to 100, such as 80"
 
 
 def _browser_problems(inputs: Values) -> _Problems:

@@ -44,12 +44,12 @@ def program(path, script):
 NO_LABWC = program("/usr/bin/apt-cache", "[ $2 = labwc ] || echo Candidate: 1.4")
 IN_DESKTOP = "cp /bin/sleep /tmp/preflight; DISPLAY=:0 setsid -f /tmp/preflight 99 >&- 2>&-"
 REFUSALS = {
-    "no-systemd": ("rmdir /run/systemd/system", "needs systemd: use a desktop with linux-autol"),
+    "no-systemd": ("rmdir /run/systemd/system", "needs systemd: use a desktop instead"),
     "no-apt": ("rm /usr/bin/apt-cache", "needs apt"),
     "old-labwc": (program("/usr/bin/labwc", "echo labwc 0.7.1"), "has 0.7.1: use a desktop"),
     "no-labwc": (f"rm /usr/bin/labwc; {NO_LABWC}", "has none: use a desktop"),
     "snap": (f"rm /usr/bin/chromium; {program('/snap/bin/chromium', '')}", "not a snap: use a"),
-    "ubuntu": ("echo ID=ubuntu >>/etc/os-release", "not a snap: use a desktop"),
+    "ubuntu": ("echo ID=ubuntu >>/etc/os-release", "as 'preflight help desktop' explains"),
     "group": ("useradd -G sudo kiosk", "kiosk is an administrator"),
     "sudoers": ("useradd kiosk; echo 'kiosk ALL=ALL' >/etc/sudoers.d/k", "is an administrator"),
     "own-desktop": (IN_DESKTOP, "the desktop in which preflight is running"),
@@ -62,6 +62,7 @@ def test_unfit_machine_is_refused_before_any_change(tmp_path, machine, case):
     machine.run(f"{script}; touch /run/before")
     assert message in apply(tmp_path, url=SITE, code=1)
     assert machine.run("find /etc -newer /run/before -type f") == ""
+    machine.run("test ! -e /run/systemd/sleep.conf.d")
 
 
 def test_first_check_leads_with_the_takeover_and_the_content(tmp_path, machine):

@@ -1,7 +1,8 @@
-"""The recipes of "Run your own app" and "Network, sound and display", on linux-kiosk."""
+"""The recipes of "Run your own app" and those for sound and resolution, on linux-kiosk."""
 
 import json
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 import yaml
@@ -28,15 +29,15 @@ __all__ = ["machine"]
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
 
 APPLY, CHECK = "preflight apply site.yml", "preflight check site.yml --exit-code"
+OLD_RESOLUTION = Path(__file__).parents[1] / "stored/resolution_recipe_4a449d3.yml"
 RED, GREEN, BLUE = (255, 0, 0), (0, 255, 0), (0, 0, 255)
 SERVER = """require("http").createServer((_, answer) => answer.end(`<!doctype html>
   <body bgcolor=%s onkeyup="if (event.key == 'b') document.bgColor = 'blue'">Quiz`)
 ).listen(8080, "127.0.0.1")"""
 
 
-def recipe(words):
-    pages = ("docs/guides/own-app.md", "docs/guides/network-sound-display.md")
-    (text,) = (text for page in pages for text in blocks(page, "yaml") if words in text)
+def recipe(words, page="docs/guides/own-app.md"):
+    (text,) = (text for text in blocks(page, "yaml") if words in text)
     return yaml.safe_load(text)
 
 
@@ -97,7 +98,7 @@ def test_resolution_keeps_the_rotation_and_waits_for_the_morning(tmp_path, machi
     def wait_for_size(size):
         machine.wait_for(f"grim -t ppm - | sed -n 2p | grep -x '{size}'", "kiosk")
 
-    (task,) = recipe("name: Resolution")
+    (task,) = yaml.safe_load(OLD_RESOLUTION.read_text())
     tasks = [kiosk(rotate=90, screen_hours=HOURS), task]
     # A virtual monitor has no list of modes. vm/test_kiosk_resolution.py runs the printed flag.
     probe = task["with"]["probe"]
@@ -111,7 +112,8 @@ def test_resolution_keeps_the_rotation_and_waits_for_the_morning(tmp_path, machi
     machine.run(NIGHT)
     machine.wait_for(IS_DARK, "kiosk")
     machine.run("pkill -STOP -x hours.sh")  # it would hide a wake, by darkening the screen again
-    write(tmp_path, tasks, recipe("[health, resolution]"), resolution="1024x768")
+    health = [{"shell": {"cmd": "preflight-app", "args": ["health", "resolution"]}}]
+    write(tmp_path, tasks, health, resolution="1024x768")
     converge(tmp_path, is_dark=True)
     machine.wait_for(IS_DARK, "kiosk")
     machine.run(f"{DAY}; pkill -CONT -x hours.sh")
@@ -133,7 +135,7 @@ def test_volume_is_set_at_night_without_sound_or_drift(tmp_path, machine):
         machine.start("pipewire-pulse", "kiosk")
 
     machine.run(NIGHT)
-    tasks = [kiosk(screen_hours=HOURS), *recipe("name: Sound tools")]
+    tasks = [kiosk(screen_hours=HOURS), *recipe("name: Sound tools", "docs/guides/desktop.md")]
     write(tmp_path, tasks, sound_output="tv", volume=63)
     run(tmp_path, CHECK, 4)
     with ThreadPoolExecutor(1) as thread:

@@ -285,7 +285,7 @@ def test_time_sound_resolution_and_tunnel_survive_a_restart(machine, project, tm
     tasks = [
         *recipe("Time service"),
         *recipe("Sign in", DESKTOP_GUIDE),
-        *recipe("Sound tools"),
+        *recipe("Sound tools", DESKTOP_GUIDE),
         *recipe("Tunnel tools"),
         *recipe("Resolution", DESKTOP_GUIDE),
     ]

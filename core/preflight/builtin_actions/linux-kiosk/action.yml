@@ -19,6 +19,9 @@ inputs:
   args: {default: [], description: "a list of further flags for Chromium, or with media_folder for mpv"}
   rotate: {type: int, default: 0, choices: [0, 90, 180, 270], description: "turn picture and touch clockwise by 0, 90, 180 or 270 degrees"}
   hide_pointer: {type: bool, default: false, description: make the mouse pointer invisible}
+  resolution: {type: string, default: "", description: "the screen's resolution before any rotation, such as 1920x1080; empty sets nothing"}
+  sound_output: {type: string, default: "", description: "where the sound goes: hdmi, jack, usb, or an output's own name; empty sets nothing"}
+  volume: {default: "", description: "the volume in percent, from 0 to 100; empty sets nothing"}
   state: {type: string, default: present, choices: [present, absent], description: "present, or absent to give the screen back"}
 
 tasks:
@@ -31,7 +34,8 @@ tasks:
     for_each: >-
       {{ {'url': url, 'site_folder': site_folder, 'media_folder': media_folder, 'screen_hours': screen_hours,
       'username': username, 'allowed_urls': allowed_urls, 'forget_visitors': forget_visitors, 'idle_minutes': idle_minutes,
-      'refresh_seconds': refresh_seconds, 'next_urls': next_urls, 'args': args} | _kiosk_checks }}
+      'refresh_seconds': refresh_seconds, 'next_urls': next_urls, 'args': args,
+      'resolution': resolution, 'sound_output': sound_output, 'volume': volume} | _kiosk_checks }}
 
   # This is no file, because a check must be able to run it on a bare machine.
   - name: Look at the machine
@@ -51,7 +55,7 @@ tasks:
         - |
           export LC_ALL=C
           refuse() { printf 'refused\n%s\n' "$*"; exit 0; }
-          needs() { refuse "linux-kiosk needs $1: use a desktop with linux-autologin, linux-browser and linux-screen instead"; }
+          needs() { refuse "linux-kiosk needs $1: use a desktop instead, as 'preflight help desktop' explains"; }
           offered() { apt-cache policy "$1" | sed -n 's/^ *Candidate: \([0-9][0-9.]*\).*/\1/p'; }
 
           [ -d /run/systemd/system ] || needs systemd
@@ -135,6 +139,17 @@ tasks:
         else 'show only your own app, as it has no url or folder' if not url
         else 'show ' ~ (url | _address).without_login if (url | _address).scheme in ['http', 'https', 'file']
         else 'show its url' }}
+
+  # GNOME suspends after 15 minutes, even during an upload. This file ends with the next boot, so a machine
+  # that never becomes a kiosk sleeps again. The step "Screen" writes the one that lasts.
+  - name: Stay awake
+    when: [*present, "'no-kiosk-yet' in machine.stdout_lines"]
+    file:
+      dest: /run/systemd/sleep.conf.d/preflight.conf
+      content: |
+        [Sleep]
+        AllowSuspend=no
+        AllowHibernation=no
 
   - name: Install the session
     _check_ahead: true
@@ -226,7 +241,7 @@ tasks:
 
   - name: Write the scripts
     when: *present
-    for_each: [control.sh, labwc.sh, system.sh]
+    for_each: [control.sh, labwc.sh, outputs.sh, system.sh]
     file: {dest: "/etc/preflight/kiosk/{{ item }}", src: "{{ item }}", mode: "0755", owner: root}
 
   - name: Write the settings
@@ -392,6 +407,14 @@ tasks:
     when: *present
     read_only: true
     shell: {cmd: sh, args: [-c, '[ ! -e "$0" ] || "$0" warn-of-consoles', *control]}
+
+  - name: Look for the output and the resolution
+    _check_ahead: true
+    when: [*present, "(sound_output or resolution or '') != ''"]
+    read_only: true
+    shell:
+      cmd: sh
+      args: [-c, '[ ! -e "$0" ] || "$0" report "$@"', /etc/preflight/kiosk/outputs.sh, "{{ sound_output or '' }}", "{{ resolution or '' }}"]
 
   - name: Give the machine back
     when: state == 'absent'

@@ -194,7 +194,7 @@ remove() {
   remove_page >/dev/null
   # The settings of linux-screen would turn every account's desktop, and keep it from locking.
   rm -f /etc/preflight/screen.sh /etc/xdg/autostart/preflight-screen.desktop \
-    /etc/systemd/sleep.conf.d/preflight.conf /etc/X11/xorg.conf.d/90-preflight-touch.conf
+    /etc/systemd/sleep.conf.d/preflight.conf /run/systemd/sleep.conf.d/preflight.conf /etc/X11/xorg.conf.d/90-preflight-touch.conf
   if [ -e $no_sysrq ] || [ -e $enabled ]; then # otherwise it never had the screen
     for_apps hold
     give_back

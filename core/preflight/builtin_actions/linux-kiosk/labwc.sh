@@ -50,6 +50,8 @@ watch_labwc() {
 [ "$1" = inside ] || start_labwc
 watch_labwc &
 if [ -x $folder/hours.sh ]; then $folder/hours.sh & fi
+ln -sf "$WAYLAND_DISPLAY" "$XDG_RUNTIME_DIR/preflight-kiosk.display"
+$folder/outputs.sh &
 if $keyboard; then keep_keyboard & fi
 echo "$LABWC_PID" >"$XDG_RUNTIME_DIR/preflight-kiosk.pid" # tells control.sh that labwc works
 exec sh /etc/preflight/session.sh

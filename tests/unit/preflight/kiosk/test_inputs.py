@@ -68,3 +68,16 @@ def test_first_step_passes_each_input_that_a_rule_reads():
     read = set(re.findall(r'inputs(?:\[|\.get\()"(\w+)"', getsource(getmodule(find_problems))))
     passed = set(re.findall(r"'(\w+)': \1\b", KIOSK["tasks"][0]["for_each"]))
     assert {"url"} <= read <= passed, "add it to the step 'Check the inputs' in action.yml"
+
+
+@pytest.mark.parametrize(
+    ("name", "good", "bad"),
+    [
+        ("volume", [0, 100, "80"], [-1, 101, 0.8, "80%", "080", False, []]),
+        ("resolution", ["1920x1080"], ["1080p", "1920 x 1080", "0x0", "1920x1080\n"]),
+        ("sound_output", ["hdmi", "alsa_output.pci-0000_00_1f.3.analog-stereo"], ["My TV", "a\\"]),
+    ],
+)
+def test_values_for_picture_and_sound(name, good, bad):
+    values = ["", None, *good, *bad]
+    assert [each for each in values if any(find_problems(defaults(KIOSK) | {name: each}))] == bad

@@ -44,6 +44,9 @@ EDITS = {
         "a.test → b.test, c.test",
     ),
     "args": (PAGE, ["--lang=de"], ["--a", "--user-agent=a b"], "--lang=de → --a, --user-agent=a b"),
+    "resolution": (PAGE, "800x600", "1920x1080", "800x600 → 1920x1080"),
+    "sound_output": (PAGE, "jack", "hdmi", "jack → hdmi"),
+    "volume": (PAGE, 80, 0, "80 → 0"),
     "rotate": (PAGE, 90, 180, "90 → 180"),
     "hide_pointer": (PAGE, True, False, "true → false"),
 }
