@@ -477,6 +477,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
 
     A loop has ``items``, whose ``key`` is a digest of the item and whose ``name`` is its label.
     ``is_premature``: before a rollout's change, its command could not be started at all.
+    ``lacks_command``: the same in any other phase.
     ``exit_code`` is that of its command, if that has failed.
     ``is_display_down``: it is unknown because the display is absent, switched off or frozen.
     ``is_closed``: it is unknown because of the ``screen_hours``, and does not affect the verdict.
@@ -492,6 +493,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     digest: str = ""
     is_new: bool = False
     is_premature: bool = False
+    lacks_command: bool = False
     exit_code: int | None = None
     is_display_down: bool = False
     is_closed: bool = False

@@ -339,7 +339,9 @@ class Problems:
         self._forget(Kind.HEALTH_UNKNOWN, event.target)  # a soak asks again
         if event.verdict == "unhealthy":
             self._forget(Kind.UNHEALTHY, event.target)
-            self._add(Kind.UNHEALTHY, event, event.reason)
+            # A failed task explains why a check's command was never installed.
+            if not (Kind.FAILED in self.kinds_of(event.target) and _only_lacks_commands(event)):
+                self._add(Kind.UNHEALTHY, event, event.reason)
         elif event.verdict == "unknown":
             self._add(Kind.HEALTH_UNKNOWN, event, event.reason)
         for check in event.checks:
@@ -369,6 +371,11 @@ class Problems:
         self._kinds.setdefault(event.target, set()).add(kind)
         if self.on_report is not None:
             self.on_report(problem, text)
+
+
+def _only_lacks_commands(health: HealthChecked) -> bool:
+    faults = [each for each in health.checks if each.verdict == "unhealthy" and not each.ignored]
+    return bool(faults) and all(each.lacks_command for each in faults)
 
 
 def _cause_of(event: TaskFinished) -> str:

@@ -43,6 +43,18 @@ def test_an_unhealthy_target_fails_and_a_retry_applies_the_fix(site):
     assert "nothing is left to retry" in site.run("retry")
 
 
+def test_summary_leads_with_the_failure_that_left_a_check_without_its_command(site):
+    missing = {"shell": {"cmd": "not-installed-yet"}}
+    refusal = {"name": "Kiosk", "assert": {"that": False}}
+    for task, check, first in [
+        (refusal, missing, "Kiosk failed"),
+        (refusal, ALIVE, "Unhealthy"),
+        (sh("true"), missing, "Unhealthy"),
+    ]:
+        site.playbook(task, health=[check])
+        assert site.apply(code=1).partition("\n! ")[2].startswith(first)
+
+
 def test_unknown_fails_and_a_retry_repeats_only_the_checks(site):
     site.playbook(sh("echo ran >> log"), health=[UNDECIDED, sh("true")])
     finished = events(site, "apply", "site.yml", code=1)[-2]

@@ -181,6 +181,7 @@ async def _run_check(
     )
     if phase == "before" and isinstance(task_run.failure, NotStartedError):
         return replace(outcome, message="its command is not on the target yet", is_premature=True)
+    outcome = replace(outcome, lacks_command=isinstance(task_run.failure, NotStartedError))
     failures = [each for each in finished_items.values() or finished if each.error]
     if failures and all(each.error_parts and each.error_parts.is_dark for each in failures):
         return replace(outcome, is_closed=True)
