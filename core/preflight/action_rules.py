@@ -97,6 +97,8 @@ class ActionRules(NamedTuple):
     """For these, an empty value differs from none: it counts as given, and is never advised."""
     is_later_input: Callable[[str], bool] = lambda _name: False
     """Whether projects may have had a variable of this name before the input existed."""
+    recipe_variables: tuple[str, ...] = ()
+    """Inputs whose names the manual gave to variables, which another playbook may still read."""
     app_conflict: str = ""
     """The error if one of the user's apps has the name of one of the action's."""
     readable_secret: str = ""

@@ -18,6 +18,7 @@ RULES = ActionRules(
     },
     content_inputs=inputs.CONTENT,
     is_later_input=inputs.is_later_input,
+    recipe_variables=("resolution", "sound_output", "volume"),
     app_conflict="linux-kiosk shows its folder with an app of the same name",
     readable_secret=(
         "linux-kiosk hides only the login of an address, and every account can read the rest: keep "

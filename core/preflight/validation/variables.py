@@ -642,6 +642,8 @@ def hidden_vars(
             if name in from_flags:
                 hidden = f"-e {name}"
             elif owner := next((h for h in hosts if name in merge_vars(project, h, {}, ())), None):
+                if name in rules_of(action.ref).recipe_variables:
+                    continue
                 hidden = f"the variable {name!r} of {owner.name}"
             elif _is_unused(name, playbook):
                 hidden = f"the playbook's variable {name!r}"

@@ -341,6 +341,4 @@ def test_player_that_starts_in_the_dark_fills_the_screen_in_the_morning(tmp_path
     machine.run("wlopm --off '*'", "kiosk")
     machine.run("preflight-app restart player && preflight-app health player")
     machine.run("wlopm --on '*'", "kiosk")
-    wait_until(
-        lambda: colour_on(machine) == colour_on(machine, "1270,710") == "#00f", poll_s=0.5
-    )
+    wait_until(lambda: colour_on(machine) == colour_on(machine, "1270,710") == "#00f", poll_s=0.5)

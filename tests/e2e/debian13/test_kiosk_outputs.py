@@ -52,7 +52,7 @@ def test_removed_inputs_are_undone_and_leave_no_process(tmp_path, machine):
         machine.start("/etc/preflight/kiosk/outputs.sh", "kiosk")
 
     output = apply(tmp_path)
-    assert output.index("Stay awake") < output.index("Install the session")
+    assert output.index("Stay awake") < output.index("Account")
     machine.run("grep -x AllowSuspend=no /run/systemd/sleep.conf.d/*; ! pgrep -x outputs.sh")
     machine.start(START_SOUND, "kiosk")
     for name in (JACK, TV):
