@@ -1,26 +1,38 @@
 """Name the files of a kiosk's ``media_folder`` that its player will not show.
 
-Some formats are known by their suffix. The target's own mpv judges the other new files.
+Some formats are known by their suffix. The target's own mpv or poppler judges the other new files.
 """
 
 from __future__ import annotations
 
+import posixpath
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import accumulate
 from pathlib import PurePosixPath
 from shlex import quote
 
 from preflight.action_rules import Folder, FolderRules, RunScript, Use
 from preflight.kiosk.inputs import is_present
+from preflight.kiosk.slide_names import read_brackets
+from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
 _FORMATS = {
-    "export each page as PNG or JPEG": ".pdf .doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
+    "export each page as PNG or JPEG, or set slideshow: true": ".pdf",
+    "export each page as PNG or JPEG": ".doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
     "export the slides as PNG or MP4": ".ppt .pptx .pps .ppsx .odp .key",
     "export as JPEG": ".heic .heif",
 }
 _ADVICE = {suffix: advice for advice, suffixes in _FORMATS.items() for suffix in suffixes.split()}
-_NO_PICTURE = "damaged, or no film or picture: copy it again, or export as MP4, JPEG or PNG"
+_VERDICTS = {  # of try_media.sh
+    "unplayable": "damaged, or no film or picture: copy it again, or export as MP4, JPEG or PNG",
+    "bad-pdf": "damaged or locked: copy it again, or export it without a password",
+    "long-pdf": "over 100 pages: split it",
+    "no-poppler": "the machine needs the package poppler-utils",
+}
+_SPELLINGS = "[from 2027-03-01 until 2027-03-14], [mon-fri 11.00-14.00], [30s] or [otherwise]"
+# slide_names.lua has these two lists too.
 _SOUND = re.compile(r"\.(aac|ac3|aiff|dts|eac3|flac|m4a|mka|mp3|oga|ogg|opus|wav|wma)")
 _NOT_FOR_SHOWING = re.compile(
     r"""
@@ -40,30 +52,61 @@ def _source(kiosk: Use) -> str:
     return str(given.value or "") if is_present(kiosk) and given and given.is_known else ""
 
 
-def _judge_names(folder: Folder) -> list[NamedWarning]:
-    """Warn of the files whose format never plays."""
+def _judge_names(folder: Folder) -> Iterator[NamedWarning]:
+    """Warn of the files whose format never plays, and of brackets that the player does not read."""
+    names = list(filter(_is_for_showing, folder.names))
     by_advice: dict[str, list[str]] = {}
-    for name in filter(_is_for_showing, folder.names):
-        if advice := _ADVICE.get(_suffix(name)):
+    for name in names:
+        if advice := _format_advice(name, folder):
             by_advice.setdefault(advice, []).append(name)
-    return [_warning(folder, by_advice)] if by_advice else []
+    if by_advice:
+        yield _warning(folder, by_advice)
+    yield from _judge_brackets(folder, names)
+
+
+def _judge_brackets(folder: Folder, names: Iterable[str]) -> Iterator[NamedWarning]:
+    """A subfolder's brackets are named once, and not with each of its files."""
+    unreadable, dated = list[str](), list[str]()
+    paths = {path for name in names for path in accumulate(name.split("/"), posixpath.join)}
+    for path in sorted(paths):
+        try:
+            if dict(read_brackets(posixpath.basename(path))).keys() & {"from", "until"}:
+                dated.append(repr(path))
+        except ValueError as error:
+            unreadable.append(f"{path!r} ({error})")
+    if unreadable and "slideshow" in folder.switched_on:
+        yield Warn.SLIDE_RULE_UNREAD.saying(
+            f"in {folder.source}, these stay off the screen: {', '.join(unreadable)}; "
+            f"remove the brackets, or write them like {_SPELLINGS}"
+        )
+    if dated and "slideshow" not in folder.switched_on:
+        yield Warn.SLIDE_RULE_UNREAD.saying(
+            f"in {folder.source}, the player ignores the dates of {first_few(dated)}: "
+            "set slideshow: true"
+        )
+
+
+def _format_advice(name: str, folder: Folder) -> str:
+    is_drawn = _suffix(name) == ".pdf" and "slideshow" in folder.switched_on
+    return "" if is_drawn else _ADVICE.get(_suffix(name), "")
 
 
 async def _try_files(
     folder: Folder, staged: Mapping[str, str], run: RunScript
 ) -> list[NamedWarning]:
-    """Warn of the staged files in which mpv finds no picture."""
+    """Warn of the staged files in which the target finds no picture."""
     from importlib.resources import files  # slow import
 
-    names = [name for name in staged if _is_for_showing(name) and _suffix(name) not in _ADVICE]
-    if not names:
+    names = [name for name in staged if _is_for_showing(name) and not _format_advice(name, folder)]
+    if not (names := _without_sound_tracks(names, folder)):
         return []
     script = files(__package__ or "").joinpath("try_media.sh").read_text("utf-8")
     for number, name in enumerate(names):
         script += f"try {number} {quote(staged[name])} {quote(_suffix(name))}\n"
-    numbers = re.findall(r"(?m)^unplayable (\d+)$", await run(script))
-    unplayable = _without_sound_tracks([names[int(number)] for number in numbers], folder)
-    return [_warning(folder, {_NO_PICTURE: unplayable})] if unplayable else []
+    by_advice: dict[str, list[str]] = {}
+    for verdict, number in re.findall(rf"(?m)^({'|'.join(_VERDICTS)}) (\d+)$", await run(script)):
+        by_advice.setdefault(_VERDICTS[verdict], []).append(names[int(number)])
+    return [_warning(folder, by_advice)] if by_advice else []
 
 
 def _without_sound_tracks(names: Iterable[str], folder: Folder) -> list[str]:
@@ -100,4 +143,4 @@ def _warning(folder: Folder, by_advice: Mapping[str, list[str]]) -> NamedWarning
     )
 
 
-RULES = FolderRules(_source, judge_names=_judge_names, try_files=_try_files)
+RULES = FolderRules(_source, ("slideshow",), _judge_names, _try_files)

@@ -174,6 +174,7 @@ class Warn(StrEnum):
     KIOSK_OWNS_SCREEN = auto()
     MEDIA_UNPLAYABLE = auto()
     POINTER_STAYS_VISIBLE = auto()
+    SLIDE_RULE_UNREAD = auto()
 
     # Plugins
     FROM_PLUGIN = auto()

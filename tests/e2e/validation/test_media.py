@@ -36,3 +36,20 @@ def test_error_never_stops_a_run_that_skips_the_task(site):
     site.playbook(sh("true") | {"register": "first"}, KIOSK | {"when": "first.failed"})
     assert "sale.PDF" in site.run("validate", "site.yml", code=2)
     assert "media_unplayable" not in site.run("apply", "site.yml")
+
+
+@pytest.mark.parametrize(
+    ("slideshow", "named", "spared"),
+    [
+        ("{{ 'yes' }}", "'Gala [untill]' (cannot read 'untill'); remove", ["sale.PDF", "Fair"]),
+        (False, "dates of 'Fair [until 2027-03-14].png': set slideshow: true", ["Gala"]),
+        ("{{ facts.os.family == 'linux' }}", "", ["sale.PDF", "Fair", "Gala"]),
+    ],
+)
+def test_brackets_and_pdfs_are_judged_by_slideshow(site, slideshow, named, spared):
+    for name in ("Gala [untill]/a.png", "Gala [untill]/b.png", "Fair [until 2027-03-14].png"):
+        site.write(f"slides/{name}", "x")
+    site.playbook(KIOSK | {"with": KIOSK["with"] | {"slideshow": slideshow}})
+    output = " ".join(site.run("validate", "site.yml").split())
+    assert named in output
+    assert not [name for name in spared if name in output]

@@ -5,6 +5,7 @@ inputs:
   url: {type: string, default: "", description: "the address of the page to show; for your own app, set no url and no folder"}
   site_folder: {type: string, default: "", description: "a folder on your computer with an index.html, to show as a website"}
   media_folder: {type: string, default: "", description: "a folder on your computer with films and pictures, to play in a loop"}
+  slideshow: {type: bool, default: false, description: "with media_folder: PDFs play, and square brackets in a name say when and how long it shows"}
   screen_hours: {default: [], description: "when picture and sound are on, such as ['tue-sun 09:30-18:00']; defaults to always"}
   username: {type: string, default: kiosk, description: "the account that runs the kiosk; it is created if it is missing"}
   allowed_urls: {default: [], description: "the sites that visitors may open besides the start page's; defaults to all"}
@@ -48,6 +49,7 @@ tasks:
       env:
         ACCOUNT: "{{ username }}"
         HAS_PAGE: "{{ url ~ site_folder != '' }}"
+        SLIDESHOW: "{{ slideshow }}"
         APP: &app "{{ 'player' if media_folder else 'kiosk-site' if site_folder else '' }}"
       args:
         - -c
@@ -95,6 +97,7 @@ tasks:
           if [ "$APP" = player ] && grep -qsxE '0x(8086|1002)' /sys/class/drm/renderD*/device/vendor; then
             extras="$extras va-driver-all" # for the GPUs of Intel and AMD
           fi
+          [ "$APP $SLIDESHOW" != "player true" ] || extras="$extras poppler-utils poppler-data"
           known=$(dpkg-query -Wf ' ${Package}=${db:Status-Status} ' $extras 2>/dev/null)
           for package in $extras; do
             case $known in *" $package=installed "*) ;; *) echo "lacks $package" ;; esac
@@ -268,7 +271,7 @@ tasks:
 
   - name: Write how the folder is shown
     when: *has_folder
-    for_each: "{{ ['frames.lua', 'player.lua', 'player.sh'] if media_folder else ['server.conf', 'any-case.sh'] }}"
+    for_each: "{{ ['frames.lua', 'pdf.lua', 'slide_names.lua', 'slideshow.lua', 'player.lua', 'player.sh'] if media_folder else ['server.conf', 'any-case.sh'] }}"
     file:
       dest: /etc/preflight/kiosk/{{ item }}
       src: "{{ item }}"

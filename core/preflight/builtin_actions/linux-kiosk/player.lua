@@ -6,15 +6,17 @@
 
 package.path = "/etc/preflight/kiosk/?.lua"
 local frames = require("frames")
+local slideshow = os.getenv("PREFLIGHT_SLIDES") and require("slideshow")
 
 local folder = mp.get_property("working-directory") .. "/"
 local path, name, position, loaded_at
 local moved_at = -math.huge
 local logged = {}
 
-local function log_skip(cause)
-  if not logged[path] then mp.msg.warn("skipped " .. path .. ": " .. cause) end
-  logged[path] = true
+local function log_skip(cause, file)
+  file = file or path
+  if not logged[file] then mp.msg.warn("skipped " .. file .. ": " .. cause) end
+  logged[file] = true
 end
 
 local function is_playing()
@@ -108,17 +110,26 @@ end)
 -- The launcher shows the first line in its status, and the second in its health check too.
 local details_path, written = os.getenv("PREFLIGHT_DETAILS"), nil
 local function write_details()
-  local figures, remark = frames.describe()
-  local text = figures .. "\n" .. (remark or ""):gsub("\n", " ") .. "\n"
+  local figures, stutter = frames.describe()
+  local remarks = slideshow and slideshow.remarks() or {}
+  if stutter then table.insert(remarks, stutter) end
+  local text = figures .. "\n" .. table.concat(remarks, "; "):gsub("\n", " ") .. "\n"
   local file = details_path and text ~= written and io.open(details_path .. ".new", "w")
   if not file then return end
   file:write(text)
   if file:close() and os.rename(details_path .. ".new", details_path) then written = text end
 end
 
+if slideshow then
+  slideshow.on_skip = log_skip
+  mp.add_timeout(0, slideshow.follow_clock)
+end
+
+-- The heartbeat comes last, so that it stops if anything before it fails.
 mp.add_periodic_timer(1, function()
+  if slideshow and slideshow.follow_clock() then decide_rewind() end
   frames.sample(name)
   write_details()
-  local file = is_playing() and io.open(os.getenv("PREFLIGHT_PLAYING"), "w")
+  local file = (is_playing() or slideshow and slideshow.may_rest()) and io.open(os.getenv("PREFLIGHT_PLAYING"), "w")
   if file then file:close() end
 end)

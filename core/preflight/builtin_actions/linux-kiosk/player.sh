@@ -2,6 +2,10 @@
 # Written by preflight/linux-kiosk. The command of the app "player", which loops the files below the
 # working directory. Its arguments go to mpv, where they override ours.
 
+slideshow=false
+# shellcheck source=/dev/null # it exists only on the target
+. /etc/preflight/kiosk/settings
+
 # player.lua creates this file again and again, and the app's probe deletes it.
 export PREFLIGHT_PLAYING=$XDG_RUNTIME_DIR/preflight-playing
 rm -f "$PREFLIGHT_PLAYING"
@@ -11,7 +15,14 @@ rm -f "$PREFLIGHT_PLAYING"
 # kiosk/media.py has these names too.
 left_out=(-name '.?*' -o -iname '*thumbs.db' -o -iname '*.thm' -o -iname @eaDir -o -iname '[#@]recycle')
 mapfile -d '' files < <(find . \( "${left_out[@]}" \) -prune -o -xtype f -print0 | LC_ALL=C sort -zfV)
-if [ ${#files[@]} = 0 ]; then
+if [ "$slideshow" = true ]; then # slideshow.lua chooses among them, by the machine's time zone
+  unset TZ
+  export PREFLIGHT_SLIDES=$XDG_RUNTIME_DIR/preflight-slides
+  rm -rf "$PREFLIGHT_SLIDES"
+  mkdir "$PREFLIGHT_SLIDES" && printf '%s\0' "${files[@]}" >"$PREFLIGHT_SLIDES/files" || exit
+  files=()
+  set -- --idle=yes "$@"
+elif [ ${#files[@]} = 0 ]; then
   echo "there is nothing to play: put films or pictures into media_folder, and apply" >&2
   exit 1
 fi

@@ -25,6 +25,7 @@ EDITS = {
     "url": ({}, "127.0.0.1/a", "127.0.0.1/it's", "127.0.0.1/a → 127.0.0.1/it's"),
     "site_folder": ({}, "films", "./clips/", "films → clips"),
     "media_folder": ({}, "films", "clips", "films → clips"),
+    "slideshow": (FILMS, True, False, "true → false"),
     "screen_hours": (
         FILMS,
         "08:00-17:00",
