@@ -108,7 +108,8 @@ def test_touch_turns_with_the_picture(rotate, matrices):
 @pytest.mark.parametrize(
     ("entry", "noted"),
     [
-        ("https://a.test:8/zq?zq", "https://a.test:8"),
+        ("https://a.test:8/zq?zq", "https://a.test:8/..."),
+        ("a.test/", "a.test"),
         ("https://zq:zq@a.test", "(hidden)"),
         ("zq:1/zq@a.test", "(hidden)"),
         ("secret:site", "(hidden)"),

@@ -33,7 +33,7 @@ EDITS = {
         "mon-sun 08:00-17:00 → mon,wed-fri 09:30-18:00; sun 10:00-12:00",
     ),
     "username": (PAGE, "guest", "visitor", "guest → visitor"),
-    "allowed_urls": (PAGE, ["a.test/x"], ["a.test/x", "b.test:9?y"], "a.test → a.test, b.test:9"),
+    "allowed_urls": (PAGE, ["a.test/x"], ["a.test", "b.test:9"], "a.test/... → a.test, b.test:9"),
     "forget_visitors": (PAGE, True, False, "true → false"),
     "keyboard": (PAGE, True, False, "true → false"),
     "idle_minutes": (PAGE, 5, 0, "5 → 0"),
