@@ -10,6 +10,7 @@ from zipfile import ZipFile
 
 import pytest
 
+from preflight import builtin_actions
 from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.module import RunEnvironment
@@ -265,6 +266,22 @@ async def test_task_may_ignore_an_older_version_that_is_an_error(
     bench.change_context(ignored_warnings=ignored)
     await sync(anna)
     assert (player / "a.mp4").read_bytes() == kept
+
+
+@pytest.mark.parametrize("dest", ["/var/lib/preflight-kiosk/site", "/opt/game"])
+async def test_only_the_kiosks_build_is_known_to_be_older(
+    sync, bench, tmp_path, player, monkeypatch, dest
+):
+    anna, ben = (clone(tmp_path / name, "a.mp4", ignore=b"/films/") for name in ("anna", "ben"))
+    await sync(anna)
+    write_tree(ben / "films", {"a.mp4": b"new"})
+    await sync(ben)
+    monkeypatch.setitem(
+        builtin_actions._FOLDER_RULES, str(player), builtin_actions.folder_rules(dest)
+    )
+    events = forbid(bench)
+    await sync(anna, dry_run=True, delete=False, build=True, app="browser")
+    assert ("older_version" in str(events)) == ("kiosk" in dest)
 
 
 @pytest.mark.tier("full", "13", "16")
