@@ -32,9 +32,10 @@ warnings:
 inventory:
   vars_dir: . # read group_vars/ and host_vars/
   groups:
-    linux: {children: [browsers, players, exhibits]}
+    linux: {children: [browsers, players, signs, exhibits]}
     browsers: {}
     players: {}
+    signs: {}
     exhibits: {}
     windows: {}
     projectors: {}
@@ -43,6 +44,7 @@ inventory:
     - {name: lobby-2, address: 192.0.2.12, username: admin, groups: [browsers]}
     - {name: cinema, address: 192.0.2.21, username: admin, groups: [players]}
     - {name: gallery, address: 192.0.2.22, username: admin, groups: [players]}
+    - {name: foyer, address: 192.0.2.23, username: admin, groups: [signs]}
     - {name: minerals, address: 192.0.2.25, username: admin, groups: [exhibits]}
     - name: shop
       address: 192.0.2.31

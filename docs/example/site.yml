@@ -1,5 +1,5 @@
 name: Museum
-import: [browsers.yml, players.yml, exhibits.yml, windows.yml, projectors.yml]
+import: [browsers.yml, players.yml, signs.yml, exhibits.yml, windows.yml, projectors.yml]
 
 # Change one machine, and go on only if it stays healthy for two minutes.
 rollout:

@@ -77,3 +77,8 @@ def test_exhibit_fills_the_screen(tmp_path, machine):
     (tmp_path / "builds/crystal/settings.conf").write_text("frame_seconds=0.5\n")  # saves CPU time
     picture = set_up(tmp_path, "exhibits.yml", "minerals")
     assert corners(picture) == [(0, 0, 128)] * 4
+
+
+def test_sign_always_has_a_slide(tmp_path, machine):
+    write_museum(tmp_path, machine.host("foyer"), is_open=True)
+    assert (0, 0, 0) not in corners(set_up(tmp_path, "signs.yml", "foyer"))

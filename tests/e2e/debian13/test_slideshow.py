@@ -222,7 +222,7 @@ def test_bad_pdf_stops_the_swap_although_it_is_due_later(tmp_path, machine):
     assert machine.run(f"ls {COPIES}/media") == ""
 
 
-def test_poster_from_a_bundle_appears_and_expires_on_the_screen(tmp_path, machine):
+def test_poster_appears_and_expires_on_the_screen(tmp_path, machine):
     machine.stand_in_for_systemd()
     init(tmp_path, sign=machine)
     add_picture(tmp_path, POSTER, "red")

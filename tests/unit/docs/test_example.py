@@ -28,7 +28,7 @@ def test_copy_is_valid_without_warnings(tmp_path):
     assert "pjlink" in preflight(tmp_path, "plugin", "list").out
     outcome = preflight(tmp_path, "validate", "site.yml", "--strict")
     assert (outcome.code, outcome.err) == (0, "")
-    assert "ok; targets 7" in outcome.out
+    assert "ok; targets 8" in outcome.out
 
 
 def test_playbooks_for_desktops_are_valid_without_warnings(tmp_path):
@@ -52,7 +52,7 @@ def test_an_appended_task_is_no_health_check():
         assert yaml.safe_load(f"{text}  - name: New\n")["tasks"][-1] == {"name": "New"}, text
 
 
-@pytest.mark.parametrize("group", ["browsers", "players", "exhibits", "windows"])
+@pytest.mark.parametrize("group", ["browsers", "players", "signs", "exhibits", "windows"])
 def test_checks_of_a_screen_read_no_variable_that_a_halt_could_hold(group):
     playbook = yaml.safe_load((EXAMPLE / f"{group}.yml").read_text("utf-8"))
     assert "{{" not in str(playbook["health"])
