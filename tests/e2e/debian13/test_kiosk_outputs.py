@@ -3,7 +3,15 @@
 import pytest
 
 from tests.e2e.debian13.test_kiosk import apply, machine
-from tests.e2e.debian13.test_kiosk_hours import DAY, HOURS, IS_DARK, NIGHT, START_SOUND, plug_in
+from tests.e2e.debian13.test_kiosk_hours import (
+    DAY,
+    HOURS,
+    IS_DARK,
+    NIGHT,
+    START_SOUND,
+    plug_in,
+    sinks,
+)
 from tests.support.debian13 import TIMEOUT_S
 from tests.support.readme import run
 
@@ -31,7 +39,13 @@ def test_output_and_volume_hold_after_a_night_and_when_the_tv_returns(tmp_path, 
     plug_in(machine, JACK, mute=False)
     wait_for_sound(machine, f"{JACK} at 80 %, muted")
     machine.run("pkill -STOP -x hours.sh")  # it would hide an unmute, by muting again
-    plug_in(machine, TV, mute=True)
+    plug_in(machine, TV, mute=False)
+    number = sinks(machine)[TV]
+    for _ in range(2):  # so that a whole round has seen the audible TV
+        machine.run(f"wpctl set-volume {number} 0.1", "kiosk")
+        machine.wait_for(f"wpctl get-volume {number} | grep 0.80", "kiosk")
+    assert f"{JACK} at 80 %, muted" in machine.run("preflight-app status")
+    machine.run(f"wpctl set-mute {number} 1", "kiosk")
     wait_for_sound(machine, f"{TV} at 80 %, muted")
     machine.run(IS_DARK, "kiosk")
 
@@ -45,7 +59,8 @@ def test_output_and_volume_hold_after_a_night_and_when_the_tv_returns(tmp_path, 
     wait_for_sound(machine, f"{TV} at 80 %")
 
 
-def test_removed_inputs_are_undone_and_leave_no_process(tmp_path, machine):
+@pytest.mark.parametrize("tool", ["wpctl", "pactl"])
+def test_removed_inputs_are_undone_and_leave_no_process(tmp_path, machine, tool):
     def follow(settings):
         """Stand in for a new session, which would end the lab's sound server."""
         machine.run(f"echo '{settings}' >>/etc/preflight/kiosk/settings")
@@ -57,6 +72,9 @@ def test_removed_inputs_are_undone_and_leave_no_process(tmp_path, machine):
     machine.start(START_SOUND, "kiosk")
     for name in (JACK, TV):
         plug_in(machine, name, mute=False)
+    if tool == "pactl":
+        machine.run("apt-get install -y pulseaudio-utils; ln -s false /usr/bin/pulseaudio")
+        machine.start("pipewire-pulse", "kiosk")
     wait_for_sound(machine, f"{JACK} at 40 %")
     follow(f"sound_output={TV} volume=0")
     wait_for_sound(machine, f"{TV} at 0 %")
