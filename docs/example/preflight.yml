@@ -3,7 +3,9 @@ project: museum
 # Outside these hours, the Linux screens are dark and silent. "watch", below, uses the same values.
 vars:
   time_zone: &zone Europe/Berlin
-  opening_hours: &hours ["09:30-18:30"] # or by day: ["tue-fri 09:30-18:30", "sat,sun 10:00-20:00"]
+  opening_hours: &hours
+    - 09:30-18:30 # or by day: tue-fri 09:30-18:30; sat,sun 10:00-20:00
+    - 2027-12-24 to 2027-12-26 closed
 
 # These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
 warnings:

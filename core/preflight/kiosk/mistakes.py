@@ -7,7 +7,7 @@ from functools import partial
 
 from preflight.action_rules import Mistake, Use
 from preflight.kiosk.inputs import CONTENT, KIOSK, is_present, screen_periods
-from preflight.parsing.written_hours import is_from_door_sign
+from preflight.parsing.written_hours import is_from_door_sign, without_days_after_days
 from preflight.warnings import NamedWarning, Warn
 
 NAMES = (Warn.KIOSK_CONTENT_EMPTY, Warn.KIOSK_HOURS_AMBIGUOUS, Warn.KIOSK_OWNS_SCREEN)
@@ -39,6 +39,8 @@ def find_mistakes(uses: Sequence[Use]) -> Iterator[Mistake]:
             if doubtful := "; ".join(filter(is_from_door_sign, periods)):
                 describe = partial(_ends_early, doubtful)
                 yield Mistake(kiosk, describe, ("screen_hours",), bool(kiosk.runs))
+            if daily := "; ".join(without_days_after_days(periods)):
+                yield Mistake(kiosk, partial(_is_daily, daily), ("screen_hours",), is_certain=False)
     if any(kiosk.runs for kiosk in kiosks):  # one that the tags skip still has the screen
         for use in uses:
             if use.ref in _RIVALS and use.tasks and use.runs:
@@ -65,6 +67,13 @@ def _ends_early(hours: str, machines: str, place: str) -> NamedWarning:
     return Warn.KIOSK_HOURS_AMBIGUOUS.saying(
         f"on {machines}, {hours!r} ends in the morning, by the 24-hour "
         f"clock: write {place or 'screen_hours'} like 09:00-17:00 or 9am-5pm"
+    )
+
+
+def _is_daily(hours: str, machines: str, place: str) -> NamedWarning:
+    return Warn.KIOSK_HOURS_AMBIGUOUS.saying(
+        f"on {machines}, {hours!r} holds every day, not just on the days before it: "
+        f"in {place or 'screen_hours'}, begin it with its days, its date or 'daily'"
     )
 
 

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
-from itertools import combinations
+from itertools import combinations, dropwhile
 
-from preflight.parsing.periods import PERIOD, parse_period
+from preflight.parsing.periods import DATE, DAYS_OR_DATES, PERIOD, calendar_of, parse_period
 
-_SEPARATOR = re.compile(r"[;\n]|(?<=[\dmM]),")  # a comma only after a time
+# A comma ends a period only after its times or "closed". Others are between days or dates.
+_LAST_WORDS = (r"[\dm]", r"m\.", "noon", "midnight", "hours", "closed", "off")
+_COMMA = re.compile(f"(?i)(?:{'|'.join(f'(?<={word})' for word in _LAST_WORDS)})(?<!{DATE}),")
 _SPELLINGS = {
     r"\s+": " ",
     r" ?[-\u2010-\u2014\u2212] ?| (to|through|until) ": "-",
@@ -17,6 +19,22 @@ _SPELLINGS = {
     r"\b(12 ?)?midnight": "12am",
     r"(?<=\d) ?([ap])\.?m\.?": r"\1m",
     r"(?<=\d)\.(?=\d)": ":",
+    f"({DATE})-({DATE})": r"\1 to \2",
+    r"^(open )?24/7$": "mon-sun 00:00-24:00",
+    r"\b(open )?24 hours$": "00:00-24:00",
+    r"\boff\b": "closed",
+    r"^closed:? (?:on )?(.+)": r"\1 closed",
+}
+_ADVICE = {  # the first that matches a text which is not a period
+    r"\b(ph|sh|holidays?)\b": "holidays are not known, so list their dates, as in "
+    "'2027-12-25 closed'",
+    f"^({DAYS_OR_DATES})$": "add its times or 'closed'. In a list in [ ], put quotes around a "
+    "period that has a comma",
+    r"\d[-/:]\d\d?[-/:]\d{4}|\d{4}[-/:]\d\d?[-/:]\d": "write dates as in '2027-05-15 10am-2pm' or "
+    "'2027-12-24 to 2027-12-26 closed'",
+    "closed": "name the days or dates, as in 'sun closed' or '2027-12-25 closed'",
+    "": "write only the days' names or a date and then two times, each on the 24-hour clock or "
+    "with am or pm, as in 'mon-fri 09:00-17:00; sat,sun 10am-2pm; 2027-12-24 9am-1pm'",
 }
 _DAYS = ("mondays", "tuesdays", "wednesdays", "thursdays", "fridays", "saturdays", "sundays")
 _SHORT_DAYS = {day[:length]: day[:3] for day in _DAYS for length in range(2, len(day) + 1)}
@@ -27,22 +45,56 @@ _DOOR_SIGN = re.compile(r"\b(0?\d|1[0-2]):\d\d ?- ?\d:")
 
 def read_hours(hours: str | list[str]) -> list[str]:
     """Return the standard periods. Raise ``ValueError``, with advice, for what is not clear."""
-    if isinstance(hours, list):
-        return [period for text in hours for period in read_hours(text)]
-    written = [part.strip() for part in _SEPARATOR.split(hours) if part.strip()] or [hours]
-    periods = {text: _standard(text) for text in written}
-    for (first, earlier), (second, later) in combinations(periods.items(), 2):
-        if later[0].isdigit() and not earlier[0].isdigit():
-            raise ValueError(f"{second!r} may mean every day, or the days before it: name its days")
-        (days, start, end), (new_days, new_start, new_end) = map(parse_period, (earlier, later))
-        if days & new_days and (start < new_start < end or start < new_end < end):
-            raise ValueError(f"{second!r} may replace {first!r}, or add to it: remove the overlap")
-    return list(periods.values())
+    texts = hours if isinstance(hours, list) else [hours]
+    periods = [period for text in texts for period in read_text(text)]
+    if periods and not any(calendar_of(tuple(periods)).starting.values()):
+        raise ValueError(
+            "these hours only close: add when it is open, or '24/7' for all other days"
+        )
+    return periods
+
+
+def read_text(hours: str) -> list[str]:
+    """Like :func:`read_hours`, for one item of a list, which may well only close."""
+    periods: dict[str, str] = {}  # by how they are written
+    for line in re.split(r"[;\n]", hours):
+        before = None
+        for text in filter(None, map(str.strip, _COMMA.split(line))):
+            period, days = _standard(text), ""
+            # A comma continues the days. Times that every weekday already has add nothing to one.
+            if before and before.span and not parse_period(period).written_days:
+                days = before.written_days if before.is_dated or text not in periods else ""
+            periods[f"{days} {text}".lstrip()] = f"{days} {period}".lstrip()
+            if (parsed := parse_period(period)).written_days:
+                before = parsed
+    _refuse_two_meanings(periods)
+    return list(periods.values()) or [_standard(hours)]  # which refuses an empty text
+
+
+def without_days_after_days(periods: list[str]) -> list[str]:
+    """Return the periods of a list that hold every day, but may be meant for the days before."""
+
+    def has_no_days(period: str) -> bool:
+        return not parse_period(period).written_days
+
+    return list(filter(has_no_days, dropwhile(has_no_days, periods)))
 
 
 def is_from_door_sign(period: str) -> bool:
     """Return whether a result of :func:`read_hours` seems to lack a "pm", like ``9:00-5:00``."""
     return bool(_DOOR_SIGN.search(period))
+
+
+def _refuse_two_meanings(periods: dict[str, str]) -> None:
+    parsed = {text: parse_period(period) for text, period in periods.items()}
+    for (first, earlier), (second, later) in combinations(parsed.items(), 2):
+        if earlier.written_days and not later.written_days:
+            raise ValueError(f"{second!r} may mean every day, or the days before it: name its days")
+        if not (earlier.span and later.span and earlier.days & later.days):
+            continue
+        start, end = earlier.span
+        if any(start < minute < end for minute in later.span):
+            raise ValueError(f"{second!r} may replace {first!r}, or add to it: remove the overlap")
 
 
 def _standard(written: str) -> str:
@@ -52,16 +104,11 @@ def _standard(written: str) -> str:
     for spelling, standard in _SPELLINGS.items():
         text = re.sub(spelling, standard, text)
     text = re.sub(r"([a-z]+)\.?", lambda word: _SHORT_DAYS.get(word[1], word[1]), text)
-    text = re.sub(r"(?<=[a-z])[:,] ?(?=\d)", " ", text)  # between the days and the times
+    text = re.sub(rf"^({DAYS_OR_DATES})[-:,] ?(?!{DATE})(?=\d|closed)", r"\1 ", text)
     period, has_am_or_pm = _TWELVE_HOUR_TIME.subn(_on_24_hour_clock, text)
     if re.match(PERIOD, period) and not (has_am_or_pm and _EITHER_HALF_OF_DAY.search(text)):
         return period
-    fix = (
-        "write only the days' names and then two times, each on the 24-hour clock or with am or "
-        "pm, as in 'mon-fri 09:00-17:00; sat,sun 10am-2pm'"
-    )
-    if re.search(r"closed|\boff\b", text):
-        fix = "list only the days that are open"
+    fix = next(advice for sign, advice in _ADVICE.items() if re.search(sign, text))
     raise ValueError(f"{written!r} is not a period: {fix}")
 
 

@@ -11,9 +11,9 @@ from typing import Annotated, Literal, TypeAlias, cast
 import msgspec
 from msgspec import Meta
 
-from preflight.parsing.periods import parse_period
+from preflight.parsing.periods import Calendar, calendar_of, parse_period
 from preflight.parsing.suggest import did_you_mean
-from preflight.parsing.written_hours import read_hours
+from preflight.parsing.written_hours import read_hours, read_text
 from preflight.project.schema import Violation
 from preflight.project.selection import is_pattern, matches_any
 from preflight.project.settings import Duration
@@ -39,9 +39,19 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     closed: list[_Date] = []
 
     def __post_init__(self) -> None:
-        # The watcher's history stores this, and earlier releases read only standard periods.
         with suppress(ValueError):  # _hours_violations reports it, with its position
             msgspec.structs.force_setattr(self, "open", read_hours(self.open))
+
+    def _calendar(self) -> Calendar:
+        return calendar_of(tuple(self.open), tuple(self.closed))
+
+    def as_weekly(self) -> Hours:
+        """Return the nearest hours that 0.13.0 can read. They lack the times of special days."""
+        if all(period.span and not period.is_dated for period in map(parse_period, self.open)):
+            return self
+        calendar = self._calendar()
+        closed = [day.isoformat() for day in calendar.dates if not calendar.starting[day]]
+        return Hours(timezone=self.timezone, open=calendar.weekly_periods(), closed=closed)
 
     def is_open(self, at: float) -> bool:
         """Return whether a Unix time lies in one of the periods."""
@@ -49,21 +59,16 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
 
         now = datetime.fromtimestamp(at, ZoneInfo(self.timezone))
         minute = now.hour * 60 + now.minute
-        for period in self.open:
-            weekdays, start, end = parse_period(period)
-            for days_ago in (0, 1):
-                day = now.date() - timedelta(days_ago)
-                starts = day.weekday() in weekdays and day.isoformat() not in self.closed
-                if starts and start <= minute + days_ago * 1440 < end:
-                    return True
-        return False
+        return any(
+            start <= minute < end for start, end in self._calendar().spans_within(now.date())
+        )
 
     def turning_points(self, start: int, end: int) -> Iterator[int]:
         """Yield the Unix times, in and around a span, at which :meth:`is_open` may change."""
         from zoneinfo import ZoneInfo
 
         zone = ZoneInfo(self.timezone)
-        minutes = {each % 1440 for period in self.open for each in parse_period(period)[1:]}
+        minutes = {each % 1440 for period in self.open for each in parse_period(period).span or ()}
         day = datetime.fromtimestamp(start, zone).replace(hour=0, minute=0, second=0, fold=0)
         while (midnight := int(day.timestamp())) <= end:
             tomorrow = day + timedelta(1)
@@ -148,18 +153,27 @@ def _hours_violations(name: str, hours: Hours) -> Iterator[Violation]:
         hint = did_you_mean(hours.timezone, zones) or "; write a name such as Europe/Berlin"
         message = f"unknown time zone {hours.timezone!r}{hint if zones else '; install tzdata'}"
         yield Violation(("hours", name, "timezone"), message)
-    is_text = isinstance(hours.open, str)
-    for index, text in enumerate([hours.open] if is_text else hours.open):
-        try:
-            read_hours(text)
-        except ValueError as error:
-            path = ("hours", name, "open")
-            yield Violation(path if is_text else (*path, index), str(without_addresses(str(error))))
+    yield from _period_violations(("hours", name, "open"), hours.open)
     for index, day in enumerate(hours.closed):
         try:
             date.fromisoformat(day)
         except ValueError:
             yield Violation(("hours", name, "closed", index), f"{day} is not a date")
+
+
+def _period_violations(path: tuple[str, ...], hours: list[str] | str) -> list[Violation]:
+    """Return the mistake of each item, or else that of the whole."""
+    errors: dict[tuple[str | int, ...], ValueError] = {}
+    for index, text in enumerate(hours if isinstance(hours, list) else ()):
+        try:
+            read_text(text)
+        except ValueError as error:
+            errors[*path, index] = error
+    try:
+        read_hours(hours)
+    except ValueError as error:
+        errors = errors or {path: error}
+    return [Violation(at, str(without_addresses(str(error)))) for at, error in errors.items()]
 
 
 def _destination_violations(

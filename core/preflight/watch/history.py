@@ -60,11 +60,26 @@ class Machine(msgspec.Struct):
 
     verdicts: list[tuple[int, str]] = []
     hours: list[tuple[int, list[Hours]]] = []
+    # Up to 0.13.0, a date or "closed" in a period counts as damage. So from the first such period
+    # on, all entries are also here in full. Those releases drop this field when they write.
+    dated_hours: list[tuple[int, list[Hours]]] = []
 
     def __post_init__(self) -> None:
-        for _, entry in self.hours:
+        for _, entry in self.full_hours:
             for hours in entry:
                 read_hours(hours.open)  # raises if the file is damaged
+
+    @property
+    def full_hours(self) -> list[tuple[int, list[Hours]]]:
+        return self.dated_hours or self.hours
+
+    def note_hours(self, now: int, hours: list[Hours]) -> None:
+        if self.full_hours and self.full_hours[-1][1] == hours:
+            return
+        weekly = [each.as_weekly() for each in hours]
+        if self.dated_hours or weekly != hours:
+            self.dated_hours = [*self.full_hours, (now, hours)]
+        self.hours.append((now, weekly))
 
 
 class Undo(NamedTuple):
@@ -112,7 +127,7 @@ class History(msgspec.Struct):
                 each.stretches[-1:] = [undo.stretch] if undo.stretch else []
         self.watched = [each for each in self.watched if each.stretches]
         for machine in self.machines.values():
-            for entries in (machine.verdicts, machine.hours):
+            for entries in (machine.verdicts, machine.hours, machine.dated_hours):
                 del entries[bisect_right(entries, now, key=itemgetter(0)) :]
         self.serial = self.version
         self.same_hold, self.undo = undo.same_hold, None
@@ -137,9 +152,7 @@ class History(msgspec.Struct):
         self.serial = max(self.version + 1, now)
         before, self.same_hold = self.same_hold, Stretch(since, now, hold_s)
         for name, own_hours in hours.items():
-            machine = self.machines.setdefault(name, Machine())
-            if not machine.hours or machine.hours[-1][1] != own_hours:
-                machine.hours.append((now, own_hours))
+            self.machines.setdefault(name, Machine()).note_hours(now, own_hours)
         for name, verdict in verdicts.items():
             entries = self.machines[name].verdicts
             if not entries or entries[-1][1] != verdict:
@@ -166,7 +179,7 @@ class History(msgspec.Struct):
         kept = inventory.union(*(each.names for each in self.watched))
         self.machines = {name: each for name, each in self.machines.items() if name in kept}
         for machine in self.machines.values():
-            for entries in (machine.verdicts, machine.hours):
+            for entries in (machine.verdicts, machine.hours, machine.dated_hours):
                 older = bisect_left(entries, oldest, key=itemgetter(0))
                 del entries[: max(0, older - 1)]  # the last of them still applies
 

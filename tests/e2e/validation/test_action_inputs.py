@@ -67,6 +67,15 @@ def test_hours_from_a_door_sign_get_a_warning(site):
     assert re.search(expected, validate(site))
 
 
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize("days", ["mon-fri", "2027-05-15"])
+def test_period_without_days_after_days_is_never_an_error(site, days):
+    site.edit("preflight.yml", "inventory:", "warnings: {kiosk_hours_ambiguous: error}\ninventory:")
+    hours = ["7am-8am", f"{days} 9am-12pm", "1pm-5pm", "daily 6pm-7pm", "24/7"]
+    site.playbook(kiosk(url=MENU, screen_hours=hours))
+    assert ", '13:00-17:00' holds every day" in validate(site)
+
+
 def test_undefined_hours_are_an_error(site):
     site.edit("site.yml", " | default('')", "")
     assert "hours" in validate(site, code=2)

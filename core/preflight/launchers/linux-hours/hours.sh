@@ -22,7 +22,9 @@ ANSWER_S=20 # for labwc or the sound server
 REMOVE_S=60
 
 folder=/etc/preflight/kiosk
-timetable=$folder/timetable # lines such as "Tue 09:30 18:00"
+# Its lines are like "Tue 09:30 18:00", "2027-05-15 10:00 24:00" and "2027-12-24 closed". Those of a
+# date replace those of its weekday. They are in the order of time, and none passes midnight.
+timetable=$folder/timetable
 darkened=$XDG_RUNTIME_DIR/preflight-darkened # capture.sh reads it too
 woken=$XDG_RUNTIME_DIR/preflight-woken       # has the uptime at which a wake ends
 muted_in_home=.local/state/preflight/muted-sinks
@@ -35,7 +37,11 @@ uptime_s() { cut -d. -f1 /proc/uptime; }
 is_listed() { grep -qsxF -- "$1" "$2"; }
 
 is_closed() {
-  [ -e $timetable ] && awk -v now="$(date '+%a %H:%M')" '($1 " " $2) <= now && now < ($1 " " $3) { exit 1 }' $timetable
+  [ -e $timetable ] && awk -v clock="$(date '+%F %a %H:%M')" '
+    BEGIN { split(clock, now); date = now[1]; day = now[2]; time = now[3] }
+    $1 == date { day = date }
+    $2 <= time && time < $3 { is_open[$1] = 1 }
+    END { exit (day in is_open) }' $timetable
 }
 
 # --- The picture
@@ -133,18 +139,38 @@ follow() {
   done
 }
 
-# The timetable is sorted from Monday on. After its last line, the first is next.
-next_opening() {
-  awk -v now="$(date '+%u %H:%M')" '
-    NR == 1 { opening = $1 " " $2 }
-    { day = (index("MonTueWedThuFriSatSun", $1) + 2) / 3 }
-    (day " " $2) > now { opening = $1 " " $2; exit }
-    END { print opening }' $timetable
+# Prints "until Tue 09:30", with the date if that is a week or more away. It tries each day, up to a
+# week after the last date. Not every awk has functions for dates.
+dark_until() {
+  awk -v clock="$(date '+%Y %m %d %u %H:%M')" '
+    function next_day(  is_leap, days) {
+      is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
+      days = month == 2 ? 28 + is_leap : (month ~ /^(4|6|9|11)$/ ? 30 : 31)
+      if (++day > days) { day = 1; month++ }
+      if (month > 12) { month = 1; year++ }
+      weekday = weekday % 7 + 1
+    }
+    { starts[$1] = starts[$1] " " ($2 == "closed" ? "" : $2) }
+    /^2[0-9][0-9][0-9]-/ { last_date = $1 }
+    END {
+      split(clock, now); year = now[1]; month = now[2] + 0; day = now[3]; weekday = now[4]
+      for (ahead = 0; after_last <= 7; ahead++) {
+        date = sprintf("%04d-%02d-%02d", year, month, day)
+        name = substr("MonTueWedThuFriSatSun", 3 * weekday - 2, 3)
+        count = split(starts[(date in starts) ? date : name], times)
+        for (i = 1; i <= count; i++) {
+          if (ahead || times[i] > now[5]) { print "until", name (ahead < 7 ? "" : " " date), times[i]; exit }
+        }
+        if (date > last_date) after_last++
+        next_day()
+      }
+      print "from now on"
+    }' $timetable
 }
 
 report() {
   is_closed || return 0
-  echo "preflight-warning: screen_dark: the screen is dark until $(next_opening), by its screen_hours," \
+  echo "preflight-warning: screen_dark: the screen is dark $(dark_until), by its screen_hours," \
     "except for five minutes after a screen check." \
     "The machine's time is $(date '+%a %F %H:%M %Z'): if that is wrong, set its time zone or clock" >&2
 }

@@ -52,7 +52,7 @@ class Section(NamedTuple):
 
     @property
     def address(self) -> str:
-        """A name that needs no quotes, such as ``opening-hours/holidays``."""
+        """A name that needs no quotes, such as ``opening-hours/shut-down``."""
         heading = "-".join(_WORD.findall(self.titles[-1].lower()))
         return self.page if len(self.titles) == 1 else f"{self.page}/{heading}"
 

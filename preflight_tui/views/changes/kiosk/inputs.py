@@ -15,7 +15,6 @@ import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import cache, lru_cache
-from itertools import groupby
 
 import msgspec
 
@@ -23,6 +22,7 @@ from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.events import Change
 from preflight.parsing.addresses import hide_login
 from preflight_tui.views.changes.description import Setting
+from preflight_tui.views.changes.kiosk.timetable import changed_dates, weekly_periods
 
 HIDDEN = "(hidden)"
 ALL_SITES = "all sites"
@@ -56,8 +56,6 @@ _ALWAYS_ON = "always on"
 _PAGES = {"url", "next_urls", _HIDDEN_NAMES[_BROWSER]}
 _ASSIGNMENT = re.compile(r"^(\w+)=(.*)", re.MULTILINE)
 _COMMAND = re.compile(r"^set -- (.*)", re.MULTILINE)
-_SPAN = re.compile(r"^(\w+) (\d\d:\d\d) (\d\d:\d\d)$", re.MULTILINE)
-_DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 
 
 def changed_inputs(changes: Sequence[Change], *, are_noted: bool) -> list[Setting]:
@@ -125,11 +123,14 @@ def _settings_in(change: Change) -> list[Setting]:
     old, new = _values(change.path, change.before), _values(change.path, change.after)
     if change.path == _SETTINGS:  # it may leave out the line of a default
         new = {name: _defaults()[name] for name in old} | new
-    return [
+    settings = [
         Setting(name, _transition(old.get(name), new[name]))
         for name in names
         if name in new and new[name] != old.get(name, _defaults()[name])
     ]
+    if change.path == _TIMETABLE:
+        settings += changed_dates(change.before or "", change.after)
+    return settings
 
 
 def _transition(old: str | None, new: str) -> str:
@@ -145,7 +146,7 @@ def _shown(value: str) -> str:
 def _values(path: str, text: str | None) -> dict[str, str]:
     """Return the inputs that a file holds. A line that was damaged by hand is left out."""
     if path == _TIMETABLE:
-        hours = _ALWAYS_ON if text is None else _periods(text)
+        hours = _ALWAYS_ON if text is None else weekly_periods(text)
         return {"screen_hours": hours} if hours else {}
     values: dict[str, str] = {}
     for variable, quoted in _ASSIGNMENT.findall(text or ""):
@@ -168,16 +169,3 @@ def _users_flags(words: list[str]) -> list[str]:
     """Take away what the action puts around the browser's ``args``. Raises ``ValueError``."""
     flags = words[words.index(_LAST_OWN_FLAG) + 1 :]
     return [flag for flag in flags if not flag.startswith(("--preflight-logins", "--app="))]
-
-
-def _periods(timetable: str) -> str:
-    """Join lines such as ``Tue 09:30 18:00`` into ``tue-sun 09:30-18:00``."""
-    days: dict[str, set[str]] = {}
-    for day, start, end in _SPAN.findall(timetable):
-        days.setdefault(f"{start}-{end}", set()).add(day.lower())
-    periods: list[str] = []
-    for times, open_days in days.items():
-        runs = [list(run) for is_open, run in groupby(_DAYS, open_days.__contains__) if is_open]
-        ranges = (run[0] if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
-        periods.append(f"{','.join(ranges)} {times}")
-    return "; ".join(periods)

@@ -21,18 +21,50 @@ CLEAR = {
     "Sat & Sundays 12 noon-midnight": ["sat,sun 12:00-00:00"],
     "daily 9am-17:00, TH 9am-8pm": ["mon-sun 09:00-17:00", "thu 09:00-20:00"],
     "Mo 9am-12pm\nMo 1pm-5pm": ["mon 09:00-12:00", "mon 13:00-17:00"],
+    "Mo 09:00-12:00,14:00-18:00": ["mon 09:00-12:00", "mon 14:00-18:00"],
+    "Mo 9am-noon, 1pm-5pm; Tu 8am-11 a.m., 1pm-5pm": [
+        "mon 09:00-12:00",
+        "mon 13:00-17:00",
+        "tue 08:00-11:00",
+        "tue 13:00-17:00",
+    ],
+    "Monday: Closed\r\nTuesday\t10 AM-5 PM": ["mon closed", "tue 10:00-17:00"],
+    "Mo off, Tu - Open 24 hours, closed on Sundays": [
+        "mon closed",
+        "tue 00:00-24:00",
+        "sun closed",
+    ],
+    "24/7, 2027-12-24, 2027-12-31: closed": ["mon-sun 00:00-24:00", "2027-12-24,2027-12-31 closed"],
+    "2020-01-01 \u2013 2020-12-31 10am-1am": ["2020-01-01 to 2020-12-31 10:00-01:00"],
+    "1pm-5pm; 2027-05-15 9am-11am, 1pm-5pm": [
+        "13:00-17:00",
+        "2027-05-15 09:00-11:00",
+        "2027-05-15 13:00-17:00",
+    ],
 }
 UNCLEAR = {
     "24-hour clock": ["9-5", "1:00-5pm", "9am-5:00", "9-5pm", "13pm-2am", "T 9am-5pm", ";", ""],
-    "name its days": ["mon 9am-12pm; 1pm-5pm", "mon 09:00-12:00,13:00-17:00"],
-    "overlap": ["mon-fri 9am-5pm; wed 9am-1pm", "9am-5pm; thu 12pm-8pm"],
-    "only the days that are open": ["9am-5pm; Sun closed"],
+    "name its days": ["mon 9am-12pm; 1pm-5pm", "mon 9am-12pm\n1pm-5pm", "mon off, 1pm-5pm"],
+    "overlap": [
+        "mon-fri 9am-5pm; wed 9am-1pm",
+        "9am-5pm; thu 12pm-8pm",
+        "2027-05-15 9am-5pm, 1pm-6pm",
+    ],
+    "24/7": ["Sun closed", ["2027-12-25 closed", "mon off"], "mon 9am-5pm; mon off"],
+    "name the days": ["closed", "mon 9am-5pm, closed", "24/7; Dec 25 off"],
+    "list their dates": ["24/7; PH off", "Su,PH 10:00-12:00"],
+    "quotes": [["24/7", "2027-12-24", "2027-12-25 closed"], ["sat", "sun 9am-5pm"]],
+    "write dates": ["24.12.2027 closed", "from 2027-12-24 closed", "9999-12-31 9am-5pm"],
+    "not a date": ["2027-02-29 9am-5pm"],
+    "ends before": ["2027-12-24 to 2027-01-02 closed"],
+    "over a year": ["2027-01-01 to 2028-01-02 closed"],
 }
 
 
 @pytest.mark.parametrize("text", CLEAR)
 def test_screen_and_watcher_get_the_same_standard_periods(text):
     assert screen_periods(text)[0] == Hours(timezone="UTC", open=text).open == CLEAR[text]
+    assert read_hours(CLEAR[text]) == CLEAR[text]
 
 
 @pytest.mark.parametrize("advice", UNCLEAR)

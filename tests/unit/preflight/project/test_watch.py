@@ -26,6 +26,14 @@ pytestmark = pytest.mark.tier("ci")
         ("20:00-02:00", "2027-12-25 23:30", False),
         ("09:00-18:00", "2027-03-27 07:30", False),  # the last day of winter time
         ("09:00-18:00", "2027-03-28 07:30", True),
+        ("24/7; mon closed", "2027-01-04 12:00", False),
+        ("8pm-2am; mon closed", "2027-01-04 00:30", True),
+        ("8pm-2am; mon closed", "2027-01-05 00:30", False),
+        ("mon closed; 2027-01-04 9am-5pm", "2027-01-04 12:00", True),
+        ("24/7; 2027-01-04 9am-11am", "2027-01-04 12:00", False),
+        ("24/7; 2027-01-02 to 2027-01-04 off; 2027-01-04 9am-5pm", "2027-01-04 12:00", False),
+        ("2027-01-03 8pm-2am; 2027-01-04 closed", "2027-01-04 00:30", True),
+        ("2027-12-25 9am-5pm", "2027-12-25 12:00", False),
         ("sat 22:00-02:30", "2027-03-28 00:59", True),  # 02:30 does not exist that night
         ("sat 22:00-02:30", "2027-03-28 01:00", False),
         ("sat 22:00-03:00", "2027-10-31 01:59", True),  # the second 02:59
@@ -55,6 +63,8 @@ def test_the_most_specific_hours_apply():
         ("hours: {all: {timezone: UTC, open: [9-5]}}", "24-hour clock"),
         ("hours: {all: {timezone: UTC, open: ''}}", "'' is not a period"),
         ("hours: {all: {timezone: UTC, open: [], closed: [2027-02-30]}}", "is not a date"),
+        ("hours: {all: {timezone: UTC, open: [sun off, 2027-12-25 closed]}}", "24/7"),
+        ("hours: {all: {timezone: UTC, open: [24/7, 2027-12-24, 2027-12-25 off]}}", "quotes"),
         ("alerts: {a: {}}", "exactly one of"),
         ("alerts: {a: {webhook: 'hooks.example/s3cret'}}", "must be an http://"),
         ("alerts: {a: {apprise: 'secret:mail'}}", "secret 'mail' not found"),

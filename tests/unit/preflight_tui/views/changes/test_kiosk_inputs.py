@@ -134,6 +134,16 @@ async def test_the_players_args_and_the_end_of_hours(edit):
     ]
 
 
+async def test_only_the_dates_that_changed_are_named(edit):
+    kept = ["tue-sun 10am-6pm", "2027-01-01 closed"]
+    old = [*kept, "2027-05-15 10am-2pm"]
+    new = [*kept, "2027-12-24 to 2027-12-28 closed", "2027-12-31 closed"]
+    assert await edit(FILMS | {"screen_hours": old}, FILMS | {"screen_hours": new}) == [
+        "screen_hours on 2027-05-15: 10:00-14:00 → as usual",
+        "screen_hours on 2027-12-24 to 2027-12-28, 2027-12-31: as usual → closed",
+    ]
+
+
 async def test_an_edit_of_allowed_urls_is_told_from_one_of_the_page(edit):
     old, moved = ({"url": url, "allowed_urls": ["c.test/1"]} for url in ("a.test", "b.test"))
     assert await edit(old, moved) == ["url: a.test → b.test"]
