@@ -4,9 +4,11 @@ import asyncio
 import json
 import time
 from contextlib import chdir
+from datetime import UTC, datetime, timedelta
 
 import pytest
 import yaml
+from PIL import Image
 
 from preflight.plugins.discovery import PluginSearch
 from preflight.records.gallery import Gallery
@@ -14,6 +16,7 @@ from preflight.run.sudo.messages import Nobody
 from preflight.watch.refresh.messages import Done, Order, Orders
 from preflight.watch.refresh.visits import Visits
 from tests.e2e.debian13.test_kiosk import apply, machine
+from tests.e2e.debian13.test_slideshow import move_clock
 from tests.support.debian13 import TIMEOUT_S
 from tests.support.pages import blocks
 from tests.support.readme import run
@@ -159,6 +162,46 @@ def test_darkness_is_closed_unless_the_watcher_has_it_open(tmp_path, machine):
     assert "+12), but watch.hours say that it is open" in problem["detail"]
     assert "its own watch.hours" in problem["detail"]
     machine.run(f"{IS_DARK} && test ! -e {WOKEN}", "kiosk")
+
+
+def test_holiday_is_dark_without_alert_or_downtime(tmp_path, machine):
+    """Only the machine's clock moves, so the holiday is today, and the apply ten days ago."""
+
+    def watch_twice(hours, code):
+        watch = {
+            "hours": {"all": {"timezone": "UTC", "open": hours}},
+            "alerts": {"staff": {"command": ["touch", str(alert)]}},
+        }
+        config.write_text(json.dumps(yaml.safe_load(config.read_text()) | {"watch": watch}))
+        for _ in range(2):
+            run(tmp_path, "preflight watch site.yml", code)
+        return json.loads(run(tmp_path, "preflight status --downtime 1d --output json"))[0]
+
+    config, alert, today = tmp_path / "preflight.yml", tmp_path / "alert", datetime.now(UTC).date()
+    hours = ["24/7", f"{today} to {today + timedelta(1)} closed"]
+    (tmp_path / "slides").mkdir()
+    Image.linear_gradient("L").resize((160, 90)).save(tmp_path / "slides/a.png")
+    move_clock(machine, f"{today - timedelta(10)} 12:00")
+    health = [{"screen": {"min_content": "50%", "frames": 30}}]
+    assert "is dark" not in apply(
+        tmp_path, media_folder="slides", screen_hours=hours, health=health
+    )
+    player = machine.run("pgrep -x mpv")
+
+    move_clock(machine, f"{today} 12:00")
+    machine.wait_for(IS_DARK, "kiosk")
+    assert (watch_twice(hours, 0)["down_s"], alert.exists()) == (0, False)
+    assert watch_twice(["24/7"], 1)["down_s"] > 0  # a watcher that does not know of the holiday
+    assert alert.exists()
+
+    move_clock(machine, f"{today + timedelta(2)} 12:00")
+    machine.wait_for(IS_LIT, "kiosk")
+    run(tmp_path, "preflight health site.yml")
+    assert machine.run("pgrep -x mpv") == player
+    edit = apply(
+        tmp_path, media_folder="slides", screen_hours=[*hours, "2020-12-25 closed"], flags="--diff"
+    )
+    assert "screen_hours on 2020-12-25: as usual → closed" in edit
 
 
 def test_without_hours_nothing_is_switched(tmp_path, machine):
