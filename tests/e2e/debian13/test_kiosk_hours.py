@@ -175,6 +175,8 @@ def test_holiday_is_dark_without_alert_or_downtime(tmp_path, machine):
         config.write_text(json.dumps(yaml.safe_load(config.read_text()) | {"watch": watch}))
         for _ in range(2):
             run(tmp_path, "preflight watch site.yml", code)
+        ended = int(time.time())
+        wait_until(lambda: int(time.time()) > ended)  # downtime counts whole seconds
         return json.loads(run(tmp_path, "preflight status --downtime 1d --output json"))[0]
 
     config, alert, today = tmp_path / "preflight.yml", tmp_path / "alert", datetime.now(UTC).date()
@@ -198,9 +200,7 @@ def test_holiday_is_dark_without_alert_or_downtime(tmp_path, machine):
     machine.wait_for(IS_LIT, "kiosk")
     run(tmp_path, "preflight health site.yml")
     assert machine.run("pgrep -x mpv") == player
-    edit = apply(
-        tmp_path, media_folder="slides", screen_hours=[*hours, "2020-12-25 closed"], flags="--diff"
-    )
+    edit = apply(tmp_path, media_folder="slides", screen_hours=[*hours, "2020-12-25 closed"])
     assert "screen_hours on 2020-12-25: as usual → closed" in edit
 
 

@@ -70,7 +70,7 @@ def test_hours_from_a_door_sign_get_a_warning(site):
 @pytest.mark.tier("ci")
 @pytest.mark.parametrize("days", ["mon-fri", "2027-05-15"])
 def test_period_without_days_after_days_is_never_an_error(site, days):
-    site.edit("preflight.yml", "inventory:", "warnings: {kiosk_hours_ambiguous: error}\ninventory:")
+    site.edit("preflight.yml", "warnings:", "warnings:\n  kiosk_hours_ambiguous: error")
     hours = ["7am-8am", f"{days} 9am-12pm", "1pm-5pm", "daily 6pm-7pm", "24/7"]
     site.playbook(kiosk(url=MENU, screen_hours=hours))
     assert ", '13:00-17:00' holds every day" in validate(site)
