@@ -45,7 +45,7 @@ def _parts(words: Iterator[str]) -> Iterator[Part]:
     for word in words:
         if word in ("from", "until"):
             if not _is_date(day := next(words, "")):
-                raise ValueError(f"{word!r} needs a real date, as year-month-day")
+                raise ValueError(f"{word!r} needs a real date, as YYYY-MM-DD")
             yield word, day
         elif word == "otherwise":
             yield word, ""
