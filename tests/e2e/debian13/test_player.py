@@ -61,7 +61,7 @@ def test_stuttering_film_is_named_but_not_for_its_time_in_the_dark(player):
     player.start("--vo-null-fps=10")
     (player.runtime / "preflight-darkened").touch()
     player.starts(6)
-    assert "dropped" not in player.read("details")
+    assert player.read("details") == "no film has played yet\n\n"
     (player.runtime / "preflight-darkened").unlink()
     player.wait(lambda: "\n'tür.mp4' stutters" in player.read("details"))
     assert player.read("details").startswith("decoder: software, ")

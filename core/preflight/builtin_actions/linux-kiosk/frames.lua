@@ -43,7 +43,7 @@ end
 
 -- Return the figures of the worst film, and a remark if it stutters.
 function frames.describe()
-  if not decoder then return "" end
+  if not decoder then return "no film has played yet" end
   local worst, percent = nil, -1
   for name, film in pairs(films) do
     if (film.percent or -1) > percent then worst, percent = name, film.percent end
