@@ -62,11 +62,13 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     scheduler. ``secret_vars`` maps names to ``@FILE``, or to an empty string to prompt.
     With ``pending_is_4``, a dry run that finds changes exits with code 4. An apply evaluates the
     playbook's health checks, and so does a dry run with ``health``: ``also`` or ``only`` them.
+    With ``allow_offline``, targets that never answer do not make an apply exit with code 1.
     """
 
     playbook: Path
     dry_run: bool = False
     pending_is_4: bool = False
+    allow_offline: bool = False
     health: Literal["auto", "also", "only"] = "auto"
     targets: Sequence[str] = ()
     overrides: Sequence[str] = ()
@@ -187,7 +189,7 @@ def _find_playbook(playbook: Path, review_file: Path) -> Path:
 def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
     """Return a request for the unfinished tasks of ``run`` within ``paths``, or all if empty.
 
-    ``--trace-wire`` is not inherited. Raises :class:`ConfigError`.
+    ``--trace-wire`` and ``--allow-offline`` are not inherited. Raises :class:`ConfigError`.
     """
     request = load_request(run.folder)
     if run.is_script and _is_erased((request.folder or run.folder) / request.playbook):
@@ -230,7 +232,9 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
         unproven=sorted(rollout.unproven),
         passed=sorted(changed - rollout.unproven),
     )
-    return msgspec.structs.replace(request, run_id="", trace_wire=None, retry=retry)
+    return msgspec.structs.replace(
+        request, run_id="", trace_wire=None, allow_offline=False, retry=retry
+    )
 
 
 def _is_erased(playbook: Path) -> bool:

@@ -33,6 +33,11 @@ def add_arguments(parser: ArgumentParser) -> None:
         metavar="FILE",
         help="apply only what check --save wrote to FILE, which names the playbook and targets",
     )
+    parser.add_argument(
+        "--allow-offline",
+        action="store_true",
+        help="exit with 0 if the only trouble is that some targets never answered",
+    )
     # The console runs the playbook again, as in the run that is recorded in this folder.
     parser.add_argument("--for-run", type=Path, help=SUPPRESS)
     add_rollout_flags(parser)

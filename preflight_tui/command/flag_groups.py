@@ -11,8 +11,8 @@ _GROUPS = {
     _COMMON: "--target --var --tags --skip-tags --verbose --quiet --help",
     "review": "--review --reviewed --save",
     "rollout": "--waves --soak --max-failed",
-    "time and limits": "--wait-for-targets --timeout --fail-fast --if-busy --concurrency "
-    "--bandwidth-limit",
+    "time and limits": "--wait-for-targets --allow-offline --timeout --fail-fast --if-busy "
+    "--concurrency --bandwidth-limit",
     "output": "--output --no-ui --ignore-warning --max-fail-lines --color --theme --ascii",
     "bundles": "--bundle --signers --secret-identity",
     "plugins": "--plugin-dir --plugin-dir-only --cancel-grace --max-message-bytes --trace-wire",

@@ -16,6 +16,7 @@ from collections.abc import Collection, Mapping, Sequence
 SAFEGUARD_FLAGS = frozenset(
     {
         "--allow-empty",
+        "--allow-offline",
         "--allow-plaintext-secrets-in-bundle",
         "--apply",
         "--become",
@@ -67,7 +68,7 @@ _ANSIBLE_HINTS = {
 }
 # These flags keep the abbreviations that a newer flag of the command would make ambiguous.
 _PREFERRED_FLAGS = {
-    "apply": ("--bundle", "--if-busy"),
+    "apply": ("--ascii", "--bundle", "--if-busy"),
     "check": ("--bundle", "--if-busy"),
     "demo": ("--if-busy",),
     "doctor": ("--modules",),

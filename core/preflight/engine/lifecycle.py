@@ -576,6 +576,7 @@ class Engine:
             timeout=settings.timeout,
             fail_fast=settings.fail_fast,
             exit_code_for_changes=request.pending_is_4,
+            allow_offline=request.allow_offline and not request.dry_run,
             cancel_grace=settings.cancel_grace,
             retry_of=request.retry.run_id if request.retry is not None else "",
             plugin_folders=prepared.discovery.listings(last_failure),

@@ -450,11 +450,13 @@ class TargetUnreachableEvent(Event, frozen=True, kw_only=True, tag="target_unrea
     ``login_failed`` means that it is not simply offline: it refused the login, its identity could
     not be verified, or the login's settings are unusable.
     ``no_network`` means that the controller itself has no network that leads to it.
+    ``was_connected`` means that this run had logged in to it before, and has lost it since.
     """
 
     reason: str
     login_failed: bool = False
     no_network: bool = False
+    was_connected: bool = False
 
 
 class PlanRefused(Event, frozen=True, kw_only=True, tag="plan_refused"):
@@ -765,6 +767,7 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     """The last event of a run, with the command's exit code.
 
     ``status``: ok, failed, refused, cancelled or crashed. ``is_halted`` is about a rollout.
+    Under ``--allow-offline``, a failed run may have the exit code 0.
     ``left_alone`` is how many of the failed targets ran no task: for a newer commit, or a halt.
     ``unhealthy`` is how many of them failed only their health checks, and ``no_login`` how many of
     the unreachable ones answered, but could not be logged in to.

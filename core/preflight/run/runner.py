@@ -6,7 +6,7 @@ import asyncio
 import time
 import traceback
 from collections import Counter
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress
 from typing import TypeAlias
 
@@ -46,6 +46,14 @@ from preflight.warnings import NamedWarning
 TargetRunFactory: TypeAlias = Callable[[TargetPlan, RunContext], TargetRun]
 """Creates the run of one target, in this process or in a worker."""
 
+_STATUSES = {
+    EXIT_OK: "ok",
+    EXIT_PENDING: "ok",
+    EXIT_REFUSED: "refused",
+    EXIT_CANCELLED: "cancelled",
+    EXIT_BUG: "crashed",
+}
+
 
 class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     """The options of a run; ``timeout`` is in seconds and ``concurrency`` counts targets.
@@ -60,6 +68,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     timeout: float | None = None
     fail_fast: bool = False
     exit_code_for_changes: bool = False
+    allow_offline: bool = False
     cancel_grace: float = 2.0
     retry_of: str = ""
     plugin_folders: list[PluginPlace] = []
@@ -143,7 +152,11 @@ class Runner:
             await self._at_end()
         self._context.control.close()
         code = self._exit_code()
-        self._emit_finished(code, time.monotonic() - start)
+        # The status ignores allow_offline: a later rollout reads only runs that were not ok.
+        status = _STATUSES.get(code, "failed")
+        if self._options.allow_offline and self._fails_only_for_offline_targets():
+            code = EXIT_OK
+        self._emit_finished(status, code, time.monotonic() - start)
         return code
 
     async def _run_targets(self) -> None:
@@ -189,12 +202,17 @@ class Runner:
                 self._context.control.cancel("", "fail_fast")
             return status
 
-    def _exit_code(self) -> int:
+    def _fails_only_for_offline_targets(self) -> bool:
+        offline = {name for name, run in self._runs.items() if run.report.never_answered}
+        return len(offline) < len(self._runs) and self._exit_code(without=offline) == EXIT_OK
+
+    def _exit_code(self, without: Collection[str] = ()) -> int:
         counts = self._counts()
         # A difference from the review has one exit code, whenever it appears.
         statuses = {
             "refused" if self._runs[name].report.has_unreviewed_change else status
             for name, status in self._statuses.items()
+            if name not in without
         }
         halt = self._rollout.halt if self._rollout else None
         request = self._context.control.request_for("")
@@ -255,18 +273,12 @@ class Runner:
         for warning in options.warnings:
             context.emit(warning_event(warning))
 
-    def _emit_finished(self, code: int, elapsed_s: float) -> None:
-        statuses = {
-            EXIT_OK: "ok",
-            EXIT_PENDING: "ok",
-            EXIT_REFUSED: "refused",
-            EXIT_CANCELLED: "cancelled",
-        }
+    def _emit_finished(self, status: str, code: int, elapsed_s: float) -> None:
         counts = Counter(self._statuses.values())
         endings = Counter(run.report.ending for run in self._runs.values())
         self._context.emit(
             RunFinished(
-                status="crashed" if code == EXIT_BUG else statuses.get(code, "failed"),
+                status=status,
                 tasks=self._counts(),
                 targets=TargetCounts(
                     **{name: counts[name] for name in TargetCounts.__struct_fields__}

@@ -176,7 +176,7 @@ def _is_after_rollout(app: Console) -> bool:
     """Return whether a rollout has ended without success. It goes on by an apply, not a retry."""
     end = app.store.grid.finished
     return (
-        app.over and rollout_again.is_the_way_on(app.store) and (end is None or end.exit_code != 0)
+        app.over and rollout_again.is_the_way_on(app.store) and (end is None or end.status != "ok")
     )
 
 

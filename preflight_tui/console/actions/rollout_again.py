@@ -82,7 +82,7 @@ def is_the_way_on(store: Store) -> bool:
 def command(store: Store, folder: Path) -> str:
     """Return the command that continues a rollout which did not succeed, or ""."""
     end = store.grid.finished
-    if not is_the_way_on(store) or end is None or end.exit_code == 0:
+    if not is_the_way_on(store) or end is None or end.status == "ok":
         return ""
     with suppress(ConfigError, OSError):
         way, request, _ = repetition(read_run(folder))

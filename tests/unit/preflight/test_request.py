@@ -30,6 +30,7 @@ def test_every_request_field_is_saved(tmp_path: Path) -> None:
         playbook=Path("site.yml"),
         dry_run=True,
         pending_is_4=True,
+        allow_offline=True,
         targets=["hall"],
         overrides=["a=1"],
         secret_vars={"token": "@token.txt"},

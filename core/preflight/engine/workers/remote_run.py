@@ -22,6 +22,7 @@ from preflight.events import (
     HealthChecked,
     TargetFinished,
     TargetStarted,
+    TargetUnreachableEvent,
     TaskFinished,
     TaskStarted,
 )
@@ -179,6 +180,8 @@ class RemoteTargetRun(TargetRun):
                 self.report.outcomes.record(event.task, event.status, name=event.name)
             case HealthChecked():
                 self.health[event.phase] = event
+            case TargetUnreachableEvent():
+                self.report.was_connected = event.was_connected
             case TargetFinished():
                 self._final_event = event
                 self.report.note_end(event)

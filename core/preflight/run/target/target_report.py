@@ -58,6 +58,11 @@ class TargetReport:
         """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
         self.has_edits = False
         """Whether the target has stored this run as one with uncommitted edits."""
+        self.was_connected = False
+
+    @property
+    def never_answered(self) -> bool:
+        return self.ending == "offline" and not self.was_connected
 
     def started(self) -> None:
         plan, context = self._plan, self._context
@@ -237,6 +242,7 @@ class TargetReport:
                 reason=exc.message,
                 login_failed=login_failed,
                 no_network=isinstance(exc, NoNetworkError),
+                was_connected=self.was_connected,
             )
         )
         self.health_unknown("after", exc.message, is_unreachable=True)

@@ -106,6 +106,7 @@ class TargetRun:
                     deadline = report.start + run.wait_for_targets_s
                     if not is_open:
                         await connect_when_online(target, slot, deadline, run.emit, self._admit)
+                    report.was_connected = True
                     self._note.open(target)
                     scope = await self._build_scope(target)
             except Stopped as stop:

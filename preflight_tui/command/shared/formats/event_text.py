@@ -566,9 +566,10 @@ class TextView:
         # The records of earlier releases call a target ok if the review only made it skip tasks.
         targets, refused = event.targets, len(self._ok_targets & self._not_as_reviewed)
         targets = replace(targets, ok=targets.ok - refused, refused=targets.refused + refused)
+        is_allowed = event.status == "failed" and event.exit_code == 0  # by --allow-offline
         self._write_event(
             event,
-            (event.status.upper(), status),
+            ("INCOMPLETE", "cancelled") if is_allowed else (event.status.upper(), status),
             f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(targets)}; "
             f"{counts}{errors}{warnings}exit {event.exit_code}",
         )

@@ -263,7 +263,7 @@ _AFTER_A_CHECK: Sequence[_Rule] = (
 _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: Kind.NOT_AS_REVIEWED in run.problems, lambda run: _new_review(run, "Next")),
     (lambda run: run.lacks_only_unreviewed_targets, _new_review),
-    (lambda run: run.end.exit_code == 0, _nothing),
+    (lambda run: run.end.status == "ok", _nothing),
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
     (lambda run: run.overlooks_broken_machine, _check_all),

@@ -108,6 +108,7 @@ def _with_flags(request: Request, args: Namespace) -> Request:
         ignored_warnings=sorted({*request.ignored_warnings, *getattr(args, "ignore_warning", ())}),
         rollout=rollout_options(args).over(request.rollout),
         if_busy=getattr(args, "if_busy", request.if_busy),
+        allow_offline=getattr(args, "allow_offline", False) or request.allow_offline,
         cluster=getattr(args, "cluster", "") or request.cluster,
         run_id=getattr(args, "run_id", ""),
         trace_wire=trace.absolute() if trace else request.trace_wire,

@@ -135,6 +135,7 @@ def test_refusal_says_what_to_write(line, hint, capsys):
     [
         ("apply p.yml {} 3", "--conc", "--concurrency"),
         ("apply p.yml {} wait", "--i", "--if-busy"),
+        ("apply p.yml {}", "--a", "--ascii"),
         ("apply p.yml {}", "--checks", "--checksum"),
         ("check p.yml {}", "--check", "--checksum"),
         ("plugin run p {}", "--check", "--checksum"),
