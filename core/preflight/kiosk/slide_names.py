@@ -56,7 +56,18 @@ def _parts(words: Iterator[str]) -> Iterator[Part]:
         elif _is_period(word):
             yield "times", word
         else:
-            raise ValueError(f"cannot read {word!r}" if word else "the brackets are empty")
+            raise ValueError(_cause(word))
+
+
+def _cause(word: str) -> str:
+    """Name the fix for the spellings that only ``screen_hours`` reads."""
+    if _is_date(word):
+        return f"a date needs 'from' or 'until'; for one day, write [from {word} until {word}]"
+    if word == "to":
+        return "for 'to', write 'until' between dates, and '-' between days or times"
+    if re.search("[0-9][ap]m", word):
+        return f"write {word!r} by the 24-hour clock"
+    return f"cannot read {word!r}" if word else "the brackets are empty"
 
 
 def _is_date(word: str) -> bool:
