@@ -93,6 +93,14 @@ class TargetStatus(msgspec.Struct, frozen=True):
         )
         return next((each for each in results if each.status != "refused" or each.changed), None)
 
+    def failed_apply(self, playbook: str) -> Result | None:
+        """Return the latest apply of a playbook that reached the target, if it failed."""
+        for each in self.history.results:
+            if (each.mode, each.playbook) == ("apply", playbook) and each.status != "unreachable":
+                is_this_machine = each.at >= self.sighting.moved_at
+                return each if each.status == "failed" and is_this_machine else None
+        return None
+
     @property
     def last_change(self) -> LastChange | None:
         """The apply that last changed the target, from any checkout, as of the last contact."""

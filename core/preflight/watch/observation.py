@@ -206,8 +206,13 @@ class Observation:
         changes: dict[str, str],
         expected: Collection[str],
         halts: Sequence[HaltNotice] = (),
+        failure: str = "",
     ) -> None:
-        """Note the tasks that would change, by key and name. The ``expected`` ones always do."""
+        """Note the tasks that would change, by key and name. The ``expected`` ones always do.
+
+        ``failure`` says why the playbook's last apply failed, if it did.
+        """
+        lead = f"{playbook}: the last apply failed ({failure});" if failure else playbook
         held = {key: halt for halt in halts if halt.kind == "held" for key in halt.tasks}
         # The held ones go first, since a summary has the detail of only one.
         for key, name in sorted(changes.items(), key=lambda change: change[0] not in held):
@@ -217,7 +222,7 @@ class Observation:
             elif key in expected:
                 self.passed(task_cause(playbook, key))
             else:
-                detail = f"{playbook} would change: {name}"
+                detail = f"{lead} would change: {name}"
                 self.found(task_cause(playbook, key), "drift", detail, name)
 
     def add_health(self, playbook: str, specs: Sequence[TaskSpec], event: HealthChecked) -> None:

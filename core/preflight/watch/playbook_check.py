@@ -190,4 +190,5 @@ class PlaybookCheck:
         unchecked = self._unchecked.pop(target, ())
         if changes and not (self._applies.is_due(target) or observation.has_newer_commit):
             expected = always_pending(self._prepared, self._plans[target], changes, unchecked)
-            observation.add_drift(name, changes, expected, event.halts)
+            failure = visit.failed_applies.get(name, "")
+            observation.add_drift(name, changes, expected, event.halts, failure)

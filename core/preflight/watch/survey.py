@@ -173,6 +173,8 @@ class Survey:
         target = status.host.name
         visit = self.visits[target]
         for queue in (each for each in self._queues if target in each.finished):
+            if failed := status.failed_apply(queue.playbook.name):
+                visit.failed_applies[failed.playbook] = failed.message
             if visit.stand_in is not None:  # it may be running this playbook's health checks
                 await visit.stand_in.ended.wait()
             if self._may_contact(target) and self._is_needed(queue.playbook, status):

@@ -23,6 +23,7 @@ class Visit:
         self.stand_in: Visit | None = None  # judges the health while this one is stuck in a task
         self.skipped = ""
         self.unjudged: dict[str, Unjudged] = {}
+        self.failed_applies: dict[str, str] = {}  # why the last one failed, by playbook
         self.ended = asyncio.Event()
         self._counted: dict[str, Finding | None] = {}
 

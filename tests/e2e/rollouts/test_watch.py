@@ -473,3 +473,26 @@ def test_systemd_accepts_the_unit_in_the_guide(tmp_path):
     path.write_text(re.sub(r"(?<=ExecStart=)\S+", str(HEADLESS), unit))
     verify = subprocess.run(["systemd-analyze", "verify", path], capture_output=True, text=True)
     assert (verify.returncode, path.name in verify.stderr) == (0, False), verify.stderr
+
+
+@pytest.mark.tier("ci")
+def test_drift_names_the_failed_apply_once_and_without_its_secret(site, server):
+    configure(site, server, alert_after=1)
+    judge = ["sh", "-c", "test ! -e fault || { cat fault >&2; exit 1; }", "%s"]
+    film = {"dest": "film", "content": "new", "validate": judge}
+    site.playbook({"name": "Film", "file": film}, targets=["a"])
+    site.write("token", "hunter2-hunter2")
+    for fault in ("damaged", "truncated"):
+        site.write("fault", f"{fault} hunter2-hunter2")
+        site.run("apply", "site.yml", "--secret-var", "token=@token", code=1)
+        site.run("check", "site.yml")
+        assert fault in site.run("watch", "--output", "json", code=4)
+    assert server.alerts() == [[("alert", "a", "drift")]]
+    alert = json.dumps(server.accepted[0][1])
+    assert re.search(r"the last apply failed \(Film: [^;]*damaged", alert)
+    assert "hunter2" not in alert
+
+    (site.folder / "fault").unlink()
+    site.run("apply", "site.yml")
+    site.write("film", "defaced")
+    assert "site.yml would change: Film" in site.run("watch", "--output", "json", code=4)
