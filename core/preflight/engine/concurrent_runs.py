@@ -3,16 +3,29 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Sequence
-from contextlib import suppress
+from collections.abc import Collection, Generator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
 from datetime import datetime
 from pathlib import Path
 from typing import NamedTuple
+
+import msgspec
 
 from preflight.events import TargetFinished, decode
 from preflight.records.run_folders import PastRun, RecordReader, is_pass, list_runs
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import exited_cleanly, is_listening
+from preflight.system.atomic import atomic_write
+from preflight.system.locks import file_lock
+
+_CLAIM_NAME = "claim.json"
+
+
+class _Claim(msgspec.Struct):
+    """Stands in for the ``run_started`` of a run that is about to emit it."""
+
+    mode: str
+    targets: list[str]
 
 
 class ActiveRun(NamedTuple):
@@ -41,13 +54,37 @@ def find_active_runs(project: Path, targets: Collection[str], *, dry_run: bool) 
     """
     active_runs: list[ActiveRun] = []
     for run in list_runs(project, include=lambda folder: not exited_cleanly(folder)):
-        if run.started is None or run.finished is not None or is_pass(run.folder):
+        claim = run.started or _read_claim(run.folder)
+        if claim is None or run.finished is not None or is_pass(run.folder):
             continue
-        shared = sorted(set(targets).intersection(run.started.targets))
-        harmless = dry_run and run.started.mode == "check"
+        shared = sorted(set(targets).intersection(claim.targets))
+        harmless = dry_run and claim.mode == "check"
         if shared and not harmless and is_listening(run.folder):
             active_runs.append(ActiveRun(run, shared))
     return active_runs
+
+
+@contextmanager
+def claiming(folder: Path, targets: Collection[str], *, dry_run: bool) -> Generator[None]:
+    """Let a new run look for others in the block, then make it visible unless the block raises.
+
+    One lock covers both steps, so of two runs that start together, exactly one sees the other.
+    The run's socket must be listening already, or it would count as dead.
+    """
+    with ExitStack() as stack:
+        with suppress(OSError):  # some network file systems cannot lock a directory
+            stack.enter_context(file_lock(folder.parent))
+        yield
+        claim = _Claim("check" if dry_run else "apply", sorted(targets))
+        with suppress(OSError):  # a run goes on with a full disk
+            atomic_write(folder / _CLAIM_NAME, msgspec.json.encode(claim))
+
+
+def _read_claim(folder: Path) -> _Claim | None:
+    try:
+        return msgspec.json.decode((folder / _CLAIM_NAME).read_bytes(), type=_Claim)
+    except (OSError, UnicodeDecodeError, msgspec.DecodeError):
+        return None
 
 
 def released_targets(run: PastRun) -> set[str]:

@@ -22,6 +22,7 @@ from preflight.engine.abandoned_triggers import abandoned_triggers
 from preflight.engine.asked_checks import digest_checks, record_asked
 from preflight.engine.concurrent_runs import (
     ActiveRun,
+    claiming,
     find_active_runs,
     wait_for_runs,
     without_released,
@@ -238,7 +239,10 @@ class Engine:
             await self._note_asked_checks()
             await self._open_record()
             self._workers = await self._start_workers()
-            if self._workers is not None:  # another run may have begun while they started
+            if self._request.if_busy != "go":
+                with claiming(self.folder, self._targets, dry_run=self._request.dry_run):
+                    self._other_runs = self._find_other_runs()
+            elif self._workers is not None:  # another run may have begun while they started
                 self._other_runs = self._find_other_runs()
             await self._settle_warnings()
         except BaseException:  # a run that never started leaves no record

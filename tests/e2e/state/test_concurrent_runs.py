@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
+import os
 import re
 import signal
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
 
+from preflight.engine import Engine, prepare
+from preflight.errors import ConfigError
+from preflight.request import Request
 from tests.support.command import RunningCommand, preflight
+from tests.support.waiting import wait_until
 
 CONFIG = """\
 inventory:
@@ -72,6 +79,41 @@ def test_if_busy_waits_or_exits(tmp_path: Path) -> None:
             assert (first.finish(), second.finish()) == (0, 0)
             diagnostic = next(event for event in second.events if event["type"] == "diagnostic")
             assert diagnostic["summary"].endswith("; waiting for it to finish")
+
+
+async def test_a_run_counts_before_its_first_event(tmp_path: Path) -> None:
+    (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
+    (tmp_path / "site.yml").write_text("tasks: [{shell: {cmd: 'true'}}]", encoding="utf-8")
+    request = Request(playbook=tmp_path / "site.yml", targets=["alpha"], if_busy="leave")
+    first, second = Engine(prepare(request)), Engine(prepare(request))
+    async with first:
+        with pytest.raises(ConfigError, match="is also using alpha"):
+            await second.__aenter__()
+        assert await first.run() == 0
+
+
+@pytest.mark.tier("ci")
+def test_runs_that_start_together_queue_up_but_go_does_not(tmp_path: Path) -> None:
+    (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
+    (tmp_path / "slow.yml").write_text(PLAYBOOK, encoding="utf-8")
+    script = "mkdir alone && until test -e go; do sleep 0.02; done && rmdir alone"
+    (tmp_path / "site.yml").write_text(json.dumps({"tasks": [{"shell": {"script": script}}]}))
+    records = tmp_path / ".preflight/runs"
+    records.mkdir(parents=True)
+    line = "apply", "site.yml", "-t", "alpha", "--if-busy", "wait"
+    with ExitStack() as stack:
+        gate = os.open(records, os.O_RDONLY)
+        stack.callback(os.close, gate)
+        fcntl.flock(gate, fcntl.LOCK_EX)  # holds all three just before they look for each other
+        runs = [stack.enter_context(RunningCommand(tmp_path, line, events=True)) for _ in range(3)]
+        wait_until(lambda: len([*records.glob("*/request.json")]) == 3)
+        assert warnings(tmp_path, "apply") == []
+        fcntl.flock(gate, fcntl.LOCK_UN)
+        for run in runs:
+            run.wait_for("run_started")
+        (tmp_path / "go").touch()
+        assert [run.finish() for run in runs] == [0, 0, 0]
+    assert sorted(run.types().count("diagnostic") for run in runs) == [0, 1, 2]
 
 
 def test_a_run_that_waits_for_another_can_be_cancelled(tmp_path: Path) -> None:
