@@ -14,6 +14,7 @@ from pathlib import Path
 from preflight.errors import ConfigError
 from preflight.parsing.text_file import misnamed
 from preflight.project.root import CONFIG_NAME
+from preflight.system.git import NoAnswerError, ask_git, work_tree_of
 from preflight_tui.command.schema import editor_schema
 from preflight_tui.command.shared.docs.manual import manual_folder
 from preflight_tui.command.shared.new_file import create_file
@@ -22,6 +23,11 @@ from preflight_tui.views.text.sanitize import plain
 
 _MUSEUM_PLUGIN = "preflight-plugin-pjlink"
 _LINK_TO_MANUAL = re.compile(rb"\[([^]]+)\]\(\.\./[\w/]+/([\w-]+)\.md[^)]*\)")
+
+_GIT_ATTRIBUTES = """\
+# Git must not convert line ends, so that a clone on Windows sends the same bytes as any other.
+* -text
+"""
 
 _CONFIG = """\
 # yaml-language-server: $schema=schemas/config.json
@@ -134,6 +140,9 @@ def run(args: Namespace) -> int:
         for kind in ("config", "playbook", "action")
     }
     files |= _museum() if args.example else _small_project(folder.resolve(), is_new=is_new)
+    # In files that Git has already converted, the rule would make every line look edited.
+    if is_new and not _may_have_tracked_files(folder):
+        files[".gitattributes"] = _GIT_ATTRIBUTES
     # preflight.yml comes last, so that an interrupted init can be repeated.
     for name in sorted(files, key=lambda name: name == CONFIG_NAME):
         outcome = "created" if _create(folder / name, files[name]) else "kept"
@@ -148,6 +157,15 @@ def run(args: Namespace) -> int:
     step = "follow README.md" if args.example else f"run preflight-tui{alternative}"
     print(f"\nNext: {change_folder}{step}")
     return 0
+
+
+def _may_have_tracked_files(folder: Path) -> bool:
+    if not folder.is_dir() or work_tree_of(folder.resolve()) is None:
+        return False
+    try:
+        return bool(ask_git(folder, "ls-files"))
+    except NoAnswerError:
+        return True
 
 
 def _small_project(root: Path, *, is_new: bool) -> dict[str, str]:

@@ -1,6 +1,7 @@
 """The safeguards of a project from ``init``."""
 
 import re
+import subprocess
 
 import pytest
 import yaml
@@ -73,3 +74,28 @@ def test_project_of_the_readme_is_valid_with_a_stored_password(tmp_path):
     preflight(tmp_path, "secret", "encrypt", "login", "--from-stdin", stdin="rosebud")
     outcome = preflight(tmp_path, "validate", "--strict", "site.yml")
     assert (outcome.code, "targets 3" in outcome.out) == (0, True), outcome
+
+
+def git(folder, *args):
+    subprocess.run(["git", "-C", folder, *args], check=True, capture_output=True)
+
+
+def test_a_checkout_on_windows_has_the_same_bytes(tmp_path):
+    git(tmp_path, "init")
+    preflight(tmp_path, "init")
+    git(tmp_path, "add", ".")
+    git(tmp_path, "-c", "core.autocrlf=true", "checkout-index", "--all", "--prefix=windows/")
+    assert (tmp_path / "windows/site.yml").read_bytes() == (tmp_path / "site.yml").read_bytes()
+
+
+@pytest.mark.tier("ci")
+def test_line_ends_of_existing_work_are_left_alone(tmp_path):
+    git(tmp_path, "init")
+    for name in ("tracked/page", "untracked/page", "old/preflight.yml", "own/.gitattributes"):
+        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).touch()
+    git(tmp_path, "add", "tracked")
+    for name in ("tracked", "untracked", "old", "own", "new"):
+        assert preflight(tmp_path, "init", name).code == 0
+    written = {file.parent.name for file in tmp_path.glob("*/.gitattributes") if file.read_text()}
+    assert written == {"untracked", "new"}
