@@ -24,7 +24,13 @@ from preflight.bundles.windows_runtime import (
     install_runtime,
     open_runtime,
 )
-from preflight.bundles.zipapp import ENGINE_NAME, PYTHON_VERSION, Libraries, write_engine
+from preflight.bundles.zipapp import (
+    ENGINE_NAME,
+    PYTHON_VERSION,
+    Libraries,
+    outdated_version,
+    write_engine,
+)
 from preflight.engine.bundle_preparation import source_params
 from preflight.engine.config_paths import with_config_paths
 from preflight.engine.preparation import Prepared
@@ -120,6 +126,8 @@ def run(args: Namespace) -> int:
     with TemporaryDirectory(prefix="preflight-stage-") as scratch, _locked_output(output):
         runtime = open_runtime(args.python, Path(scratch, "python")) if args.python else None
         libraries = _engine_libraries(args, prepared, machines, runtime, Path(scratch))
+        if libraries is None:
+            _warn_of_old_engine(prepared, output)
         python = args.plugin_python or (libraries and libraries.python) or PYTHON_VERSION
         config = _stage_config(prepared, args, Path(scratch), python)
         for plan, machine, name in zip(prepared.plans, machines, names, strict=True):
@@ -145,6 +153,17 @@ def run(args: Namespace) -> int:
         options = " ".join(f"--secret-var {name}" for name in secret_vars)
         print_error(f"secret variables are not bundled: apply the bundle with {options}")
     return 0
+
+
+def _warn_of_old_engine(prepared: Prepared, output: Path) -> None:
+    if version := outdated_version(output / ENGINE_NAME):
+        # The engine must suit the stick's own Python, if it has one.
+        flag = "--python" if (output / LAUNCHER_NAME).exists() else "--with-engine"
+        text = (
+            f"{output / ENGINE_NAME} is from the older release {version}, and may not run these "
+            f"bundles: to renew it, stage again with {flag}"
+        )
+        print_warning(prepared.warning_policy, Warn.ENGINE_OUTDATED.saying(text))
 
 
 @contextmanager

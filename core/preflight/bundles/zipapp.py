@@ -5,6 +5,8 @@ from __future__ import annotations
 import hashlib
 import re
 import sys
+import zipfile
+import zlib
 from collections.abc import Iterator
 from importlib.util import find_spec
 from pathlib import Path
@@ -12,6 +14,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from preflight import __version__
 from preflight.bundles.writer import add_file, write_zip
 
 ENGINE_NAME = "preflight.pyz"
@@ -49,6 +52,21 @@ def write_engine(path: Path, libraries: Libraries) -> None:
             "digest": digest.hexdigest()[:16],
         }
         add_file(archive, "engine.json", msgspec.json.encode(metadata))
+
+
+def outdated_version(path: Path) -> str:
+    """Return the version of the zipapp at ``path`` if it is older than ours, without running it."""
+    try:
+        with zipfile.ZipFile(path) as archive:
+            source = archive.read("preflight/__init__.py").decode(errors="replace")
+    except (OSError, EOFError, KeyError, zipfile.BadZipFile, zlib.error):
+        return ""
+    found = re.search(r'__version__ = "([\d.]+)', source)
+    return found[1] if found and _numbers(found[1]) < _numbers(__version__) else ""
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)]
 
 
 def _product_files() -> Iterator[tuple[str, Path]]:

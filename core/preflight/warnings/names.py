@@ -70,6 +70,7 @@ class Warn(StrEnum):
     EMPTY_TAGS = auto()
     EMPTY_WAVE = auto()
     ENGINE_FOR_ONE_PLATFORM = auto()
+    ENGINE_OUTDATED = auto()
     FETCH_INCOMPLETE = auto()
     NEWER_COMMIT = auto()
     OLD_REVIEW = auto()

@@ -11,11 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from preflight import __version__
 from preflight.bundles import bootstrap
 from preflight.bundles.libraries import installed_libraries, unpack_wheels
 from preflight.bundles.manifest import Machine
-from preflight.bundles.zipapp import write_engine
+from preflight.bundles.zipapp import outdated_version, write_engine
 from preflight.errors import ConfigError
+from tests.support.command import preflight
 from tests.support.disk import full_disk
 from tests.support.pages import ROOT
 
@@ -132,3 +134,25 @@ def test_starts_although_the_cache_refuses(tmp_path, monkeypatch, refused):
         archive.writestr("__main__.py", "engine")
         folder = bootstrap._unpack(archive, "1")
     assert Path(folder, "__main__.py").read_text() == "engine"
+
+
+@pytest.mark.tier("ci")
+def test_stage_warns_only_of_an_older_engine_that_it_leaves(tmp_path, monkeypatch):
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    (tmp_path / "site.yml").write_text("tasks: [{file: {dest: /x, content: hi}}]")
+    path = tmp_path / "preflight.pyz"
+    path.write_text("damaged")
+    assert outdated_version(path) == ""
+    for version, outdated in ((__version__, ""), ("100.0.0", ""), ("0.9.0", "0.9.0")):
+        with zipfile.ZipFile(path, "w") as archive:
+            archive.writestr("preflight/__init__.py", f'__version__ = "{version}"')
+        assert outdated_version(path) == outdated
+    stage = "stage", "site.yml", "--bundle-output-dir", "."
+    warned = preflight(tmp_path, *stage)
+    assert warned.code == 0
+    assert re.search("0.9.0.*again with --with-engine.*engine_outdated", warned.err)
+    (tmp_path / "apply.cmd").touch()
+    assert "again with --python" in preflight(tmp_path, *stage).err
+    assert "engine_outdated" not in preflight(tmp_path, *stage, "--with-engine").err
+    monkeypatch.setattr("preflight.bundles.zipapp.__version__", "100.0.0")
+    assert outdated_version(path) == __version__
