@@ -56,7 +56,11 @@ def report(results):
 def report_with_advice(results, exit_code=0, **settings):
     request = Request(playbook=Path("p.yml"), settings=settings)
     end = RunFinished(
-        run_id="ID", status="ok", tasks=Counts(), targets=TargetCounts(), exit_code=exit_code
+        run_id="ID",
+        status="failed" if exit_code else "ok",
+        tasks=Counts(),
+        targets=TargetCounts(),
+        exit_code=exit_code,
     )
     lines = report_lines(results, end, Invocation(request, Path(), str), width=80)
     return [text_of(line) for line in lines]
