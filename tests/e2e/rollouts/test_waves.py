@@ -71,6 +71,15 @@ def test_a_notice_passes_a_slow_check_and_an_open_halt(site, flags):
     assert values(site) == ["notice"] * 3
 
 
+@pytest.mark.parametrize("value", ["notice", "bad"])
+def test_all_at_once_does_not_begin_with_a_machine_that_stays_broken(site, value):
+    site.playbook(WRITE, health=[sh("test {{ target.name }} != a || test ! -e a")])
+    site.apply("-e", "value=bad", "--waves", "1,rest", "--soak", "0", code=1)
+    assert values(site) == ["bad", "-", "-"]
+    site.apply("-e", f"value={value}", "--waves", "rest", "--soak", "0", code=1)
+    assert values(site) == [value] * 3
+
+
 def test_the_fix_reaches_the_whole_halted_wave(site):
     look = {"shell": {"script": "! grep -q bad {{ target.name }} || test {{ target.name }} = a"}}
     site.playbook(WRITE, {**sh("true"), "barrier": True}, health=[look], vars={"value": "bad"})

@@ -1,0 +1,146 @@
+"""The guide's units under a real systemd, with two real players. Only the waits are shortened."""
+
+import json
+import queue
+import shutil
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+import yaml
+from PIL import Image
+
+from tests.e2e.debian13.test_browser_recipes import GUIDE as RECIPES
+from tests.e2e.debian13.test_browser_recipes import RED, recipe, share_of
+from tests.e2e.debian13.test_kiosk_folders import COPIES, wait_for_colour
+from tests.e2e.debian13.test_kiosk_media import init
+from tests.support.debian13 import TIMEOUT_S, Debian13
+from tests.support.pages import blocks
+from tests.support.readme import run
+from tests.support.shared_folder import GUIDE, SERVICE, TIMER, write_units
+from tests.support.user_systemd import user_systemd
+from tests.support.waiting import wait_until
+
+pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(5 * TIMEOUT_S)]
+
+
+class Inbox(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.server.messages.put(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.send_response(200)
+        self.end_headers()
+
+
+@pytest.fixture
+def inbox():
+    with HTTPServer(("127.0.0.1", 0), Inbox) as server:
+        server.messages = queue.Queue()
+        threading.Thread(target=server.serve_forever).start()
+        yield server
+        server.shutdown()
+
+
+def edit(file, old, new):
+    assert old in file.read_text()
+    file.write_text(file.read_text().replace(old, new))
+
+
+@pytest.fixture
+def turn(tmp_path, inbox):
+    """Lets the timer fire once, and expects the service's state. Returns the log."""
+    units = write_units(tmp_path, f"http://127.0.0.1:{inbox.server_port}")
+    edit(units / TIMER, "Tue..Sun 10..17:00/15", "*:*:0/3\nAccuracySec=1ms")
+    edit(units / SERVICE, "--soak 2m", "--soak 1s")
+    edit(units / SERVICE, "-cmin -1", "-cmin -0.00001")
+    # systemd forgets the times of an inactive unit that nothing refers to.
+    (units / "keep.target").write_text(f"[Unit]\nBefore={SERVICE}\n")
+    with user_systemd(units) as systemctl:
+        systemctl("start", "keep.target")
+
+        def last_start():
+            return systemctl("show", "-P", "InactiveExitTimestampMonotonic", SERVICE)
+
+        def has_ended():
+            return systemctl("is-active", SERVICE) in ("inactive", "failed")
+
+        def turn(expected="inactive"):
+            before = last_start()
+            systemctl("start", TIMER)
+            wait_until(lambda: last_start() != before, poll_s=0.1)
+            systemctl("stop", TIMER)
+            log = tmp_path / "preflight-slides.log"
+            wait_until(has_ended, log.read_text, TIMEOUT_S, poll_s=0.5)
+            assert systemctl("is-active", SERVICE) == expected, log.read_text()
+            return log.read_text()
+
+        yield turn
+
+
+def write_project(folder, **machines):
+    """Write the guide's playbook with the recipe's notice, and a share with a blue slide."""
+    project, slides = folder / "museum", folder / "share/slides"
+    project.mkdir()
+    slides.mkdir(parents=True)
+    Image.new("RGB", (160, 90), "blue").save(slides / "a.png")
+    for machine in machines.values():
+        machine.stand_in_for_systemd()
+    init(project, **machines)
+    playbook = yaml.safe_load(blocks(GUIDE, "yaml")[0].replace("/mnt/signs", str(slides.parent)))
+    notice = recipe("srv/notice")
+    notice["tasks"][-1] |= playbook["tasks"][-1]  # the lab has no service for the time zone
+    (project / "site.yml").write_text(json.dumps(notice | {"health": playbook["health"]}))
+    run(project, "preflight apply site.yml")
+    return project, slides
+
+
+def slides_on(*machines):
+    return [machine.run(f"ls {COPIES}/media").split() for machine in machines]
+
+
+def test_dropped_file_reaches_every_screen_and_trouble_is_reported(tmp_path, turn, inbox):
+    with Debian13(tmp_path / "first") as first, Debian13(tmp_path / "second") as second:
+        project, slides = write_project(tmp_path, first=first, second=second)
+        on, off = f'"port": {second.port},', '"port": 1,'
+        edit(project / "preflight.yml", on, off)
+        Image.new("RGB", (160, 90), "lime").save(slides / "b.png")
+        (slides / "a.png").unlink()
+        assert "offline" in turn()
+        wait_for_colour(first, "#0f0")
+        assert slides_on(first, second) == [["b.png"], ["a.png"]]
+
+        edit(project / "preflight.yml", off, on)
+        turn()
+        wait_for_colour(second, "#0f0")
+        assert inbox.messages.empty()
+
+        (slides / "tour.mp4").write_bytes(bytes(500))
+        turn("failed")
+        assert "'tour.mp4' (damaged" in " ".join(inbox.messages.get(timeout=TIMEOUT_S).split())
+
+        shutil.rmtree(slides)  # as if unmounted
+        turn("failed")
+        assert str(slides) in inbox.messages.get(timeout=TIMEOUT_S)
+        assert slides_on(first, second) == [["b.png"]] * 2
+
+
+def test_notice_stays_up_until_the_pause_ends(tmp_path, turn, inbox):
+    with Debian13(tmp_path / "first") as machine:
+        project, slides = write_project(tmp_path, first=machine)
+        laptop = tmp_path / "laptop"
+        shutil.copytree(project, laptop, ignore=shutil.ignore_patterns(".preflight"))
+        pause = slides.with_name("PAUSE")
+        pause.touch()
+        away = slides.rename(tmp_path / "away")  # the laptop has not mounted the share
+        show = blocks(RECIPES, "sh")[0].strip()
+        run(laptop, f"{show} --tags notice")
+        assert "changed" not in run(laptop, show).splitlines()[-1]
+        away.rename(slides)
+
+        turn()
+        wait_until(lambda: share_of(machine, RED) > 0.2, poll_s=1)
+        machine.run("! pgrep -x mpv")
+
+        pause.unlink()
+        turn()
+        wait_for_colour(machine, "#00f")
+        assert inbox.messages.empty()

@@ -1,0 +1,29 @@
+"""The files of the guide to a shared folder, moved into a test's folder."""
+
+import getpass
+import sys
+from pathlib import Path
+
+from tests.support.pages import blocks
+
+GUIDE = "docs/guides/shared-folder.md"
+SERVICE, TIMER = "preflight-slides.service", "preflight-slides.timer"
+
+
+def write_units(folder, address="http://127.0.0.1"):
+    """Write the units for the project ``folder/museum`` and the share ``folder/share``."""
+    ours = {
+        "User=exhibits": f"User={getpass.getuser()}",
+        "/home/exhibits/.local/bin": Path(sys.executable).parent,
+        "/home/exhibits": folder,
+        "/mnt/signs": folder / "share",
+        "/var/log": folder,
+        "https://ntfy.example.org": address,
+    }
+    units = folder / "units"
+    units.mkdir()
+    for text in blocks(GUIDE, "ini"):
+        for old, new in ours.items():
+            text = text.replace(old, str(new))
+        (units / text.splitlines()[0].removeprefix("# ")).write_text(text)
+    return units
