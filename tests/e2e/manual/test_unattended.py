@@ -47,14 +47,19 @@ def test_notice_shows_from_a_clone_that_is_behind_the_timer(tmp_path):
     task = {"file": {"dest": str(screen), "content": "{{ 'leave' if notice else 'monday' }}"}}
     timer.playbook(task, vars={"notice": False})
     commit = "git add -A; git -c user.name=a -c user.email=a@example.org commit -m slide"
-    history = (
-        f"git init; {commit}; git clone . ../laptop; sed -i s/monday/friday/ site.yml; {commit}"
-    )
+    history = f"""
+        git init
+        (export GIT_COMMITTER_DATE=2020-01-06T12:00; {commit} --date 2020-01-06T12:00)
+        git clone . ../laptop
+        sed -i s/monday/friday/ site.yml
+        {commit}
+    """
     subprocess.run(["sh", "-ec", history], cwd=timer.folder, check=True)
     (apply,) = lines_of(write_units(tmp_path), "ExecStart")
     run(timer.folder, f"{apply} --soak 0")
     assert screen.read_text() == "friday"
 
+    (tmp_path / "laptop/home").symlink_to(timer.folder / "home")  # it has the notes of the machine
     show, take_back = blocks("docs/guides/browser-recipes.md", "sh")
     assert "newer_commit" in run(tmp_path / "laptop", take_back, code=1)
     run(tmp_path / "laptop", show)

@@ -209,3 +209,25 @@ def test_a_rollout_releases_a_suspect_that_turns_out_to_have_nothing_to_do(tmp_p
     site.write("mended", "")
     site.apply(*WAVES)
     assert "rollout_stopped" not in site.apply()
+
+
+@pytest.mark.tier("full")
+@pytest.mark.parametrize("edit", ["rekey", "thumbnails"])
+def test_documented_limits_count_as_edits(tmp_path, edit):
+    site = Screens(tmp_path)
+    site.inventory()
+    site.write("slides/one", "1")
+    site.write("value", "bad setting")
+    site.run("secret", "identity", "generate", "--out", "key.txt")
+    site.run("secret", "encrypt", "word", "--from-file", "value", "--identity", "key.txt")
+    slides = {"sync": {"src": "slides", "dest": f"{tmp_path}/{{{{ at }}}}.slides"}}
+    site.playbook(slides, {"file": {"dest": "{{ at }}", "content": "secret:word"}}, health=HEALTH)
+    site.apply(*WAVES, code=1)
+    site.apply(code=1)
+    assert site.having("bad setting") == "a"
+    if edit == "rekey":
+        site.run("secret", "rekey")
+    else:
+        site.write("slides/Thumbs.db", "1")
+    assert "rollout_stopped" in site.apply(code=1)
+    assert site.having("bad setting") == "abc"
