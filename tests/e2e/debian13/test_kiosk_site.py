@@ -82,6 +82,32 @@ def test_only_a_changed_site_loses_its_offline_copy(tmp_path, machine):
     wait_for_reports(machine, "127.0.0.1-b-from-worker-a-a-b")
 
 
+def test_edited_page_loads_once_unless_it_has_a_cache(tmp_path, machine):
+    write_playbook(tmp_path)
+    page = """<body>NAME<script type="module">
+    const loads = localStorage.NAME = Number(localStorage.NAME ?? 0) + 1;
+    const report = `/NAME-${loads}-loads-${(await caches.keys()).length}-caches.report`;
+    setInterval(async () => {
+      if ((await fetch("/store.txt")).ok) await caches.open("NAME");
+      fetch(report);
+    }, 500);
+    </script>"""
+
+    def apply(name):
+        write_tree(tmp_path / "dist", {"index.html": page.replace("NAME", name).encode()})
+        run(tmp_path, "preflight apply site.yml")
+
+    apply("a")
+    wait_for_reports(machine, "a-")
+    apply("b")
+    wait_for_reports(machine, "b-1-loads")
+    machine.run("install -m 644 /dev/null /var/lib/preflight-kiosk/site/store.txt")
+    machine.wait_for(f"grep -r {SITE} '{PROFILE}/Service Worker/CacheStorage'")
+    apply("c")
+    wait_for_reports(machine, "c-")
+    assert "-0-caches" in machine.run(f"grep -F /c- {LOGS}/kiosk-site.log | tail -n 1")
+
+
 def test_upgrade_keeps_the_offline_copy_of_an_unchanged_site(tmp_path, tmp_path_factory, machine):
     old = Release("0.13.0", tmp_path_factory.mktemp("release"))
     write_playbook(tmp_path)

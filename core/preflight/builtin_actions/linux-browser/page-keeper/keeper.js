@@ -481,11 +481,20 @@ async function forgetVisitor(own, others) {
   return waiting;
 }
 
+// This runs in the page, and returns its origin if that has neither a service worker nor a cache.
+async function originWithoutCopy() {
+  const stored = [...(await navigator.serviceWorker.getRegistrations()), ...(await caches.keys())];
+  return window === top && stored.length === 0 && !navigator.serviceWorker.controller ? location.origin : null;
+}
+
 // A service worker would go on showing its copy of the former site_folder. As above, the site's pages
 // close first. The stamp is stored last, so that the next start makes up for an interruption.
 async function dropFormerSite(siteStamp) {
   if (!siteStamp || siteStamp === (await chrome.storage.local.get()).siteStamp) return;
   const { origin } = startPages[0];
+  // With nothing to remove, a removal could only hit a worker that the new page is just registering.
+  const hasNoCopy = (await askFrames(await findOwnTab(), originWithoutCopy)).includes(origin);
+  if (hasNoCopy) return chrome.storage.local.set({ siteStamp });
   const ofArgs = (await listTabs()).filter((tab) => session.tabUrls[tab.id]?.startsWith(`${origin}/`));
   const waiting = [];
   for (const tab of [...ofArgs, await findOwnTab()]) waiting.push(await replaceTab(tab, WAITING_PAGE));
