@@ -127,6 +127,18 @@ async def read_file(target: Target, name: str) -> str:
     return await exchange(target, name, b"") or ""
 
 
+async def are_as_at_login(target: Target, change_prefix: str) -> bool:
+    """Return whether a POSIX target still answers, and has just the notes that its login found."""
+    files = f'"$d"/{change_prefix}*.json "$d"/{target.note_file}'
+    script = f'{_FOLDER}for f in {files}; do cat "$f"; echo; done'
+    at_login = {*target.account.change_notes, target.account.note, ""}
+    with suppress(PreflightError, TimeoutError):
+        async with asyncio.timeout(_TIMEOUT_S):
+            result = await target.exec(script, short=True, keep_bytes=_MAX_BYTES)
+            return result.exit_code == 0 and {*result.text.splitlines(), ""} == at_login
+    return False
+
+
 async def write_file(target: Target, name: str, content: bytes) -> bool:
     """Replace a file in the folder of the notes, and return whether that worked."""
     return await exchange(target, name, content) is not None

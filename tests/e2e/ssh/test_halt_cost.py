@@ -5,6 +5,9 @@ from unittest import mock
 
 import pytest
 
+from preflight.errors import EXIT_CANCELLED
+from preflight.notes.storage import are_as_at_login, write_file
+from preflight.run.rollout import driver, turn
 from preflight.run.task import check_batching
 from preflight.targets.ssh.shell import RemoteShell
 from preflight.targets.ssh.target import SshTarget
@@ -58,13 +61,52 @@ def cost(servers, folder, tmp_path, monkeypatch):
 
 
 def test_a_run_without_a_halt_spends_no_round_trip_on_halts(cost):
-    """The counts are those of 0.8.0, for two targets. The rollout leaves a note on each."""
+    """The rollout leaves a note on both targets. The first keeps its login, for one script."""
     assert cost("check", "good 1") == (2, 2)
     assert cost("apply", "good 1") == (2, 10)
-    assert cost(ROLLOUT, "good 2") == (6, 22)
+    assert cost(ROLLOUT, "good 2") == (5, 23)
     assert cost("check", "good 3") == (2, 2)
     assert cost("apply", "good 3") == (2, 12)
     assert cost("apply", "good 3") == (2, 4)
+
+
+@pytest.mark.tier("full")
+def test_no_login_is_kept_while_another_target_needs_its_slot(cost, monkeypatch):
+    monkeypatch.setattr(driver, "_MAX_STAY_S", None)
+    assert cost(f"{ROLLOUT} --concurrency 1", "good 1")[0] == 6
+
+
+@pytest.mark.tier("full")
+@pytest.mark.parametrize("event", ["cut", "note", "change note"])
+def test_a_kept_login_is_replaced_if_it_is_dead_or_outdated(cost, folder, monkeypatch, event):
+    async def after_event(target, prefix):
+        if event == "cut":
+            target._connections.abort()
+        else:
+            name = target.note_file if event == "note" else f"{prefix}{folder.name}.json"
+            assert await write_file(target, name, b"{}\n")
+        return await are_as_at_login(target, prefix)
+
+    monkeypatch.setattr(turn, "are_as_at_login", after_event)
+    assert cost(ROLLOUT, "good 1")[0] == 6
+    assert (folder / "a").read_text() == "good 1"
+
+
+@pytest.mark.tier("full")
+@pytest.mark.parametrize("command", ["halt", "cancel"])
+def test_a_stopped_rollout_closes_its_kept_logins(cost, folder, monkeypatch, command):
+    async def stop(rollout):
+        if command == "halt":
+            rollout._obey("halt")
+        else:
+            rollout._control.cancel("", "operator")
+
+    logouts = mock.create_autospec(SshTarget.__aexit__, side_effect=SshTarget.__aexit__)
+    monkeypatch.setattr(SshTarget, "__aexit__", logouts)
+    monkeypatch.setattr(driver, "_MAX_STAY_S", None)
+    monkeypatch.setattr(driver.Rollout, "_recall_earlier_halts", stop)  # just before the first wave
+    assert cost(ROLLOUT, "good 1", code=EXIT_CANCELLED)[0] == logouts.call_count == 2
+    assert {(folder / name).read_text() for name in NAMES} == {"good"}
 
 
 @pytest.mark.tier("full")
@@ -79,6 +121,6 @@ def test_a_halt_that_was_reverted_costs_no_round_trip(cost):
 
 @pytest.mark.tier("full")
 def test_a_soak_costs_one_round_trip_to_note_its_end(cost):
-    """0.9.0 took 24 scripts for these two targets."""
+    """0.9.0 took 24 scripts for these two targets. One more saves a login."""
     cost("apply", "good 1")
-    assert cost("apply --waves 1,rest --soak 1ms", "good 2") == (7, 24 + len(NAMES))
+    assert cost("apply --waves 1,rest --soak 1ms", "good 2") == (6, 25 + len(NAMES))

@@ -57,6 +57,7 @@ from preflight.warnings import Warn
 _MAX_NAMES = 8
 _CHECKS_PER_SOAK = 10
 _MIN_SOAK_INTERVAL_S = 1.0
+_MAX_STAY_S = 10.0
 
 
 class Rollout:
@@ -78,6 +79,7 @@ class Rollout:
         self._is_retry = is_retry
         self._plan = plan
         self._runs = runs
+        self._has_slot_for_each = len(runs) <= concurrency
         self._barriers = barriers
         self._emit, self._control = context.emit, context.control
         self._members = Members(plan)
@@ -260,6 +262,7 @@ class Rollout:
             self._members.move(member, State.CALLED)
             self._turns[member.name].set()
         self._emit_wave(wave, "running", called)
+        self._wake_all()
 
     def _pass_round(self) -> None:
         for member in self._members.having(State.SOAKING):
@@ -318,6 +321,8 @@ class Rollout:
         member = self._members[target]
         if self._is_over:
             return False
+        if stage == "stay":
+            return await self._is_called_soon(member)
         if stage == "turn":
             await self._turns[target].wait()
             self._turns[target].clear()
@@ -330,6 +335,18 @@ class Rollout:
         else:
             self._set_aside(member, State.CHECKING)
         return not self._is_over
+
+    async def _is_called_soon(self, member: Member) -> bool:
+        """Wait briefly for the first round, unless another target may need the member's slot."""
+
+        def is_decided() -> bool:
+            may_wait = self._has_slot_for_each and not self._wave
+            return not (may_wait or member in self._ready())
+
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_MAX_STAY_S):
+                await self._until(is_decided)
+        return member.state is State.CALLED and not (self._is_over or self._is_blocked())
 
     async def report(self, target: str, first_check: FirstCheckResult) -> bool:
         member = self._members[target]
@@ -426,9 +443,12 @@ class Rollout:
             self._is_paused = command == "pause"
         self._update()
 
-    def _update(self) -> None:
+    def _wake_all(self) -> None:
         self._updated.set()
         self._updated = asyncio.Event()
+
+    def _update(self) -> None:
+        self._wake_all()
         if self._is_over:
             return
         if not self._control.has_console:

@@ -8,8 +8,11 @@ import msgspec
 
 from preflight.notes.answers import EarlierRollouts
 
-Stage: TypeAlias = Literal["connect", "offline", "online", "turn"]
-"""A target is about to connect, has gone offline, has come online, or waits to be called."""
+Stage: TypeAlias = Literal["connect", "offline", "online", "turn", "stay"]
+"""A target is about to connect, has gone offline, has come online, or waits to be called.
+
+With ``stay``, it asks whether to keep its login and its slot. It may if it is called soon.
+"""
 Answer: TypeAlias = Literal["go", "wait", "stop"]
 Sources: TypeAlias = dict[str, str]
 """The digests of files and folders on the controller, by path."""

@@ -15,7 +15,10 @@ from msgspec.structs import replace
 from preflight.errors import PreflightError, Reason
 from preflight.events import HealthChecked
 from preflight.interfaces.module import ItemResult
+from preflight.interfaces.target import Target
+from preflight.notes.changes import file_prefix
 from preflight.notes.keeper import NoteKeeper
+from preflight.notes.storage import are_as_at_login
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -76,6 +79,15 @@ class Turn:
             if spec.key in checks:
                 checks |= identify(resolve_task(context, spec), plan, ()).values
         await self._gate.report(self._name, replace(self._result(), checks=frozenset(checks)))
+
+    async def stay(self, target: Target) -> bool:
+        """Try to take the turn on the first check's login. After False, use :meth:`wait`."""
+        is_posix = target.info.runtime_kind == "posix-shell"
+        if not (is_posix and target.note_file and await self.admit("stay")):
+            return False
+        # Reading the notes also proves that the connection is alive, before the turn is used up.
+        is_ready = await are_as_at_login(target, file_prefix(self._name))
+        return is_ready and await self.admit("turn") and await self.admit("connect")
 
     async def wait(self) -> bool:
         """Wait without a slot until the target is called. Return False if the rollout is over."""

@@ -3,7 +3,7 @@
     connect ─→ refuse? ─→ rehearse ─→ render ahead ─→ tasks ─→ health ─→ report
                           (a review)  (an apply)
 
-A rollout visits the target twice, and holds no connection in between. The first visit has a silent
+A rollout visits the target twice, on one login if its turn comes soon. The first has a silent
 check in place of the tasks, and is the only one if the target is up to date. So has the apply of a
 target that must not be changed, because a warning about it is set to ``error``. A plain apply that
 may bring a held change also begins with that check. In a pass of ``watch``, health comes right
@@ -115,7 +115,27 @@ class TargetRun:
                 return partial(report.unreachable, exc)
             report.ready(target)
             async with self._target_context(target, scope) as context:
-                return await self._take_steps(context, slot, barriers, is_first=is_first)
+                ending = await self._take_steps(context, slot, barriers, is_first=is_first)
+            if ending is None and is_first:
+                return await self._stay_for_turn(target, slot, barriers)
+            return ending
+
+    async def _stay_for_turn(
+        self, target: Target, slot: Slot, barriers: BarrierGroup
+    ) -> Ending | None:
+        """Make the second visit on the open connection, or return ``None`` to wait without it."""
+        if not (self._turn and await self._unless_cancelled(partial(self._turn.stay, target))):
+            return None
+        try:
+            async with self._context.control.scope(self.name):
+                scope = await self._build_scope(target)
+        except Stopped as stop:
+            return partial(self.report.cancelled_early, stop.request)
+        except PreflightError as exc:
+            return partial(self.report.unreachable, exc)
+        self.report.ready(target)
+        async with self._target_context(target, scope) as context:
+            return await self._take_steps(context, slot, barriers, is_first=False)
 
     async def _take_steps(
         self, context: TargetContext, slot: Slot, barriers: BarrierGroup, *, is_first: bool
