@@ -1,6 +1,6 @@
 """Count what the README's job costs: a website with linux-kiosk, over SSH with sudo.
 
-Run ``python -m tests.bench.kiosk [OLD]`` as root, where OLD is a checkout of another release. Each
+Run ``python -m tests.bench.kiosk [OLD]`` as root, where OLD is a version or a checkout. Each
 release gets a fresh Debian 13 lab. ``docs/internals/performance.md`` explains the counts.
 """
 
@@ -27,6 +27,7 @@ from statistics import median
 
 from tests.support import debian13
 from tests.support.bench_run import DelayedLink
+from tests.support.releases import COMMITS, Release
 
 ROOT = Path(__file__).resolve().parents[2]
 RUNS = 3
@@ -189,7 +190,12 @@ def open_bench(checkout: Path) -> Iterator[Bench]:
         closing(DelayedLink(machine.port, 100)) as line,
     ):
         machine.stand_in_for_systemd()
-        yield Bench(machine, line, Path(folder, "home"), checkout)
+        if (version := str(checkout)) in COMMITS:
+            checkout = Path(folder, "release")
+            checkout.mkdir()
+            Release(version, checkout)
+            (checkout / "docs").symlink_to(ROOT / "docs")  # init reads the manual
+        yield Bench(machine, line, Path(folder, "home"), checkout.resolve())
 
 
 def count_update(bench: Bench, command: list[str]) -> None:
@@ -215,10 +221,16 @@ def main() -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("old", nargs="*", type=Path)
-    for checkout in (ROOT, *parser.parse_args().old):
-        with open_bench(checkout.resolve()) as bench:
+    parser.add_argument("--only-edit", action="store_true", help="measure only the edited word")
+    options = parser.parse_args()
+    for checkout in (ROOT, *options.old):
+        with open_bench(checkout) as bench:
             print(checkout)
             apply = preflight("apply site.yml --soak 0")
+            if options.only_edit:
+                bench.run(apply)
+                bench.count("one edited word", apply, edits=True)
+                continue
             count_update(bench, apply)
             bench.count("health", preflight("health site.yml"))
             print(f"  an idle minute   {bench.machine.count_idle_minute()} processes")
