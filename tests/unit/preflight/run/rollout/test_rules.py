@@ -86,9 +86,10 @@ class Connection(RootTarget):
             raise TargetOfflineError("no answer")
         return self
 
-    async def exec(self, script, *, env, short, keep_bytes):
+    async def exec(self, script, *, short, keep_bytes, env=None):
         """The only scripts are those that read and write the note."""
-        self.machine.note = env["NOTE"].encode() or self.machine.note
+        if env and env["NOTE"]:
+            self.machine.note = env["NOTE"].encode()
         return ExecResult(stdout=self.machine.note)
 
     async def __aexit__(self, *exc):
