@@ -2,12 +2,17 @@
 
 The summary is cached, so each event is read once and its findings outlive the record. A missing or
 damaged cache is rebuilt from the remaining records.
+
+The cache has every task's result on every target, which is too much to write for each refresh. So
+health checks that only confirm their verdicts go into a small second file, which is valid for one
+exact content of the cache. The cache stays complete without it, as releases up to 0.13 expect.
 """
 
 from __future__ import annotations
 
 import heapq
 import os
+import zlib
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -48,6 +53,7 @@ from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory
 
+_CONFIRMED_NAME = "confirmed.json"
 _MAX_RESULTS = 10
 _MAX_MESSAGE_CHARS = 200
 _NO_VERDICT_YET = "no health check has finished yet"
@@ -174,6 +180,14 @@ class _Cache(msgspec.Struct):
     has_facts: bool = False  # as in events
 
 
+class _Confirmed(msgspec.Struct):
+    """Each target's ``health`` and ``last_healthy``, for the cache that has this checksum."""
+
+    checksum: int
+    record_sizes: dict[str, int]
+    verdicts: dict[str, tuple[dict[str, Health], dict[str, Health]]]
+
+
 class _StoredRequest(msgspec.Struct):
     playbook: str
     folder: str = ""
@@ -190,13 +204,10 @@ def summarize_runs(
 ) -> dict[str, TargetHistory]:
     """Return each target's history, given the project's runs, newest first."""
     path = summary_path(project)
+    confirmed_path = path.with_name(_CONFIRMED_NAME)
     stored = _read_cache(path)
-    try:
-        cache = msgspec.json.decode(stored, type=_Cache)
-    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
-        cache = _Cache(has_facts=True)
-    if not cache.has_facts:
-        _fill_old_verdicts(cache)
+    cache, checksum = _decode_cache(*stored)
+    verdicts = _verdicts(cache)
     sizes: dict[str, int] = {}
     readers: dict[str, _Reader] = {}
     for run in reversed(runs):
@@ -223,17 +234,55 @@ def summarize_runs(
         with suppress(OSError, UnicodeEncodeError):
             summary.encode_ledgers()
             ensure_private_directory(path.parent)
-            encoded = msgspec.json.encode(_Cache(sizes, cache.targets, has_facts=True))
+            is_health_only = all(reader.started.health_only for reader in readers.values())
+            confirmed = _Confirmed(checksum, sizes, {})
+            only_confirms = cache.has_facts and is_health_only and _verdicts(cache) == verdicts
+            for name, history in cache.targets.items():
+                confirmed.verdicts[name] = history.health, history.last_healthy
+            whole = _Cache(sizes, cache.targets, has_facts=True)
+            encoded = msgspec.json.encode(confirmed if only_confirms else whole)
             # A refresh may have added its verdict meanwhile, and removed the record that had it.
             with file_lock(path.parent):
                 if not retries or _read_cache(path) == stored:
-                    atomic_write(path, encoded)
+                    atomic_write(confirmed_path if only_confirms else path, encoded)
+                    if not only_confirms:
+                        confirmed_path.unlink(missing_ok=True)
                     return cache.targets
             return summarize_runs(project, runs, retries=retries - 1)
     return cache.targets
 
 
-def _read_cache(path: Path) -> bytes:
+def _verdicts(cache: _Cache) -> list[object]:
+    """Return what a confirmation leaves as it is. A reason may hold a time or a measurement."""
+    return [
+        (name, replace(health, at="", run_id="", reason="", cause=""))
+        for name, history in cache.targets.items()
+        for health in history.health.values()
+    ]
+
+
+def _decode_cache(confirmations: bytes, stored: bytes) -> tuple[_Cache, int]:
+    """Return the cache with its confirmations, and the checksum of its own file."""
+    checksum, cache = zlib.crc32(stored), _Cache()
+    with suppress(msgspec.DecodeError, UnicodeDecodeError):
+        cache = msgspec.json.decode(stored, type=_Cache)
+        if not cache.has_facts:
+            _fill_old_verdicts(cache)
+        confirmed = msgspec.json.decode(confirmations, type=_Confirmed)
+        if confirmed.checksum == checksum:
+            cache.record_sizes = confirmed.record_sizes
+            for name, verdicts in confirmed.verdicts.items():
+                history = cache.targets.setdefault(name, TargetHistory())
+                history.health, history.last_healthy = verdicts
+    return cache, checksum
+
+
+def _read_cache(path: Path) -> tuple[bytes, bytes]:
+    """Read the confirmations first, since a writer removes them once the cache has them."""
+    return _read_file(path.with_name(_CONFIRMED_NAME)), _read_file(path)
+
+
+def _read_file(path: Path) -> bytes:
     try:
         return path.read_bytes()
     except OSError:
