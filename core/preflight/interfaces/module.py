@@ -193,6 +193,7 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     gallery: Gallery | None = None  # keeps the latest picture of each screen
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
     may_wake_screen: bool = True  # false in watch, and in a refresh that nobody asked for
+    in_pass: bool = False  # of watch
     call_builtin: RunBuiltin = _no_builtins  # for plugins
 
 

@@ -65,6 +65,10 @@ screen for five minutes, without sound. In `watch` and in home's automatic refre
 A frame above 0.4 MB travels as a JPEG of full size, if the target can make a smaller one.
 A passing check usually takes one frame, or four with `motion`.
 
+In `watch`, a task without `like`, `min_content` or `motion` first asks labwc, sway or cage for a
+quarter of the width and height. That frame passes if 5% of it is clearly content. Otherwise it is
+taken again in full, which does not count towards `frames`.
+
 The console shows the latest frame, and a [rollout](../../guides/waves.md#in-the-console) records a
 thumbnail.
 """
@@ -91,7 +95,7 @@ from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE
 from preflight.module_support.effects import no_effects
 from preflight.module_support.params import ControllerPath, bind, invalid, source_file
-from preflight.modules.capture import MAX_BYTES, DarkScreenError, capture
+from preflight.modules.capture import MAX_BYTES, SMALL_MARK, DarkScreenError, capture
 from preflight.parsing.nested import texts_in
 from preflight.project.settings import Duration, parse_duration
 from preflight.system import packed
@@ -168,7 +172,8 @@ class ScreenModule:
         display = params.display or (ctx.render(_DEFAULT_DISPLAY) if ctx.render else "")
         pictures = [await _load_picture(name, ctx) for name in texts_in(params.like)]
         start = time.monotonic()
-        frames = [await _take_frame(ctx, display, pictures)]
+        is_plain = not (params.like or params.min_content or params.motion)
+        frames = [await _take_frame(ctx, display, pictures, small=is_plain and ctx.run.in_pass)]
         # Generous, since a capture that ends after the timeout loses the result.
         next_frame_s = parse_duration(params.interval) + 2 * (time.monotonic() - start) + 1
 
@@ -271,7 +276,9 @@ def _read_picture(name: str, path: Path) -> _Picture:
     return _Picture(name, _size_of(image), layout_of(image), path.resolve().parent)
 
 
-async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Picture]) -> _Frame:
+async def _take_frame(
+    ctx: TaskContext, display: str, pictures: Sequence[_Picture], *, small: bool = False
+) -> _Frame:
     try:
         with bind_kill_event(ctx.scope.kill):
             data = await capture(
@@ -281,8 +288,10 @@ async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Pictur
                 allow_jpeg=True,
                 has_own_timeout=ctx.pipeline.has_own_timeout,
                 may_wake=ctx.run.may_wake_screen,
+                allow_small=small,
             )
-        return await asyncio.to_thread(_measure, data, pictures, ctx)
+        is_small = small and data.startswith(SMALL_MARK)
+        frame = await asyncio.to_thread(_measure, data, pictures, ctx, is_small=is_small)
     except DarkScreenError:
         raise
     except PreflightError as exc:
@@ -291,13 +300,19 @@ async def _take_frame(ctx: TaskContext, display: str, pictures: Sequence[_Pictur
         failure = ModuleError(f"cannot capture the screen: {exc.message}", reason)
         failure.may_retry = exc.may_retry
         raise failure.with_parts(exc.parts) from exc
+    return frame or await _take_frame(ctx, display, pictures)
 
 
-def _measure(data: bytes, pictures: Sequence[_Picture], ctx: TaskContext) -> _Frame:
+def _measure(
+    data: bytes, pictures: Sequence[_Picture], ctx: TaskContext, *, is_small: bool
+) -> _Frame | None:
+    """Return None for a small frame that leaves a doubt, and do not keep it."""
     from preflight.modules.capture import measures
     from preflight.modules.capture.images import decode_image, thumbnail
 
-    image = decode_image(data)
+    image = decode_image(data.removeprefix(SMALL_MARK))
+    if is_small and not measures.has_ample_content(image):
+        return None
     if ctx.run.on_picture is not None:
         ctx.run.on_picture(thumbnail(image))
     _keep(image, pictures, ctx)

@@ -141,6 +141,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     written_tasks: WrittenTasks = msgspec.field(default_factory=WrittenTasks)
     gallery: Gallery | None = None
     may_wake_screen: bool = True
+    in_pass: bool = False  # of watch
     state: StateStore | None = None
     notes: NoteSettings | None = None
     are_edited: AreEdited | None = None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import binascii
+import re
 from importlib.resources import files
 
 from preflight.errors import ErrorParts, Reason, TargetError
@@ -16,6 +17,7 @@ MAX_BYTES = 32 * 1024 * 1024
 # JPEG blurs text, which would add content to an error page. Such pages are far smaller than this.
 JPEG_ABOVE_BYTES = 400_000
 ANSWER_WITHIN_S = 30
+SMALL_MARK = b"small:"
 # The scripts' exit codes, which the top of capture.sh explains.
 _NO_ACCESS, _FROZEN, _DOWN, _ABSENT, _NO_ANSWER, _DARK = 3, 5, 6, 7, 8, 9
 
@@ -41,6 +43,7 @@ async def capture(
     allow_jpeg: bool = False,
     has_own_timeout: bool = False,
     may_wake: bool = False,
+    allow_small: bool = False,
 ) -> bytes:
     """Return the target's screen as PNG or gzipped XWD. Raises :class:`PreflightError`.
 
@@ -52,6 +55,7 @@ async def capture(
     screen always decodes to the same pixels.
     The target gives its display ``ANSWER_WITHIN_S``, unless the user ``has_own_timeout``.
     ``may_wake`` first switches on a kiosk's screen that is dark because of its ``screen_hours``.
+    With ``allow_small``, grim sends ``SMALL_MARK`` and a quarter of the width and height.
     """
     if display.endswith(".png"):
         return await target.get_file(display, limit_bytes=MAX_BYTES)
@@ -72,6 +76,7 @@ async def capture(
         "PREFLIGHT_DISPLAY": display,
         "PREFLIGHT_GNOME_JS": _read("gnome.js"),
         "PREFLIGHT_WAKE": str(int(may_wake)),
+        "PREFLIGHT_SMALL": str(int(allow_small)),
     }
     result = await _run(target, "capture.sh", env)
     if result.exit_code in (_NO_ACCESS, _ABSENT) and target.account.uid != 0:
@@ -128,7 +133,9 @@ async def _run(
 
 
 def _read(script: str) -> str:
-    return (files(__name__) / script).read_text(encoding="ascii")
+    text = (files(__name__) / script).read_text(encoding="ascii")
+    # Each pass of watch sends the script, and with sudo twice, so its comments stay here.
+    return re.sub(r"(?m)^ *#.*", "", text) if script == "capture.sh" else text
 
 
 def _output(result: ExecResult) -> bytes:

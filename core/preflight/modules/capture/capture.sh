@@ -3,6 +3,7 @@
 # Unless PREFLIGHT_JPEG_ABOVE is 0, a frame of more bytes gives way to a smaller JPEG.
 # Unless PREFLIGHT_ANSWER_S is 0, give up if the display does not answer in so many seconds.
 # If PREFLIGHT_WAKE is 1, wake a kiosk's screen that is dark because of its screen_hours.
+# If PREFLIGHT_SMALL is 1, grim scales the frame down, and "small:" precedes it.
 #
 # Exit codes, of which 5, 6 and 7 count as downtime:
 #   3  root may find a session that this account cannot read
@@ -141,6 +142,16 @@ try_jpeg() {
   exit
 } 2>/dev/null
 
+# Send the small frame that the command line $1 captures, and exit. Return after any failure.
+try_small() {
+  [ "$PREFLIGHT_SMALL" = 1 ] || return
+  small=$({ { in_session sh -c "$1" || echo ! >&8; } | base64 -w 0; } 8>&1)
+  case $small in '' | *!*) return ;; esac
+  printf small:
+  printf %s "$small" | base64 -d
+  exit
+} 2>/dev/null
+
 # Time a capture that is too costly for a trial. After a failure, its exit code stands between "!".
 send_when_complete() {
   picture=$({ { in_time "$@" || echo "!$?!" >&8; } | base64 -w 0; } 8>&1)
@@ -194,9 +205,13 @@ capture_wlroots() {
     return
   fi
   if has cjpeg; then
+    try_small 'grim -s 0.25 -t ppm - | cjpeg -baseline -optimize -quality 70'
     try_jpeg 'grim -' 'grim -t ppm - | cjpeg -baseline -optimize -quality 90'
   elif grim -t jpeg -h >/dev/null 2>&1; then # fails if grim was built without JPEG, as on Debian
+    try_small 'grim -s 0.25 -t jpeg -q 70 -'
     try_jpeg 'grim -' 'grim -t jpeg -q 90 -'
+  else
+    try_small 'grim -s 0.25 -'
   fi
   { error=$(in_session grim - 2>&1 >&9); } 9>&1 && exit
   is_listening || return

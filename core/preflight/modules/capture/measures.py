@@ -21,6 +21,7 @@ _SAME_COLOUR = 8  # the largest difference in any channel, for dithering and fai
 _SIMILAR_COLOUR = 96  # the same for content that was dimmed, or whose text has changed
 _EDGE = 0.02  # of the shorter side; a window may leave this much of the desktop uncovered
 _POINTER = 0.05  # of the shorter side, which allows for a pointer that is scaled with the screen
+_AMPLE_CONTENT = 0.05
 _SAMPLE_SIZE = (128, 72)
 _GRID_SIZE = (64, 36)
 
@@ -42,6 +43,16 @@ def content_percent(frame: Image.Image) -> float:
     """Return the share of a frame, without its edge, that differs from the background."""
     inside = _without_edge(frame)
     return 100 * _count(_content(inside)) / (inside.width * inside.height)
+
+
+def has_ample_content(small: Image.Image) -> bool:
+    """Return whether a scaled frame proves that the full one is not blank.
+
+    Scaling and JPEG smear the edge and shift the colours, so both get three times the allowance.
+    """
+    inside = _without_edge(small, 3 * _EDGE)
+    content = _content(inside, 3 * _SAME_COLOUR)
+    return _count(content) >= _AMPLE_CONTENT * inside.width * inside.height
 
 
 def layout_of(frame: Image.Image) -> Image.Image:
@@ -70,8 +81,8 @@ def resemblance_percent(layout: Image.Image, other: Image.Image) -> float:
     return 100 * (1 - _count(changed) / compared_cells)
 
 
-def _without_edge(frame: Image.Image) -> Image.Image:
-    edge = round(min(frame.size) * _EDGE)
+def _without_edge(frame: Image.Image, share: float = _EDGE) -> Image.Image:
+    edge = round(min(frame.size) * share)
     return frame.crop((edge, edge, frame.width - edge, frame.height - edge))
 
 
@@ -82,9 +93,9 @@ def _background(image: Image.Image) -> tuple[int, int, int]:
     return colour
 
 
-def _content(image: Image.Image) -> Image.Image:
+def _content(image: Image.Image, tolerance: int = _SAME_COLOUR) -> Image.Image:
     """Return the mask of the pixels that differ from the background."""
-    return _difference(image, Image.new("RGB", image.size, _background(image)), _SAME_COLOUR)
+    return _difference(image, Image.new("RGB", image.size, _background(image)), tolerance)
 
 
 def _difference(image: Image.Image, other: Image.Image, tolerance: int) -> Image.Image:

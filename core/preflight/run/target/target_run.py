@@ -374,7 +374,9 @@ class TargetRun:
         may_wake = self._context.may_wake_screen and not self._plan.in_pass
         async with self._context.open_modules(self.name, scope) as modules:
             yield TargetContext(
-                **asdict(replace(self._context, may_wake_screen=may_wake)),
+                **asdict(
+                    replace(self._context, may_wake_screen=may_wake, in_pass=self._plan.in_pass)
+                ),
                 host=self._plan.host,
                 tasks=self._plan.tasks,
                 target=target,

@@ -365,6 +365,7 @@ class TaskRun:
             gallery=context.gallery,
             on_picture=context.on_picture,
             may_wake_screen=context.may_wake_screen,
+            in_pass=context.in_pass,
             call_builtin=partial(_run_builtin, context.modules),
         )
 
