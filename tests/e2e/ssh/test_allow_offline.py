@@ -7,7 +7,7 @@ import pytest
 
 from tests.e2e.ssh.test_wait_for_targets import closed_port, write_project
 from tests.support.command import RunningCommand, preflight
-from tests.support.sshd import sshd
+from tests.support.sshd import new_key, sshd
 
 __all__ = ["closed_port"]
 
@@ -78,3 +78,13 @@ def test_target_lost_before_its_wave_still_fails(servers, folder, closed_port, p
             assert run.finish() == 1
     end = run.events[-1]
     assert (end["targets"]["unreachable"], bool(end.get("is_halted"))) == (1, False)
+
+
+def test_changed_host_key_still_fails(servers, folder):
+    server, known = servers.isolated(), folder / "known"
+    other = new_key(folder / "other").export_public_key().decode()
+    known.write_text(f"[127.0.0.1]:{server.port} {other}")
+    login = {"private_key": str(server.key_file), "known_hosts_file": str(known)}
+    write_project(folder, port=server.port, **login)
+    done = preflight(folder, *APPLY)
+    assert (done.code, "host key" in done.out) == (1, True), done
