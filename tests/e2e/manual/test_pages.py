@@ -196,6 +196,8 @@ def sandbox(tmp_path_factory: pytest.TempPathFactory) -> Sandbox:
 
 
 def _is_excluded(page: str, command: str) -> bool:
+    if page == "docs/plugins/designs.md":  # see test_designs.py
+        return command not in INTERACTIVE
     if page in KIOSK_PAGES and "site.yml" in command:
         return True
     return any(re.fullmatch(pattern, command) for pattern in EXCLUDED)
