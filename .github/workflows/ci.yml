@@ -43,6 +43,7 @@ jobs:
           - rollouts
           - state
           - console
+          - benchmarks
           - rest
           - latest
           - oldest

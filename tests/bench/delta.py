@@ -36,7 +36,7 @@ def member(number: int) -> bytes:
 
 def next_build(members: list[bytes]) -> bytes:
     """Change 1 % of the members, and insert one at the front."""
-    for number in CHANCE.sample(range(MEMBERS), MEMBERS // 100):
+    for number in CHANCE.sample(range(len(members)), max(1, len(members) // 100)):
         members[number] = member(number)
     members.insert(0, member(0))
     return b"".join(members)
@@ -71,10 +71,11 @@ def compare(bench: Bench, label: str, goal: str, *, mbit: float = 0, delay_ms: i
     )
 
 
-def pack_file(bench: Bench, mbit: float) -> None:
-    source, members = bench.folder / "source", [member(number) for number in range(MEMBERS)]
+def pack_file(bench: Bench, mbit: float, scale: float) -> None:
+    source = bench.folder / "source"
+    members = [member(number) for number in range(round(MEMBERS * scale))]
     (source / "game.pak").write_bytes(b"".join(members))
-    (source / "film.mp4").write_bytes(CHANCE.randbytes(42 * MB))
+    (source / "film.mp4").write_bytes(CHANCE.randbytes(round(42 * MB * scale)))
     compare(bench, "first copy", "goal: 1.1", mbit=mbit)
     (source / "game.pak").write_bytes(next_build(members))
     compare(bench, "1 % changed", "goal: 2", mbit=mbit)
@@ -97,6 +98,7 @@ def large_file(bench: Bench, gigabytes: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--mbit", type=float, default=100, help="the bandwidth")
+    parser.add_argument("--scale", type=float, default=1.0, help="fraction of the full size")
     parser.add_argument("--releases", nargs=2, type=Path, action="append", default=[])
     parser.add_argument("--gigabytes", type=int, help="only measure memory; needs 3 times the disk")
     args = parser.parse_args()
@@ -111,7 +113,7 @@ def main() -> None:
             large_file(bench, args.gigabytes)
             return
         source.mkdir()
-        pack_file(bench, args.mbit)
+        pack_file(bench, args.mbit, args.scale)
         for old, new in args.releases:
             bench.create(0, 0)
             source.mkdir()

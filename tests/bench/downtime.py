@@ -15,6 +15,7 @@ from pathlib import Path
 
 from preflight.project.inventory.loader import find_project
 from preflight.watch.history import DAY_S, UP, History, history_path, write_history
+from tests.support.bench_run import GOAL_MISSED
 from tests.tui.terminal import PYTHON
 
 _CAUSES = "offline", 'check "The player runs" failed', 'check "The screen has content" failed'
@@ -42,13 +43,13 @@ def _status_s(folder, *args):
 
 
 def main(folder):
-    """Return 1 if the history takes 10 MB, or the report over twice as long as the status."""
+    """Return 3 if the history takes 10 MB, or the report over twice as long as the status."""
     _write_year(folder)
     size_mb = sum(file.stat().st_size for file in history_path(folder).parent.iterdir()) / 1e6
     pairs = [(_status_s(folder), _status_s(folder, "--downtime", "365d")) for _ in range(7)]
     status_s, report_s = map(statistics.median, zip(*pairs, strict=True))
     print(f"{size_mb:.1f} MB with the reserve; status {status_s:.2f} s, report {report_s:.2f} s")
-    return int(size_mb >= 10 or report_s > 2 * status_s)
+    return GOAL_MISSED if size_mb >= 10 or report_s > 2 * status_s else 0
 
 
 if __name__ == "__main__":

@@ -1,7 +1,11 @@
-"""Capture GNOME a hundred times over SSH, and watch its memory and open files. Needs root."""
+"""Capture GNOME a hundred times over SSH, and watch its memory and open files. Needs root.
+
+Usage: python -m tests.bench.gnome_capture [CAPTURES]
+"""
 
 import asyncio
 import statistics
+import sys
 import tempfile
 import time
 from pathlib import Path
@@ -20,10 +24,10 @@ done
 """
 
 
-async def measure(machine: Debian13) -> None:
+async def measure(machine: Debian13, captures: int = 100) -> None:
     seconds = []
     async with SshTarget(Host(**machine.host("lab"), ssh_config=False)) as target:
-        for number in range(101):
+        for number in range(captures + 1):
             start = time.monotonic()
             await capture(target)
             seconds.append(time.monotonic() - start)
@@ -36,4 +40,4 @@ async def measure(machine: Debian13) -> None:
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder, Debian13(Path(folder), "gnome") as machine:
         machine.sign_in()
-        asyncio.run(measure(machine))
+        asyncio.run(measure(machine, *map(int, sys.argv[1:])))

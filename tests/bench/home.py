@@ -28,6 +28,7 @@ from PIL import Image
 from preflight.history.target_history import summary_path
 from preflight.records.last_seen import last_seen_path
 from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
+from tests.support.bench_run import GOAL_MISSED
 from tests.support.releases import Release
 from tests.support.sshd import sshd
 from tests.tui.terminal import PYTHON, Pty
@@ -158,11 +159,11 @@ def _idle_wall(version: str, **env: str) -> tuple[float, float]:
 
 
 def wall() -> int:
-    """Return 1 if an idle wall takes over half of the CPU time of 0.10.0, or more logins."""
+    """Return 3 if an idle wall takes over half of the CPU time of 0.10.0, or more logins."""
     with tempfile.TemporaryDirectory() as root:
         old_share, old_rate = _idle_wall("0.10.0", PYTHONPATH=Release("0.10.0", Path(root)).path)
     share, rate = _idle_wall("now")
-    return int(share > old_share / 2 or rate > old_rate)
+    return GOAL_MISSED if share > old_share / 2 or rate > old_rate else 0
 
 
 def _tree_memory_mb(pid: int) -> list[float]:
@@ -173,7 +174,7 @@ def _tree_memory_mb(pid: int) -> list[float]:
 
 
 def memory() -> int:
-    """Return 1 if the child, or all processes, grow by over 5 % from 1,000 to 3,000 refreshes."""
+    """Return 3 if the child, or all processes, grow by over 5 % from 1,000 to 3,000 refreshes."""
     with tempfile.TemporaryDirectory() as name:
         folder, totals, child = Path(name), list[float](), list[float]()
         hosts = [{"name": f"kiosk-{number}", "transport": "local"} for number in range(20)]
@@ -191,11 +192,11 @@ def memory() -> int:
                 print(f"after {count} refreshes, MB by process:", *(f"{mb:.1f}" for mb in sizes))
                 totals.append(sum(sizes))
                 child.append(sizes[2])  # after the launcher and the console
-    return int(any(each[-1] > 1.05 * each[0] for each in (totals, child)))
+    return GOAL_MISSED if any(each[-1] > 1.05 * each[0] for each in (totals, child)) else 0
 
 
 def main(targets: int = 1000, runs: int = 100) -> int:
-    """Print the figures and return 1 if one exceeds its bound."""
+    """Print the figures and return 3 if one exceeds its bound."""
     with tempfile.TemporaryDirectory() as first, tempfile.TemporaryDirectory() as second:
         empty, fleet = Path(first), Path(second)
         (empty / "preflight.yml").write_text("project: empty\n")
@@ -240,7 +241,7 @@ def main(targets: int = 1000, runs: int = 100) -> int:
     ]
     for name, value, bound in figures:
         print(f"{name}: {value:.2f} (bound {bound})")
-    return int(any(value > bound for _, value, bound in figures))
+    return GOAL_MISSED if any(value > bound for _, value, bound in figures) else 0
 
 
 if __name__ == "__main__":

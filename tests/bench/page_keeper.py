@@ -1,5 +1,9 @@
-"""Time the return of a kiosk's page in the Debian 13 lab: ``python -m tests.bench.page_keeper``."""
+"""Time the return of a kiosk's page in the Debian 13 lab.
 
+Usage: python -m tests.bench.page_keeper [DESKTOP ...]
+"""
+
+import sys
 import tempfile
 import time
 from pathlib import Path
@@ -8,7 +12,7 @@ from tests.e2e.debian13.test_page_keeper import kiosk, suffer_each_fault, wait_f
 
 
 def main():
-    for desktop in ("gnome", "labwc"):
+    for desktop in sys.argv[1:] or ("gnome", "labwc"):
         with (
             tempfile.TemporaryDirectory() as folder,
             kiosk(Path(folder), desktop) as (machine, site),

@@ -1,5 +1,9 @@
-"""Measure the browser's memory over 500 refreshes: ``python -m tests.bench.page_refresh``."""
+"""Measure the browser's memory over 500 refreshes.
 
+Usage: python -m tests.bench.page_refresh [STEP], with STEP refreshes before each of five readings.
+"""
+
+import sys
 import tempfile
 from pathlib import Path
 
@@ -13,7 +17,7 @@ TABS = """curl -s 127.0.0.1:9222/json | grep -c '"type": "page"'"""
 HURRY = "sed -i 's/^refresh_seconds=5/refresh_seconds=0.5/' /etc/preflight/browser.sh"
 
 
-def main():
+def main(step=100):
     inputs = {"refresh_seconds": 5, "next_urls": ["http://localhost:8080/next"]}
     with (
         tempfile.TemporaryDirectory() as folder,
@@ -21,10 +25,10 @@ def main():
     ):
         site.wait_for_page()
         machine.run(f"{HURRY}; preflight-app restart browser")
-        for count in range(100, 501, 100):
+        for count in range(step, 5 * step + 1, step):
             wait_until(lambda count=count: len(site.loads) > count, timeout_s=300, poll_s=0.5)
             print(f"{count}: {machine.run(MEMORY)} MB, {machine.run(TABS)} tab", flush=True)
 
 
 if __name__ == "__main__":
-    main()
+    main(*map(int, sys.argv[1:]))

@@ -1,9 +1,10 @@
 """Measure what one task costs in playbooks of 100, 1,000 and 5,000 plugin tasks.
 
-Run ``python -m tests.bench.plugin_tasks OLD``, where OLD is a checkout of 0.11.0. Each task is
-checked and applied on the local target, by a plugin that does no work. The cost of a playbook
-with one task is subtracted. The goals are the same cost at each length, and two thirds of the
-old CPU time at 1,000.
+Run ``python -m tests.bench.plugin_tasks OLD [COUNT ...]``, where OLD is a checkout of 0.11.0.
+
+Each task is checked and applied on the local target, by a plugin that does no work. The cost of a
+playbook with one task is subtracted. The goals are the same cost at each length, and two thirds of
+the old CPU time at 1,000.
 """
 
 from __future__ import annotations
@@ -61,7 +62,7 @@ def main() -> None:
     checkouts = {"old": Path(sys.argv[1]).resolve(), "new": Path(__file__).resolve().parents[2]}
     # The first run of a checkout also compiles its source.
     starts = {name: min(measure(path, 1), measure(path, 1)) for name, path in checkouts.items()}
-    for count in COUNTS:
+    for count in map(int, sys.argv[2:] or COUNTS):
         for name, checkout in checkouts.items():
             totals = measure(checkout, count)
             cpu_s, sent, recorded = (

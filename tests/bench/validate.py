@@ -1,7 +1,7 @@
 """Compare the CPU time that ``validate`` takes for 2,000 kiosks, each with a page of its own.
 
-Run ``python tests/bench/validate.py OLD``, where OLD is a checkout of 0.11.0. The goal is at most
-twice its time.
+Run ``python tests/bench/validate.py OLD [KIOSKS]``, where OLD is a checkout of 0.11.0. The goal is
+at most twice its time.
 """
 
 from __future__ import annotations
@@ -34,7 +34,8 @@ def cpu_s(checkout: Path, project: Path) -> float:
 def main() -> None:
     """Print the best time of each checkout."""
     checkouts = Path(sys.argv[1]).resolve(), Path(__file__).resolve().parents[2]
-    rows = (f"s{n},s{n}.invalid,admin,https://example.org/{n},{n % 4 * 90}\n" for n in range(2000))
+    size = int(sys.argv[2]) if sys.argv[2:] else 2000
+    rows = (f"s{n},s{n}.invalid,admin,https://example.org/{n},{n % 4 * 90}\n" for n in range(size))
     with tempfile.TemporaryDirectory() as folder:
         project = Path(folder)
         (project / "screens.csv").write_text("name,address,username,url,rotate\n" + "".join(rows))

@@ -2,7 +2,7 @@
 
 One OpenSSH server plays the machines. Those that hang or are off come first in the inventory, and
 those that are off never answer. The player of the last machine dies at the worst moment, right
-after its first check. The exit code is 1 if its alert takes over three intervals. It needs root,
+after its first check. The exit code is 3 if its alert takes over three intervals. It needs root,
 for the server's accounts.
 """
 
@@ -21,6 +21,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "core")]
 
+from tests.support.bench_run import GOAL_MISSED  # noqa: E402
 from tests.support.preloaded import HEADLESS  # noqa: E402  # the path comes first
 from tests.support.sshd import Sshd, accounts_skip_reason, sshd  # noqa: E402
 from tests.support.waiting import wait_until  # noqa: E402
@@ -99,7 +100,7 @@ def main() -> int:
         for concurrency in args.concurrency:
             delays.append(seconds_to_alert(server, concurrency, args))
             print(f"  concurrency {concurrency}: alert after {delays[-1]:.1f} s (goal: {goal_s})")
-    return 0 if max(delays) <= goal_s else 1
+    return 0 if max(delays) <= goal_s else GOAL_MISSED
 
 
 if __name__ == "__main__":

@@ -94,11 +94,16 @@ def main() -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kiosks", nargs="?", type=int, default=200)
-    kiosks = parser.parse_args().kiosks
+    parser.add_argument("--only-now", action="store_true", help="leave out 0.13.0")
+    options = parser.parse_args()
+    kiosks = options.kiosks
     with tempfile.TemporaryDirectory() as old:
-        Release("0.13.0", Path(old))
-        Path(old, "docs").symlink_to(ROOT / "docs")  # init reads the manual
-        for name, checkout in (("now", ROOT), ("0.13.0", Path(old))):
+        checkouts = {"now": ROOT}
+        if not options.only_now:
+            Release("0.13.0", Path(old))
+            Path(old, "docs").symlink_to(ROOT / "docs")  # init reads the manual
+            checkouts["0.13.0"] = Path(old)
+        for name, checkout in checkouts.items():
             print(f"{name}, {kiosks} kiosks", flush=True)
             with (
                 tempfile.TemporaryDirectory() as folder,

@@ -25,6 +25,9 @@ LIMIT_S = 900.0
 _SAMPLE_S = 0.05
 _PSS_SAMPLE_S = 0.25
 
+GOAL_MISSED = 3
+"""The exit code of a benchmark that ran to its end, but missed a goal. A crash gives 1."""
+
 
 @dataclass(frozen=True)
 class Cost:

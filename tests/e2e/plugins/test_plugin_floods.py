@@ -111,7 +111,6 @@ def test_flood_uses_bounded_memory_and_the_next_task_works(tmp_path: Path, flood
 
 @pytest.mark.tier("full")
 def test_every_line_of_a_flood_of_output_is_in_the_record(tmp_path: Path) -> None:
-    """tests/bench/console.py measures the console's responsiveness under this load."""
     flood = """
 put(b"".join(b'{"jsonrpc":"2.0","method":"output","params":{"line":"%d"}}\\n' % n
              for n in range(100000)))

@@ -1,0 +1,57 @@
+"""Run each benchmark at a small size, so that it keeps working. No time is judged."""
+
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.bench_run import GOAL_MISSED
+from tests.support.pages import PAGES, ROOT
+
+pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("debian13")]
+
+SMALL_RUNS = {
+    "delta": "--scale 0.02",
+    "downtime": "",
+    "extensions": "--items 3 --tasks 3 --rounds 1",
+    "fleet": "--only preflight-tui --workloads mixed --targets 2 --delays 0 --rounds 1",
+    "frame_size": "screenshots/wall.png x11",
+    "gnome_capture": "1",
+    "halt": "--waiting 2",
+    "headless": "",
+    "home": "5 2",
+    "kiosk": "--only-edit",
+    "kiosk_fleet": "--names 2 --runs 1",
+    "page_keeper": "labwc",
+    "page_refresh": "1",
+    "picture": "--delay 20",
+    "plugin_tasks": ". 2",
+    "small_files": "--files 20",
+    "sync": "--scale 0.02 --rounds 1",
+    "validate": ". 2",
+    "watch_alert": "--targets 4 --hung 1 --off 1 --every 10 --concurrency 4",
+    "watch_cost": "1 --only-now",
+    "windows_messages": "settings",
+    "wire": "",
+}
+"""The arguments of each benchmark. Where one needs an older checkout, it gets this one."""
+
+
+@pytest.mark.tier("ci")
+def test_each_benchmark_is_run_here_and_named_in_the_manual():
+    files = {file.stem for file in Path(__file__).parent.glob("*.py")} - {Path(__file__).stem}
+    manual = "".join((ROOT / page).read_text("utf-8") for page in PAGES)
+    assert files == set(SMALL_RUNS)
+    assert files == set(re.findall(r"tests[./]bench[./](\w+)", manual))
+
+
+@pytest.mark.parametrize("name", SMALL_RUNS)
+def test_benchmark_runs_to_its_end(name):
+    command = [sys.executable, "-m", f"tests.bench.{name}", *SMALL_RUNS[name].split()]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    print(done.stdout)
+    assert done.returncode in (0, GOAL_MISSED), done.stderr
+    assert ": exit code" not in done.stdout  # fleet reports a failed command, and goes on
+    assert re.search(r"\d", done.stdout)
