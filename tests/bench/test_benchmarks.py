@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.bench_run import GOAL_MISSED
-from tests.support.pages import PAGES, ROOT
+from tests.support.pages import ROOT
 
 pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("debian13")]
 
@@ -42,7 +42,7 @@ SMALL_RUNS = {
 @pytest.mark.tier("ci")
 def test_each_benchmark_is_run_here_and_named_in_the_manual():
     files = {file.stem for file in Path(__file__).parent.glob("*.py")} - {Path(__file__).stem}
-    manual = "".join((ROOT / page).read_text("utf-8") for page in PAGES)
+    manual = "".join(page.read_text("utf-8") for page in ROOT.glob("docs/**/*.md"))
     assert files == set(SMALL_RUNS)
     assert files == set(re.findall(r"tests[./]bench[./](\w+)", manual))
 
