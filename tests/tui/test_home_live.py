@@ -172,7 +172,6 @@ async def test_a_machine_that_comes_back_is_judged_without_a_rest(tmp_path):
         await ui.until(lambda: live.tick() or "1 healthy" in ui.text)
 
 
-@pytest.mark.tier("full")
 async def test_a_first_check_that_hangs_is_not_taken_for_an_answer(tmp_path):
     Path("site.yml").write_text(PLAYBOOK.replace("test -e player", "sleep 300"))
     await asyncio.to_thread(preflight, tmp_path, "facts")

@@ -281,7 +281,9 @@ def fleet_status(
 
 
 def _drop_awaited(history: TargetHistory, live: Collection[str]) -> None:
-    """Awaiting a first verdict casts no doubt while its run lives and has changed nothing."""
+    """Awaiting a first verdict casts no doubt on others, if its run lives and changed nothing."""
+    if all(health.is_awaited for health in history.health.values()):
+        return
     for playbook, health in [*history.health.items()]:
         if health.is_awaited and health.run_id in live and not health.follows_change:
             del history.health[playbook]
