@@ -101,7 +101,7 @@ def test_everyday_phrase_finds_its_section_among_the_first_three(phrase: str, ti
         ("turn screen off", "screen_hours"),
         ("restart a screen", "systemctl restart preflight-kiosk"),
         ("seconds per slide", "--image-display-duration"),
-        ("end date for a poster", "has no dates"),
+        ("end date for a poster", "dates in their names"),
         ("keyboard", "keyboard: true"),
     ],
 )
