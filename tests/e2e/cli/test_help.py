@@ -172,7 +172,7 @@ def test_unknown_word_exits_1(tmp_path: Path) -> None:
     assert output.err.startswith(r"the manual has no entry for '\x1b[31mnothing'")
 
 
-@pytest.mark.parametrize("query", ["full disk", "junit failure"])
+@pytest.mark.parametrize("query", ["old records", "plugin login"])
 def test_upgrade_steps_come_after_todays_pages(query: str) -> None:
     headings = [line for line in look_up(query).splitlines() if line.startswith("## ")]
     is_old = [line.startswith(("## Upgrading", "## Older upgrades")) for line in headings]
