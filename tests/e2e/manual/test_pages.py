@@ -282,7 +282,7 @@ def test_example_museum_is_set_up_from_an_installation_and_shared(sandbox: Sandb
     """
     result = sandbox.run(f"set -e\n{prepare}{copy}{typed_secrets}{validate}{clone}{validate}")
     assert result.code == 0, result.out + result.err
-    assert result.out.count("site.yml: ok; targets 7") == 2
+    assert result.out.count("site.yml: ok; targets 8") == 2
 
 
 @pytest.mark.tier("full")
