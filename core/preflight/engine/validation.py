@@ -28,6 +28,7 @@ from preflight.validation.tasks import (
     known_param_problems,
     missing_keys,
     source_warnings,
+    sources_left_to_the_run,
     unsupported_tasks,
 )
 from preflight.validation.template_files import selected_files, template_problems
@@ -114,7 +115,8 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
 
     folders = folder_warnings(prepared.playbook.path, prepared.plans)
     finders = _VALIDATE_ONLY.values()
-    found = (warning for find in finders for warning in find(prepared))
+    found = [warning for find in finders for warning in find(prepared)]
+    found += _missing_for_first_machine(prepared)
     undefined = [*_undefined_in_optional_templates(prepared), *_undefined_if_enabled(prepared)]
     return [*prepared.warnings(), *found, *undefined, *folders, *prepared.bad_inputs.warnings]
 
@@ -188,6 +190,17 @@ def _wrong_recipients(prepared: Prepared) -> list[NamedWarning]:
 def _missing_sources(prepared: Prepared) -> Iterator[NamedWarning]:
     for problem in source_warnings(prepared.playbook, prepared.discovery, prepared.plans):
         yield prepared.playbook.as_warning(Warn.MISSING_SOURCE, problem)
+
+
+def _missing_for_first_machine(prepared: Prepared) -> Iterator[NamedWarning]:
+    """A new project's local target stands in for machines, which create no sources."""
+    if _unasked_placeholder(prepared):
+        for problem in sources_left_to_the_run(
+            prepared.playbook, prepared.discovery, prepared.plans
+        ):
+            warning = prepared.playbook.as_warning(Warn.MISSING_SOURCE, problem)
+            warning.is_advisory = True
+            yield warning
 
 
 def _invalid_params(prepared: Prepared) -> Iterator[NamedWarning]:

@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 
 from preflight.action_rules import Mistake, Use
 from preflight.kiosk.inputs import CONTENT, KIOSK, is_present, screen_periods
+from preflight.parsing.nested import as_str
 from preflight.parsing.written_hours import is_from_door_sign, without_days_after_days
 from preflight.warnings import NamedWarning, Warn
 
-NAMES = (Warn.KIOSK_CONTENT_EMPTY, Warn.KIOSK_HOURS_AMBIGUOUS, Warn.KIOSK_OWNS_SCREEN)
+NAMES = (
+    Warn.KIOSK_CONTENT_EMPTY,
+    Warn.KIOSK_HOURS_AMBIGUOUS,
+    Warn.KIOSK_OWNS_SCREEN,
+    Warn.KIOSK_URL_IS_FILE,
+)
 
 _RIVALS = {  # what goes wrong, and the kiosk's input for that job
     "preflight/linux-browser": ("sets up a browser without the kiosk's locks", "url"),
@@ -34,6 +41,8 @@ def find_mistakes(uses: Sequence[Use]) -> Iterator[Mistake]:
         if kiosk.tasks and content and is_empty and not any(map(_may_run_own_app, uses)):
             names = tuple(content)
             yield Mistake(kiosk, partial(_empty_content, names), names, bool(kiosk.runs))
+        if kiosk.tasks and _url_is_own_file(kiosk):  # a server may still have that name
+            yield Mistake(kiosk, _own_file, ("url",), is_certain=False)
         if kiosk.tasks and (hours := kiosk.given.get("screen_hours")) and hours.is_known:
             periods, _ = screen_periods(hours.value)
             if doubtful := "; ".join(filter(is_from_door_sign, periods)):
@@ -45,6 +54,14 @@ def find_mistakes(uses: Sequence[Use]) -> Iterator[Mistake]:
         for use in uses:
             if use.ref in _RIVALS and use.tasks and use.runs:
                 yield Mistake(use, partial(_rival, use.ref))
+
+
+def _url_is_own_file(kiosk: Use) -> bool:
+    url = kiosk.given.get("url")
+    path = re.split("[?#]", as_str(url.value))[0] if url and url.is_known else ""
+    if not path or path.startswith("/"):  # a full path means a file on the machine
+        return False
+    return kiosk.has_file(path) or kiosk.has_file(f"{path}/index.html")
 
 
 def _may_run_own_app(use: Use) -> bool:
@@ -60,6 +77,13 @@ def _empty_content(inputs: Sequence[str], machines: str, place: str) -> NamedWar
     return Warn.KIOSK_CONTENT_EMPTY.saying(
         f"linux-kiosk gets an empty {' and '.join(inputs)} on {machines}, "
         f"which leaves the screen blank: {fix}"
+    )
+
+
+def _own_file(machines: str, place: str) -> NamedWarning:
+    return Warn.KIOSK_URL_IS_FILE.saying(
+        f"{place or 'url'} names a page in your project, but {machines} would take it for a web "
+        "address: replace url with site_folder, and name the folder that holds index.html"
     )
 
 

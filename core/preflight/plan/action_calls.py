@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 
@@ -26,6 +27,10 @@ class Call:
     def starts_with(self, step: str) -> bool:
         """Return whether the first of its ``tasks`` has this key within the action."""
         return self.tasks[0].key == f"{self.action.key}/{step}"
+
+    def has_file(self, name: str) -> bool:
+        """Return whether this file is beside the playbook, or an action that makes the call."""
+        return any(os.path.isfile(each.file.parent / name) for each in action_chain(self.action))
 
     @cached_property
     def runs(self) -> bool | None:

@@ -140,6 +140,18 @@ def source_warnings(
             yield from _missing_sources(reader, playbook.path, installers=True)
 
 
+def sources_left_to_the_run(
+    playbook: Playbook, discovery: Discovery, plans: Sequence[TargetPlan]
+) -> Iterator[Problem]:
+    """Report the missing sources that pass only because a local target might create them."""
+    checked = {task.key for task in _source_readers(playbook, discovery.names, plans)}
+    renderer, unchecked = OfflineRenderer.shared_by(plans), _not_skipped(plans) - checked
+    for task in playbook.tasks:
+        is_due = task.key in unchecked and is_builtin(task.module, discovery.names)
+        if is_due and (reader := _certain_reader(task, renderer)):
+            yield from _missing_sources(reader, playbook.path, installers=True)
+
+
 def _item_source_problems(
     task: TaskSpec,
     playbook: Path,

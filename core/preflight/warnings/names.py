@@ -173,6 +173,7 @@ class Warn(StrEnum):
     KIOSK_HOURS_AMBIGUOUS = auto()
     KIOSK_OUTPUT_MISSING = auto()
     KIOSK_OWNS_SCREEN = auto()
+    KIOSK_URL_IS_FILE = auto()
     MEDIA_UNPLAYABLE = auto()
     POINTER_STAYS_VISIBLE = auto()
     SLIDE_RULE_UNREAD = auto()

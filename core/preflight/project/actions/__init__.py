@@ -54,6 +54,8 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
             hint = f": rename {near_miss} to {ACTION_NAME}"
         elif roles:
             hint = f": write the role's tasks in {roles[0]}; see 'preflight help ansible'"
+        elif BUILTIN_PREFIX + ref in known:
+            hint = f"; did you mean {BUILTIN_PREFIX + ref!r}?"
         elif not (hint := did_you_mean(ref, known)):
             hint = f"; valid names: {', '.join(known)}" if is_builtin else f"; looked for {file}"
         raise ConfigError(f"unknown action {ref!r}{hint}")

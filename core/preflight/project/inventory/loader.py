@@ -189,6 +189,9 @@ def _misplaced_key_hint(violation: Violation) -> Violation:
             return violation._replace(message=message)
         case ("inventory", "groups", _, key) if key not in ("vars", "children"):
             return violation._replace(message=f"unknown key {key!r}: variables go under 'vars'")
+        case (*_, "become_password" as key) if violation.key:
+            hint = "it belongs under the 'vars' of a host, a group or the inventory"
+            return violation._replace(message=f"unknown key {key!r}: {hint}")
         case ("warnings",) | ("warnings", "ignore" | "error"):
             form = "write a line 'NAME: ignore' or 'NAME: error' for each warning"
             return violation._replace(message=f"{form}, directly under 'warnings'")

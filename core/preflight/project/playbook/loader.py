@@ -348,6 +348,14 @@ class _Loader:
             in_roles=in_roles,
         )
 
+    def _own_task_hint(self, name: str) -> str:
+        """Show the task to write if ``name`` is a module."""
+        if (builtin := self._builtins.get(name)) is None:
+            return ""
+        fields = msgspec.structs.fields(builtin.params)
+        params = ", ".join(f"{each.encode_name}: …" for each in fields if each.required) or "…"
+        return f"; add a task for it: '- {name}: {{{params}}}', and see 'preflight help {name}'"
+
     def _check_inputs(self, step: Step, action: ActionFile) -> None:
         """Validate a step's ``with``, which may also set the variables of a role."""
         variables = sorted(action.role.names) if action.role else []
@@ -356,7 +364,8 @@ class _Loader:
         for name, value in step.arguments.items():
             if name not in inputs:
                 known = f"; valid names: {', '.join(sorted(inputs)) or 'none'}"
-                message = f"{step.uses} has no input {name!r}{did_you_mean(name, inputs) or known}"
+                hint = did_you_mean(name, inputs) or self._own_task_hint(name) or known
+                message = f"{step.uses} has no input {name!r}{hint}"
                 self.problems.append(step.problem(message, "with", name, key=True))
             elif message := _type_error(value, inputs[name]):
                 self.problems.append(step.problem(message, "with", name))

@@ -26,6 +26,7 @@ from preflight.project.warning_names import unknown_warning
 from preflight.templating.inputs import Input
 
 _KEY_HINTS = KEYWORD_HINTS | {
+    "become_password": "it is a variable: put it under the machine's 'vars' in preflight.yml",
     "environment": "only commands take variables: set the param 'env' of shell or powershell",
     "facts": "define custom facts in preflight.yml",
     "health": "only a playbook has health checks: list them beside its 'tasks'",
@@ -172,6 +173,11 @@ def task_violations(
         errors = [error for error in errors if error.path[:1] != ("always",)]
         errors.append(Violation(("always",), message))
     hints = _ansible_hints(errors, fields, builtins) | _KEY_HINTS
+    if "uses" in fields:  # the action is not loaded yet, so its inputs are unknown
+        for key, value in fields.items():
+            is_keyword = key in _KEY_HINTS or keyword_hint(key) or nearest(key, TASK_KEYS)
+            if not is_keyword or (key == "args" and isinstance(value, list)):
+                hints[key] = "if it is an input of the action, indent it under 'with'"
     if as_dict(fields.get("args")):  # Ansible's keyword, since our param is a list
         params = [name for name in params if name != "args"]
     return _with_hints(errors, hints | dict.fromkeys(params, f"indent it under {params_key!r}"))
