@@ -89,7 +89,7 @@ def block_sections(
     ]
     if rest := blocks[max_blocks:]:
         count = sum(len(block.machines) for block in rest)
-        heading = f"on {count} {'more ' * bool(result)}machines, summed up:"
+        heading = f"on {count} {'more ' if result else ''}machines, summed up:"
         result.append(Section(heading, [[(one_line(text), style)] for text, style in _sum(rest)]))
     return result
 
@@ -128,7 +128,7 @@ def _sum(blocks: Sequence[Block]) -> Iterator[tuple[str, str]]:
     yield from ((text, "") for text in with_machines(lambda own: own.notes))
     if total := sum(map(_file_count, blocks)):
         files = [file for machines, own in blocks for file in own.files * len(machines)]
-        at_least = ", at least" * (len(files) < total)
+        at_least = ", at least" if len(files) < total else ""
         yield f"{pluralize(total, 'file')}: {count_files(files)}{at_least}", ""
     yield from ((text, "error") for text in with_machines(_losses))
     yield from ((text, "muted") for text in with_machines(lambda own: [own.effect.rstrip(".")]))

@@ -64,7 +64,9 @@ class Description(NamedTuple):
         if more := len(rest) + self.unlisted_files:
             text = f"and {more} more"
             if rest:
-                text += f", of which {count_files(rest)}{', at least' * bool(self.unlisted_files)}"
+                text += (
+                    f", of which {count_files(rest)}{', at least' if self.unlisted_files else ''}"
+                )
             lines.append([(text, "muted")])
         return lines
 
