@@ -44,6 +44,7 @@ EXCLUDED = {
     r"preflight (\w+ exhibits.yml.*|\w+ -t minerals .*)": "see vm/test_app.py",
     r"preflight fetch -t all 'C:.*": "needs a Windows PC; see fetch/test_fetch.py",
     r"preflight exec .* wlopm": "see debian13/test_kiosk_hours.py",
+    r"preflight exec -t cinema .* preflight-app status": "see vm/test_kiosk_resolution.py",
     r"preflight exec .* journalctl .*": "needs systemd",
     r"PYTHONPATH=.* uv run .*": "needs a package registry; see plugins/test_testing_recipe.py",
     r"uv run pytest": "runs these tests",
@@ -156,6 +157,7 @@ SETUP = {
     """,
     "docs/guides/kiosk-content.md": "mkdir common lobby cafe && touch common/welcome.png",
     "docs/guides/page-for-each-screen.md": "mkdir /tmp/signage",
+    "docs/guides/raspberry-pi.md": f"{ADD_FILM} && cp players.yml pi.yml",
     "docs/guides/update-films.md": ADD_FILM,
     "docs/guides/video-player.md": ADD_FILM,
     "docs/guides/watch.md": """
