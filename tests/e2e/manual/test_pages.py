@@ -50,6 +50,8 @@ EXCLUDED = {
     r"uv run pytest": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",
     r"uv tool install --python .*": "is for a Mac, and downloads a Python",
+    r"uv tool uninstall .*": "would take preflight from the other pages",
+    r"qemu-system-x86_64 .*": "needs a disk from the installer of Debian",
     r"python (tests/bench/|-m tests\.bench\.).*": "slow benchmark",
     r"preflight(-tui)? (--no-ui|exec|fetch|plan|validate)": "incomplete command",
 }
