@@ -216,6 +216,7 @@ def test_bad_pdf_stops_the_swap_although_it_is_due_later(tmp_path, machine):
     save_pdf(tmp_path / "films/long.pdf", *["red"] * 101)
     output = apply(tmp_path, media_folder="films", slideshow=True, code=1)
     assert "films: 'cut [from 2099-01-01].pdf', 'locked.pdf' (damaged or locked" in output
+    assert output.count("the kiosk will take over the screen, and") == 1
     assert "; 'long.pdf' (over 100 pages" in output
     machine.run("rm /usr/bin/pdfinfo")
     assert "package poppler-utils" in apply(tmp_path, media_folder="films", slideshow=True, code=1)

@@ -40,10 +40,14 @@ async def _fetch_answer(guard: PreparedCheck) -> CheckResult:
         return answers[query]
 
     is_due = False
-    mute = replace(guard, ctx=replace(guard.ctx, may_send=False)).quiet()
+    mute = replace(guard, ctx=replace(guard.ctx, may_send=False, emit=_discard)).quiet()
     with suppress(PreflightError):  # an error, like a further request, is left for its turn
         is_due = (await mute.through(SharedTrip(record, []))).needs_change
     return CheckResult(needs_change=is_due, state=answers)
+
+
+def _discard(_event: object) -> None:
+    """The step emits it again in its turn, as ``debug`` does with its message."""
 
 
 async def check_with_answer(guard: PreparedCheck, fetched: CheckResult) -> CheckResult:
