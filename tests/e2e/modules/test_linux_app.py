@@ -1080,6 +1080,9 @@ def test_launcher_of_an_earlier_release_is_taken_over_by_one_apply(exhibit, rele
     exhibit.deploy()
     exhibit.wait_for_log("supervising show")
     exhibit.preflight("check", 0, "--exit-code")
+    # A crash is forgiven if it comes before the launcher has noticed the apply's change.
+    token = (exhibit.etc / "preflight/changed").read_text().strip()
+    wait_until(lambda: token in (exhibit.home / ".local/state/preflight/show.status").read_text())
     kill_and_wait(exhibit.has_run("1 1"))
     exhibit.has_run("1 1 1")
     assert "show has crashed in its first hour" in exhibit.control("health", "show")[1]
