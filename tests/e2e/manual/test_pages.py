@@ -226,7 +226,6 @@ def test_tables_have_no_stale_entries() -> None:
     "README.md",
     "docs/README.md",
     "docs/guides/health.md",
-    "docs/plugins/sdk.md",
     "docs/reference/linux-actions.md",
     "docs/reference/modules.md",
     "docs/reference/secrets.md",
