@@ -92,7 +92,7 @@ def test_cancel_at_each_changing_step(tmp_path, machine, inputs):
         )
     else:
         edit = {"idle_minutes": 9, "allowed_urls": ["museum.test"], "forget_visitors": True}
-        calls = ["mv */kiosk/settings*", "mv */browser.sh*", "mv */preflight-kiosk.json*"]
+        calls = ["mv */kiosk/settings*", "mv */preflight-kiosk.json*", "mv */browser.sh*"]
     write_playbook(tmp_path, **inputs, **edit, rotate=180)
     for call in calls:
         cancel_after(tmp_path, machine, call)
