@@ -317,7 +317,7 @@ def _host_violations(host: HostEntry, groups: Collection[str]) -> Iterator[Viola
     if "{{" in host.address:
         yield Violation(("address",), "templates are not allowed here: write each target's address")
     elif _NOT_BARE_ADDRESS.search(host.address.removeprefix(REFERENCE)):
-        hint = "set 'username' and 'port' separately"
+        hint = "write only the host name or IP address, and set 'username' and 'port' separately"
         yield Violation(("address",), f"{host.address!r} is not a plain address: {hint}")
     for position, group in enumerate(host.groups):
         if group not in groups:

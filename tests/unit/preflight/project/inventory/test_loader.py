@@ -345,6 +345,7 @@ def test_all_config_problems_are_reported_together(tmp_path: Path) -> None:
         ("inventory: {hosts: [{name: a, timeout: 0s}]}", "must be a duration such as 90s"),
         ("inventory: {hosts: [{name: a, address: 'b:22'}]}", "'username' and 'port' separately"),
         ("inventory: {hosts: [{name: a, address: me@b}]}", "'username' and 'port' separately"),
+        ("inventory: {hosts: [{name: a, address: 'http://b'}]}", "only the host name or IP"),
         ("inventory: {hosts: [{name: a, address: '{{ vars.b }}'}]}", "templates are not allowed"),
         ("inventory: {hosts: [{name: a, username: 'secret:db'}]}", "only 'password', 'private_"),
     ],
