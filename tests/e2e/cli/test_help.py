@@ -68,6 +68,7 @@ BEST_SECTIONS = {
     "unless": "Built-in modules › shell",
     "a different page on each screen": "A different page on each screen",
     "virtual machine": "Your first kiosk › Without a spare machine",
+    "without hardware": "Your first kiosk › Without a spare machine",
     "raspberry pi": "On a Raspberry Pi",
     "touch screen calibration": "A kiosk for the public › Touch calibration",
     "uninstall": "Install › Uninstall",
