@@ -76,6 +76,9 @@ def test_refresh_hides_no_hang_and_clears_no_crash(kiosk, site):
     # As during a garbage collection, the eighth look finds the process asleep.
     nap = 'echo >>"$HOME/looks"; [ "$(wc -l <"$HOME/looks")" != 8 ] || return'
     kiosk.edit("page-keeper/host.sh", r"busy_renderers\(\) {", rf"\g<0> {nap}")
+    # The killed process takes a moment to end, so it does so while the refresh inspects its page.
+    slow_end = r"(sleep 0.3; \g<0>) >/dev/null 2>&1 &"
+    kiosk.edit("page-keeper/host.sh", r'kill -KILL "\$words"', slow_end)
     site.run_in_page("for (;;);")
     kiosk.wait_for_status("unhealthy", 1, "browser")
     site.loads.clear()

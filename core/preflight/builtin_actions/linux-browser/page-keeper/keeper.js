@@ -160,9 +160,11 @@ function describePage() {
   };
 }
 
+const hasCrashed = (tab) => tab.status === "unloaded" && !tab.discarded;
+
 // The state is "shown", "crashed", "silent", "error" for the browser's own error page, or "unknown".
 async function inspect(tab) {
-  if (tab.status === "unloaded" && !tab.discarded) return { state: "crashed" };
+  if (hasCrashed(tab)) return { state: "crashed" };
   const script = { target: { tabId: tab.id }, func: describePage, injectImmediately: true };
   const answer = chrome.scripting.executeScript(script).then(
     ([frame]) => frame?.result ?? { state: "unknown" },
@@ -173,7 +175,11 @@ async function inspect(tab) {
   answer.then(() => {
     memory.busy = []; // a page that answers late is slow, but does not hang
   });
-  return Promise.race([answer, sleep(LOOK_S, { state: "silent" })]);
+  const page = await Promise.race([answer, sleep(LOOK_S, { state: "silent" })]);
+  if (page.state !== "unknown") return page;
+  // Our script also fails if the page's process ends meanwhile, as after we have killed it.
+  const current = await chrome.tabs.get(tab.id).catch(() => tab);
+  return hasCrashed(current) ? { state: "crashed" } : page;
 }
 
 // A page is also silent during a dialog or a slow load, but then its process sleeps. Return the
