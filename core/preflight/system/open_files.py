@@ -22,10 +22,10 @@ def raise_limit() -> None:
                 resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
 
 
-def connections_that_fit(wanted: int) -> int:
+def connections_that_fit(wanted: int, *, files_each: int = 1) -> int:
     """Return how many of the ``wanted`` connections can be open at once, but at least one."""
     if sys.platform != "win32":
         soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
         if soft != resource.RLIM_INFINITY:
-            return min(wanted, max(1, soft - _RESERVED))
+            return min(wanted, max(1, (soft - _RESERVED) // files_each))
     return wanted

@@ -37,6 +37,9 @@ if TYPE_CHECKING:
 _CONCURRENCY = 16
 _PATIENCE_S = 10.0  # how long a slow machine may keep another from its turn
 _MAX_CONNECTIONS = 256  # including the slow ones
+# A visit's health checks are a run of their own, with a record and a socket, to which the other
+# runs connect to see whether it lives. A local machine's commands also need pipes.
+_FILES_PER_VISIT = 16
 _PICTURE_WITHIN_S = 120
 _SHARED_PICTURE_WITHIN_S = 5  # the health checks wait for it
 
@@ -57,7 +60,8 @@ class Visits:
         self._tasks: dict[int, asyncio.Task[None]] = {}
         # Visible machines have slots of their own, so that they never queue behind a large fleet.
         self._slots = defaultdict[bool, SlotPool](lambda: SlotPool(_CONCURRENCY, _PATIENCE_S))
-        self._connections = asyncio.Semaphore(connections_that_fit(_MAX_CONNECTIONS))
+        at_once = connections_that_fit(_MAX_CONNECTIONS, files_each=_FILES_PER_VISIT)
+        self._connections = asyncio.Semaphore(at_once)
         self._camera: Camera | None = None
 
     async def begin(self, orders: Orders) -> None:
