@@ -42,7 +42,9 @@ def decode_image(data: bytes) -> Image.Image:
             raise ValueError("a progressive JPEG")
         image.info.clear()  # keep none of the target's metadata
         return image.convert("RGB")
-    except (OSError, SyntaxError, ValueError, OverflowError, struct.error, zlib.error) as exc:
+    except TargetError:
+        raise
+    except Exception as exc:  # what Pillow raises for damaged data differs between its releases
         raise TargetError(f"the target sent an invalid image: {exc}") from exc
 
 

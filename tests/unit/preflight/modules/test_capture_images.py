@@ -2,6 +2,7 @@ import gzip
 import io
 import random
 import struct
+import zlib
 
 import pytest
 from PIL import Image
@@ -68,3 +69,18 @@ def test_damaged_data_fails_only_its_target(data, pack):
             except TargetError:
                 failures += 1
     assert failures > len(data) / 2
+
+
+def png_with_an_empty_colour_profile():
+    chunk = struct.pack(">I4sI", 0, b"iCCP", zlib.crc32(b"iCCP"))
+    return png()[:-12] + chunk + png()[-12:]  # the last 12 bytes are the closing chunk
+
+
+def jpeg_that_claims_to_be_huge():
+    return jpeg().replace(struct.pack(">BHH", 8, 8, 8), struct.pack(">BHH", 8, 20_000, 20_000))
+
+
+@pytest.mark.parametrize("make", [png_with_an_empty_colour_profile, jpeg_that_claims_to_be_huge])
+def test_any_error_of_the_decoder_fails_only_its_target(make):
+    with pytest.raises(TargetError, match="invalid"):
+        images.decode_image(make())
