@@ -130,8 +130,8 @@ class Bench:
             (self.project / f"site/asset-{number}.js").write_text(text)
         self.write_page("Welcome")
 
-    def write_page(self, word: str) -> None:
-        page = f'<body style="background: #00c000"><h1>{word} to the museum</h1>\n'
+    def write_page(self, word: str, green: int = 192) -> None:
+        page = f'<body style="background: #00{green:02x}00"><h1>{word} to the museum</h1>\n'
         (self.project / "site/index.html").write_text(page)
 
     def run(self, command: list[str]) -> None:
@@ -163,19 +163,24 @@ class Bench:
         line = "  {:<16} {} logins {:4} round trips {:5} processes {:5.1f} s"
         print(line.format(title, *figures), flush=True)
 
-    def time_without_page(self, command: list[str], word: str) -> float:
-        """Apply an edit, and return the seconds for which the screen is not the page's green."""
-        self.write_page(word)
+    def watch_edit(self, command: list[str], green: int) -> tuple[float, float]:
+        """Apply a new shade, and return the seconds until it shows, and those without any page."""
+        self.write_page("Welcome", green)
         self.machine.run("touch /run/bench-watch")
         self.machine.start(WATCH_PIXEL, "kiosk")
+        began = float(Path("/proc/uptime").read_text().split()[0])
         self.run(command)
         self.machine.run("rm /run/bench-watch; flock 0 </tmp/bench-pixels")
         lines = (self.machine.root / "tmp/bench-pixels").read_text().splitlines()
-        return sum(
-            float(until) - float(at)
-            for (at, *pixel), (until, *_) in pairwise(map(str.split, lines))
-            if pixel != ["0", "192", "0"]
+        samples = [(float(at), tuple(map(int, pixel))) for at, *pixel in map(str.split, lines)]
+        old_page, new_page = samples[0][1], (0, green, 0)
+        shown = next(at for at, pixel in samples if pixel == new_page)
+        without_page = sum(
+            until - at
+            for (at, pixel), (until, _) in pairwise(samples)
+            if pixel not in (old_page, new_page)
         )
+        return shown - began, without_page
 
 
 def preflight(arguments: str) -> list[str]:
@@ -234,8 +239,10 @@ def main() -> None:
             count_update(bench, apply)
             bench.count("health", preflight("health site.yml"))
             print(f"  an idle minute   {bench.machine.count_idle_minute()} processes")
-            gaps = [bench.time_without_page(apply, f"Room {number}") for number in range(RUNS)]
-            print(f"  without the page {median(gaps):.1f} s", flush=True)
+            edits = [bench.watch_edit(apply, 200 + number) for number in range(RUNS)]
+            shown, without_page = map(median, zip(*edits, strict=True))
+            print(f"  an edit shows    {shown:.1f} s after the command's start")
+            print(f"  without the page {without_page:.1f} s", flush=True)
             if checkout == ROOT and (rsync := shutil.which("rsync")):
                 print("rsync and one command")
                 count_rsync(bench, rsync)
