@@ -51,7 +51,7 @@ def test_refuses_a_progressive_jpeg():
 def test_refuses_too_many_pixels(monkeypatch):
     monkeypatch.setattr(images, "MAX_PIXELS", 63)
     for data in (png(), jpeg(), gzip.compress(xwd(bytes(4), width=64))):
-        with pytest.raises(TargetError, match="63 pixels"):
+        with pytest.raises(TargetError, match=r"^invalid screen size .* 63 pixels"):
             images.decode_image(data)
 
 
