@@ -1,7 +1,8 @@
-"""Measure what watching kiosks costs, beside 0.13.0: ``python -m tests.bench.watch_cost [KIOSKS]``.
+"""Measure what watching kiosks costs: ``python -m tests.bench.watch_cost [KIOSKS]``.
 
-It needs root. The kiosks are names for one Debian 13 lab, which shows a photo at 1080p. Each
-release gets a fresh lab. ``docs/internals/performance.md`` explains the figures.
+It needs root. The kiosks are names for one Debian 13 lab, which shows a photo at 1080p. This
+release and the previous one each get a fresh lab. ``docs/internals/performance.md``
+explains the figures.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from pathlib import Path
 
 from tests.bench.kiosk import ROOT, Bench, Machine, preflight
 from tests.support.bench_run import DelayedLink
-from tests.support.releases import Release
+from tests.support.releases import PREVIOUS, Release
 
 REFRESHES = 3
 PLAYBOOK = """\
@@ -94,15 +95,15 @@ def main() -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("kiosks", nargs="?", type=int, default=200)
-    parser.add_argument("--only-now", action="store_true", help="leave out 0.13.0")
+    parser.add_argument("--only-now", action="store_true", help=f"leave out {PREVIOUS}")
     options = parser.parse_args()
     kiosks = options.kiosks
     with tempfile.TemporaryDirectory() as old:
         checkouts = {"now": ROOT}
         if not options.only_now:
-            Release("0.13.0", Path(old))
+            Release(PREVIOUS, Path(old))
             Path(old, "docs").symlink_to(ROOT / "docs")  # init reads the manual
-            checkouts["0.13.0"] = Path(old)
+            checkouts[PREVIOUS] = Path(old)
         for name, checkout in checkouts.items():
             print(f"{name}, {kiosks} kiosks", flush=True)
             with (
