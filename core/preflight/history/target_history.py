@@ -3,9 +3,13 @@
 The summary is cached, so each event is read once and its findings outlive the record. A missing or
 damaged cache is rebuilt from the remaining records.
 
+A reading may stop after any event, and another process may go on from there. So whatever a later
+event depends on is a field of :class:`TargetHistory`, and never only in the reader's memory.
+
 The cache has every task's result on every target, which is too much to write for each refresh. So
-health checks that only confirm their verdicts go into a small second file, which is valid for one
-exact content of the cache. The cache stays complete without it, as releases up to 0.13 expect.
+if a reading has only confirmed verdicts, they go into a small second file, which is valid for one
+exact content of the cache. A change of anything else rewrites the cache. It stays complete without
+the second file, as releases up to 0.13 expect.
 """
 
 from __future__ import annotations
@@ -143,7 +147,8 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     The dictionaries are keyed by playbook: ``started_checks`` has the keys of the health checks
     of its latest run, ``last_healthy`` its latest healthy verdict even if another has followed,
     ``applied_with`` the groups that its applies were started for, and ``halts`` what the target's
-    note last said of halted rollouts.
+    note last said of halted rollouts. ``loops_to_restart`` is keyed by task instead: it has the
+    run in which an item of that unfinished loop has asked for a restart.
     """
 
     results: list[Result] = []
@@ -154,6 +159,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     last_healthy: dict[str, Health] = {}
     applied_with: dict[str, list[str]] = {}
     halts: dict[str, list[HaltNotice]] = {}
+    loops_to_restart: dict[str, str] = {}
     raw_ledger: msgspec.Raw = msgspec.field(default=_NO_LEDGER, name="ledger")
     legacy_drift: dict[str, _LegacyDrift] = msgspec.field(default={}, name="drift")
 
@@ -207,7 +213,6 @@ def summarize_runs(
     confirmed_path = path.with_name(_CONFIRMED_NAME)
     stored = _read_cache(path)
     cache, checksum = _decode_cache(*stored)
-    verdicts = _verdicts(cache)
     sizes: dict[str, int] = {}
     readers: dict[str, _Reader] = {}
     for run in reversed(runs):
@@ -221,6 +226,7 @@ def summarize_runs(
                 sizes[key] = size
             elif size > offset:
                 readers[key] = _Reader(project, run, run.started, offset)
+    before = _without_confirmations(cache) if readers else b""
     summary = _Summary(cache.targets)
     for group in _concurrent(list(readers.values())):
         for reader, event in heapq.merge(*group, key=lambda pair: pair[1].ts):
@@ -234,9 +240,9 @@ def summarize_runs(
         with suppress(OSError, UnicodeEncodeError):
             summary.encode_ledgers()
             ensure_private_directory(path.parent)
-            is_health_only = all(reader.started.health_only for reader in readers.values())
             confirmed = _Confirmed(checksum, sizes, {})
-            only_confirms = cache.has_facts and is_health_only and _verdicts(cache) == verdicts
+            is_unchanged = not readers or _without_confirmations(cache) == before
+            only_confirms = cache.has_facts and is_unchanged
             for name, history in cache.targets.items():
                 confirmed.verdicts[name] = history.health, history.last_healthy
             whole = _Cache(sizes, cache.targets, has_facts=True)
@@ -252,13 +258,16 @@ def summarize_runs(
     return cache.targets
 
 
-def _verdicts(cache: _Cache) -> list[object]:
-    """Return what a confirmation leaves as it is. A reason may hold a time or a measurement."""
-    return [
-        (name, replace(health, at="", run_id="", reason="", cause=""))
-        for name, history in cache.targets.items()
-        for health in history.health.values()
-    ]
+def _without_confirmations(cache: _Cache) -> bytes:
+    """Encode all that a confirmation leaves as it is. A reason may hold a time or a measurement."""
+    lasting: dict[str, TargetHistory] = {}
+    for name, history in cache.targets.items():
+        verdicts = {
+            playbook: replace(health, at="", run_id="", reason="", cause="")
+            for playbook, health in history.health.items()
+        }
+        lasting[name] = replace(history, health=verdicts, last_healthy={})
+    return msgspec.json.encode(lasting)
 
 
 def _decode_cache(confirmations: bytes, stored: bytes) -> tuple[_Cache, int]:
@@ -342,11 +351,12 @@ def _concurrent(readers: Sequence[_Reader]) -> list[list[_Reader]]:
     groups: list[list[_Reader]] = []
     start = end = ""
     for reader in readers:
-        if not groups or not start <= reader.started.ts < end:
+        # Of two runs that begin together, the second to be listed may have the earlier time.
+        if not (reader.started.ts < end and start <= reader.ended_at):
             groups.append([])
-            end = ""
+            start, end = reader.started.ts, reader.ended_at
         groups[-1].append(reader)
-        start, end = reader.started.ts, max(end, reader.ended_at)
+        start, end = min(start, reader.started.ts), max(end, reader.ended_at)
     return groups
 
 
@@ -370,7 +380,6 @@ class _Summary:
     def __init__(self, targets: dict[str, TargetHistory]) -> None:
         self._targets = targets
         self._ledgers: dict[str, Ledger] = {}
-        self._loops_to_restart: set[tuple[str, str, str]] = set()
 
     def add(self, reader: _Reader, event: Event) -> None:
         run = reader.run
@@ -390,7 +399,7 @@ class _Summary:
             self._ledger(event.target).begin_change(run, event)
             self._withdraw_healthy(run, event)
         elif isinstance(event, ItemFinished) and event.needs_restart:
-            self._loops_to_restart.add((run.run_id, event.target, event.task))
+            self._history(event.target).loops_to_restart[event.task] = run.run_id
         elif isinstance(event, HealthChecked):
             self._set_health(run, event)
         elif isinstance(event, TargetStarted):
@@ -505,10 +514,11 @@ class _Summary:
             result = self._result(task, run)
             if result.reason != Reason.NOT_AS_REVIEWED:
                 self._set_result(task.target, run, replace(result, reason=task.reason))
-        in_loop = (run.run_id, task.target, task.task) in self._loops_to_restart
+        history = self._targets[task.target]
+        if in_loop := history.loops_to_restart.get(task.task) == run.run_id:
+            del history.loops_to_restart[task.task]
         due = in_loop or task.reason == Reason.REBOOT_REQUIRED or task.needs_restart
         if due is not None:
-            history = self._targets[task.target]
             history.restart_at = task.ts
             history.restart_cause = (task.name or task.task) if due else ""
 
