@@ -46,6 +46,7 @@ from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.changes.uploads import Uploads
 from preflight_tui.views.changes.variants import Comparer
 from preflight_tui.views.logs.log import LineIndex, count_rows
+from preflight_tui.views.logs.rewrites import Rewrites
 from preflight_tui.views.plugins.processes import Plugins
 from preflight_tui.views.results.outcomes import (
     NOT_STARTED,
@@ -128,7 +129,8 @@ class Store:
         """Set if the run is that of a one-off script."""
         self.scripts = OwnScripts()
         self.index: dict[Key, LineIndex] = {}
-        self.stream = LineIndex()
+        self.rewrites = Rewrites()
+        self.stream = LineIndex(self.rewrites)
         """The output of all targets, in arrival order."""
         self.errors = Warnings("error")
         self.warnings = Warnings()
@@ -150,8 +152,14 @@ class Store:
         self.events += 1
         if event.ts:
             self.last_ts = event.ts
-        self._index(event, offset, len(line))
-        self.update(event_for_console(event, line))
+        if isinstance(event, TaskOutput):
+            whole = self.rewrites.add(offset, event)
+            self._index(self.rewrites.shown(offset, event), offset, len(line))
+            self._logs.add((event.target, event.task))  # also if it only rewrites a line
+            self.update(whole)
+        else:
+            self._index(event, offset, len(line))
+            self.update(event_for_console(event, line))
 
     def feed_all(self, lines: list[bytes]) -> None:
         """Apply record lines and update the clock from the last one."""
@@ -175,7 +183,7 @@ class Store:
         """Return the output index of a (target, task) pair, creating it if necessary."""
         index = self.index.get(key)
         if index is None:  # setdefault would build an index for every event
-            index = self.index[key] = LineIndex()
+            index = self.index[key] = LineIndex(self.rewrites)
         return index
 
     def outcome_of(self, number: int, *, is_over: bool) -> Outcome:

@@ -16,11 +16,27 @@ RECORD_FORMAT = 3
 Stream: TypeAlias = Literal["out", "err", "plugin"]
 
 
-class Line(msgspec.Struct, frozen=True):
-    """One line of output without its newline. Readers must sanitize control characters."""
+class LinePart(msgspec.Struct, frozen=True, omit_defaults=True):
+    """Marks the text of a line that was shown before it had ended.
+
+    The parts of one line have the same ``line`` within their task and target. A part continues the
+    line, unless it ``redraws`` it: then ``indent`` and the text replace the line.
+    """
+
+    line: int
+    redraws: bool = False
+    indent: str = ""
+
+
+class Line(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One line of output without its newline, or a ``part`` of one.
+
+    Readers must sanitize control characters.
+    """
 
     stream: Stream
     text: str
+    part: LinePart | None = None
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, tag_field="type"):

@@ -74,6 +74,7 @@ class OutputPane(Pane, can_focus=True):
         self._strips: OrderedDict[tuple[int, int], list[Strip]] = OrderedDict()
         self._painted: dict[int, Strip] = {}
         self._length = 0
+        self._revision: int = 0
 
     @property
     def lines(self) -> Lines | None:
@@ -123,7 +124,10 @@ class OutputPane(Pane, can_focus=True):
     def advance(self, more: Callable[[], bool]) -> None:
         """Continue filtering and searching while ``more()`` is true."""
         if self.filter is not None and not self.filter.done:
+            renumberings = self.filter.renumberings
             self.filter.step(more)
+            if self.filter.renumberings != renumberings:  # the matches have other numbers now
+                self.search(self.find.needle if self.find is not None else "", wider=self.wider)
             self.update_lines(force=not len(self.filter))  # refresh the placeholder
             if self._mark_jump_pending and self.filter.done:
                 self.next_mark()
@@ -141,6 +145,11 @@ class OutputPane(Pane, can_focus=True):
     def update_lines(self, *, force: bool = False) -> None:
         """Repaint the rows that changed since the last call."""
         length = len(self.lines) if self.lines is not None else 0
+        if self.lines is not None and self.lines.revision != self._revision:
+            if self.lines.rewritten_since(self._revision):
+                self._strips.clear()
+                force = True
+            self._revision = self.lines.revision
         if length != self._length or force:
             self._length = length
             self.viewport.fit(length, self.size.height)

@@ -1,4 +1,9 @@
-"""Convert events to output lines, index them in the run record, and read them on demand."""
+"""Convert events to output lines, index them in the run record, and read them on demand.
+
+A log only grows, and a line keeps its number. But the text of a line that was unfinished can still
+change. Whoever keeps anything derived from lines remembers ``revision``, and once that differs,
+asks ``rewritten_since`` which events to read again.
+"""
 
 from __future__ import annotations
 
@@ -39,6 +44,7 @@ from preflight.events import (
 from preflight.warnings import named_text
 from preflight_tui.views.changes.diff import not_named_in
 from preflight_tui.views.changes.own_scripts import OwnScripts
+from preflight_tui.views.logs.rewrites import Rewrites
 from preflight_tui.views.plugins.processes import cause
 from preflight_tui.views.tasks.cancels import CancelStep, describe_step
 from preflight_tui.views.tasks.grid import Row
@@ -206,7 +212,9 @@ class Record(Protocol):
 class LineIndex:
     """Maps output line numbers to events in the record, using 16 bytes per event."""
 
-    def __init__(self) -> None:
+    def __init__(self, rewrites: Rewrites | None = None) -> None:
+        self.rewrites = rewrites or Rewrites()
+        """Shared by all indexes of a record."""
         self._offsets = array("Q")
         self._lengths = array("I")
         self._ends = array("I")
@@ -242,6 +250,12 @@ class LineIndex:
         """Return the number of the event at an offset in the record."""
         return bisect_left(self._offsets, offset)
 
+    def rewritten_since(self, revision: int) -> list[int]:
+        """Return the events that the journal names from position ``revision`` on, in order."""
+        offsets = sorted(set(self.rewrites.journal[revision:]))
+        found = ((self.event_stored_at(offset), offset) for offset in offsets)
+        return [event for event, at in found if event < self.events and self._offsets[event] == at]
+
     def extent(self, event: int) -> tuple[int, int]:
         """Return an event's offset and length in the record."""
         return self._offsets[event], self._lengths[event]
@@ -255,6 +269,15 @@ class Lines(Protocol):
     @property
     def events(self) -> int:
         """The number of events that produced the lines."""
+        ...
+
+    @property
+    def revision(self) -> int:
+        """A number that grows whenever the text of a line may have changed."""
+        ...
+
+    def rewritten_since(self, revision: int) -> list[int]:
+        """Return the events in which a line's text has changed since ``revision``, in order."""
         ...
 
     def row(self, line: int) -> LogRow:
@@ -298,11 +321,21 @@ class LogReader:
         self._index = index
         self._dry_run = dry_run
         self._cache: OrderedDict[int, list[LogRow]] = OrderedDict()
+        self._cached_revision = self.revision
         self._scanned = 0
         self._started: TaskStarted | None = None
 
     def __len__(self) -> int:
         return len(self._index)
+
+    @property
+    def revision(self) -> int:
+        """A number that grows whenever the text of a line may have changed."""
+        return len(self._index.rewrites.journal)
+
+    def rewritten_since(self, revision: int) -> list[int]:
+        """Return the events in which a line's text has changed since ``revision``, in order."""
+        return self._index.rewritten_since(revision)
 
     def row(self, line: int) -> LogRow:
         """Return a line, or a placeholder if it has not reached the record yet."""
@@ -381,23 +414,35 @@ class LogReader:
 
     def cannot_contain(self, event: int, needle: bytes, *, ignore_case: bool) -> bool:
         """Return whether an event's raw bytes rule out a match for ``needle``."""
-        raw = self._record.read(*self._index.extent(event))
-        if not raw.startswith(_OUTPUT) or not raw.isascii():
+        offset, length = self._index.extent(event)
+        raw = self._record.read(offset, length)
+        if not raw.startswith(_OUTPUT) or not raw.isascii() or offset in self._index.rewrites:
             return False
         if any(escape in raw for escape in _ESCAPES):
             return False
         return needle not in (raw.lower() if ignore_case else raw)
 
     def _read(self, event: int) -> list[LogRow]:
-        line = self._record.read(*self._index.extent(event))
-        decoded = decode(line)
+        line, decoded = self._decode(event)
         if isinstance(decoded, TaskFinished) and decoded.error and event:
-            before = decode(self._record.read(*self._index.extent(event - 1)))
+            _, before = self._decode(event - 1)
             if isinstance(before, TaskOutput) and before.target == decoded.target:
                 decoded = replace(decoded, error=_without_quote(decoded, before))
         return [] if decoded is None else self.rows_of(event_for_console(decoded, line))
 
+    def _decode(self, event: int) -> tuple[bytes, AnyEvent | None]:
+        """Return an event as it is stored, and as it is shown."""
+        offset, length = self._index.extent(event)
+        decoded = decode(line := self._record.read(offset, length))
+        if isinstance(decoded, TaskOutput):
+            decoded = self._index.rewrites.shown(offset, decoded)
+        return line, decoded
+
     def _cached_rows(self, event: int) -> list[LogRow]:
+        if self._cached_revision != self.revision:
+            for rewritten in self.rewritten_since(self._cached_revision):
+                self._cache.pop(rewritten, None)
+            self._cached_revision = self.revision
         rows = self._cache.get(event)
         if rows is None:
             rows = self._read(event)

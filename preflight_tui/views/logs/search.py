@@ -112,6 +112,10 @@ class Filter:
         self._reader = reader
         self._ends = array("I")
         self._lines = lru_cache(CACHED_EVENTS)(self._matching_lines)
+        self.revision: int = reader.revision
+        """The reader's revision that the filter has caught up with."""
+        self.renumberings = 0
+        """How often a rewritten line has begun or ceased to match, which moves all later lines."""
 
     def __len__(self) -> int:
         return self._ends[-1] if self._ends else 0
@@ -128,10 +132,29 @@ class Filter:
     @property
     def done(self) -> bool:
         """Whether every line has been scanned."""
-        return self.events == self._reader.events
+        return self.events == self._reader.events and self.revision == self._reader.revision
+
+    def rewritten_since(self, revision: int) -> list[int]:
+        """Return the scanned events in which a line's text has changed since ``revision``."""
+        return [event for event in self._reader.rewritten_since(revision) if event < self.events]
+
+    def _recount(self) -> None:
+        """Test the rewritten events again."""
+        if events := self.rewritten_since(self.revision):
+            self._lines.cache_clear()
+        self.revision = self._reader.revision
+        ends = self._ends
+        gains = {each: self._count(each) - ends[each] + self._first(each) for each in events}
+        if moved := [event for event in events if gains[event]]:
+            self.renumberings += 1
+            shift = 0
+            for event in range(moved[0], self.events):
+                shift += gains.get(event, 0)
+                ends[event] += shift
 
     def step(self, has_time: Callable[[], bool]) -> None:
         """Scan events, oldest first, while ``has_time()`` is true."""
+        self._recount()
         while not self.done and has_time():
             self._ends.append(len(self) + self._count(self.events))
 
@@ -154,7 +177,9 @@ class Filter:
     def origin(self, line: int) -> int:
         """Map a filtered line number to the unfiltered one."""
         event = bisect_right(self._ends, line)
-        return self._lines(event)[line - self._first(event)]
+        matches, place = self._lines(event), line - self._first(event)
+        # Until the next step, a rewritten event may have fewer matches than were counted.
+        return matches[place] if place < len(matches) else self._reader.first(event)
 
     def nearest(self, origin: int) -> int:
         """Return the first match at or after unfiltered line ``origin``, or else the last."""
@@ -198,14 +223,32 @@ class Search:
         self._older = self._newer = reader.events
         self._older_hits = array("I")
         self._newer_hits = array("I")
+        self._revision = reader.revision
 
     @property
     def done(self) -> bool:
         """Whether every line has been scanned."""
-        return self._older == 0 and self._newer == self._reader.events
+        is_current = self._revision == self._reader.revision
+        return is_current and self._older == 0 and self._newer == self._reader.events
+
+    def _rescan(self) -> None:
+        """Replace the matches of the rewritten events."""
+        events = self._reader.rewritten_since(self._revision)
+        self._revision = self._reader.revision
+        events = [event for event in events if self._older <= event < self._newer]
+        if not events or self.count >= MAX_HITS:  # then it is not known which lines were counted
+            return
+        hits = self._hits()
+        for event in events:
+            first, rows = self._reader.rows(event)
+            old = slice(bisect_left(hits, first), bisect_left(hits, first + len(rows)))
+            self.count -= old.stop - old.start
+            hits[old] = array("I", self._scan(event))
+        self._older_hits, self._newer_hits = array("I"), hits
 
     def step(self, has_time: Callable[[], bool]) -> None:
         """Scan events, newest first, while ``has_time()`` is true."""
+        self._rescan()
         while not self.done and has_time():
             if self._newer < self._reader.events:
                 self._newer_hits.extend(self._scan(self._newer))

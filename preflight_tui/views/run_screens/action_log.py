@@ -28,7 +28,8 @@ class ActionLog(LogReader):
     """Reads the notable steps of an action on one target."""
 
     def __init__(self, record: Record, store: Store) -> None:
-        super().__init__(record, LineIndex(), dry_run=store.is_check, scripts=store.scripts)
+        index = LineIndex(store.rewrites)
+        super().__init__(record, index, dry_run=store.is_check, scripts=store.scripts)
         self.can_shrink = False
         self._store = store
         self._copied: dict[str, int] = {}  # the number of events of each step that is shown whole

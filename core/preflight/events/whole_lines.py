@@ -1,0 +1,61 @@
+"""Put together the lines that a command wrote in parts, or redrew with carriage returns."""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from collections.abc import Iterable, Iterator
+
+from preflight.events.types import Line
+
+_BLANK = re.compile(r"(?:\s|\x1b\[[0-?]*[ -/]*[@-~])*")  # colours and the like draw nothing
+
+
+def last_state(text: str) -> str:
+    """Drop what a line's last redraw has overwritten. A blank redraw overwrites nothing yet."""
+    if "\r" not in text:
+        return text
+    *earlier, last = text.split("\r")
+    if not _BLANK.fullmatch(last):
+        return last
+    # The blank redraw is kept, because the line's next part may continue it.
+    drawn = next((each for each in reversed(earlier) if not _BLANK.fullmatch(each)), "")
+    return f"{drawn}\r{last}"
+
+
+def continued(text: str, line: Line) -> str:
+    """Return what ``text`` becomes with its next part, ``line``."""
+    if line.part is not None and line.part.redraws:
+        text += "\r" + line.part.indent
+    return last_state(text + line.text)
+
+
+class LineTail:
+    """The last whole lines of one task's output. Without a ``limit``, it keeps all."""
+
+    def __init__(self, limit: int | None) -> None:
+        self._texts: deque[str] = deque(maxlen=limit)
+        self._count = 0  # including the lines that were dropped
+        self._in_parts: dict[int, tuple[int, str]] = {}  # position and text, by ``LinePart.line``
+
+    def __len__(self) -> int:
+        return len(self._texts)
+
+    def __iter__(self) -> Iterator[str]:
+        return (last_state(text).removesuffix("\r") for text in self._texts)
+
+    def extend(self, lines: Iterable[Line]) -> None:
+        """Add lines. One that is continued after it was dropped returns as the last."""
+        texts = self._texts
+        for line in lines:
+            text = line.text
+            if line.part is not None:
+                position, before = self._in_parts.get(line.part.line, (-1, ""))
+                text = continued(before, line)
+                if position >= self._count - len(texts):
+                    self._in_parts[line.part.line] = position, text
+                    texts[position - self._count] = text
+                    continue
+                self._in_parts[line.part.line] = self._count, text
+            texts.append(text)
+            self._count += 1
