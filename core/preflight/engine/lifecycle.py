@@ -22,6 +22,7 @@ from preflight.engine.abandoned_triggers import abandoned_triggers
 from preflight.engine.asked_checks import digest_checks, record_asked
 from preflight.engine.concurrent_runs import (
     ActiveRun,
+    claim_for_plain_apply,
     claiming,
     find_active_runs,
     wait_for_runs,
@@ -238,12 +239,15 @@ class Engine:
             await self._recall_halts()
             await self._note_asked_checks()
             await self._open_record()
+            is_plain, dry_run = self._request.if_busy == "go", self._request.dry_run
+            if is_plain and not dry_run:  # before the workers, which can take seconds to start
+                claim_for_plain_apply(self.folder, self._targets)
             self._workers = await self._start_workers()
-            if self._request.if_busy != "go":
-                with claiming(self.folder, self._targets, dry_run=self._request.dry_run):
+            if not is_plain:
+                with claiming(self.folder, self._targets, dry_run=dry_run, warn=self.warn_at_start):
                     self._other_runs = self._find_other_runs()
             elif self._workers is not None:  # another run may have begun while they started
-                self._other_runs = self._find_other_runs()
+                self._other_runs = self._find_other_runs("" if dry_run else self.run_id)
             await self._settle_warnings()
         except BaseException:  # a run that never started leaves no record
             await self._stack.aclose()
@@ -546,10 +550,10 @@ class Engine:
         ]:
             self.warn_at_start(left_behind(edited))
 
-    def _find_other_runs(self) -> list[ActiveRun]:
+    def _find_other_runs(self, own_id: str = "") -> list[ActiveRun]:
         """Return the runs that use our targets. Raises :class:`ConfigError` if we must leave."""
         request, project = self._request, self._prepared.project.folder
-        others = find_active_runs(project, self._targets, dry_run=request.dry_run)
+        others = find_active_runs(project, self._targets, dry_run=request.dry_run, own_id=own_id)
         if request.if_busy == "leave" and others:
             raise ConfigError(f"{others[0]}{Advice.WAIT_FOR_RUN}")
         if request.if_busy == "wait":

@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import asyncio
 import fcntl
 import json
 import os
 import re
 import signal
-from contextlib import ExitStack
+from contextlib import AsyncExitStack, ExitStack, nullcontext
 from pathlib import Path
 
 import pytest
 
 from preflight.engine import Engine, prepare
+from preflight.engine.concurrent_runs import find_active_runs
 from preflight.errors import ConfigError
-from preflight.request import Request
+from preflight.events import Diagnostic, Event, RunFinished, TargetStarted
+from preflight.request import IfBusy, Request
 from tests.support.command import RunningCommand, preflight
+from tests.support.disk import full_disk
 from tests.support.waiting import wait_until
 
 CONFIG = """\
@@ -81,11 +85,90 @@ def test_if_busy_waits_or_exits(tmp_path: Path) -> None:
             assert diagnostic["summary"].endswith("; waiting for it to finish")
 
 
-async def test_a_run_counts_before_its_first_event(tmp_path: Path) -> None:
-    (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
-    (tmp_path / "site.yml").write_text("tasks: [{shell: {cmd: 'true'}}]", encoding="utf-8")
-    request = Request(playbook=tmp_path / "site.yml", targets=["alpha"], if_busy="leave")
-    first, second = Engine(prepare(request)), Engine(prepare(request))
+def engine(folder: Path, if_busy: IfBusy, config: str = "") -> Engine:
+    (folder / "preflight.yml").write_text(CONFIG + config, encoding="utf-8")
+    (folder / "site.yml").write_text("tasks: [{shell: {cmd: 'true'}}]", encoding="utf-8")
+    return Engine(
+        prepare(Request(playbook=folder / "site.yml", targets=["alpha"], if_busy=if_busy))
+    )
+
+
+async def busy_warnings(entered: Engine) -> list[str]:
+    events: list[Event] = []
+    entered.add_sink(events.append)
+    assert await entered.run() == 0
+    return [e.summary for e in events if isinstance(e, Diagnostic) and e.code == "target_busy"]
+
+
+async def test_wait_yields_to_a_plain_apply_before_its_first_event(tmp_path: Path) -> None:
+    first, second = engine(tmp_path, "go"), engine(tmp_path, "wait")
+    events: list[Event] = []
+    async with AsyncExitStack() as stack:
+        async with first:
+            await stack.enter_async_context(second)
+            first.add_sink(events.append)
+            second.add_sink(events.append)
+            waiting = asyncio.create_task(busy_warnings(second))
+            assert await first.run() == 0
+        assert await waiting == [
+            f"run {first.run_id} is also using alpha; waiting for it to finish"
+        ]
+    ends = [type(e).__name__ for e in events if isinstance(e, TargetStarted | RunFinished)]
+    assert ends == ["TargetStarted", "RunFinished"] * 2
+
+
+async def test_plain_apply_that_comes_second_runs_too(tmp_path: Path) -> None:
+    async with engine(tmp_path, "leave") as first, engine(tmp_path, "go") as second:
+        assert len(await busy_warnings(second)) == 1
+        assert await busy_warnings(first) == []
+
+
+async def test_of_two_claims_only_the_earlier_counts_for_the_other(tmp_path: Path) -> None:
+    async with engine(tmp_path, "go") as first, engine(tmp_path, "go") as second:
+        seen = [
+            find_active_runs(tmp_path, ["alpha"], dry_run=False, own_id=own.run_id)
+            for own in (first, second)
+        ]
+    assert [[other.run.run_id for other in others] for others in seen] == [[], [first.run_id]]
+
+
+@pytest.mark.parametrize("if_busy", ["wait", "leave", "go"])
+async def test_run_that_cannot_claim_warns_and_goes_on(tmp_path: Path, if_busy: IfBusy) -> None:
+    run = engine(tmp_path, if_busy, "warnings: {target_busy: error}")
+    async with AsyncExitStack() as stack:
+        with full_disk(0):
+            await stack.enter_async_context(run)
+        found = await busy_warnings(run)
+    assert ["cannot write to" in text for text in found] == ([] if if_busy == "go" else [True])
+
+
+@pytest.mark.parametrize("damage", ["full disk", "broken claim"])
+async def test_leave_warns_of_a_live_run_with_unknown_targets(tmp_path: Path, damage: str) -> None:
+    first = engine(tmp_path, "go")
+    async with AsyncExitStack() as stack:
+        with full_disk(0) if damage == "full disk" else nullcontext():
+            await stack.enter_async_context(first)
+        if damage == "broken claim":
+            (first.folder / "claim.json").write_text("{")
+        async with engine(tmp_path, "leave") as second:
+            (warning,) = await busy_warnings(second)
+        assert f"run {first.run_id} has not recorded its targets" in warning
+    (first.folder / "engine.sock").touch()  # as after a kill
+    async with engine(tmp_path, "leave") as third:
+        assert await busy_warnings(third) == []
+
+
+async def test_leave_warns_of_a_run_folder_that_it_cannot_read(tmp_path: Path) -> None:
+    run = engine(tmp_path, "leave")
+    (run.folder.parent / "other").symlink_to("other")  # root cannot read this either
+    async with run:
+        (warning,) = await busy_warnings(run)
+    assert f"cannot read {run.folder.parent / 'other'}" in warning
+
+
+@pytest.mark.parametrize("if_busy", ["leave", "go"])
+async def test_a_run_counts_before_its_first_event(tmp_path: Path, if_busy: IfBusy) -> None:
+    first, second = engine(tmp_path, if_busy), engine(tmp_path, "leave")
     async with first:
         with pytest.raises(ConfigError, match="is also using alpha"):
             await second.__aenter__()
