@@ -237,6 +237,10 @@ class NoNetworkError(TargetOfflineError):
     """The controller has no network that leads to the target, which may well be running."""
 
 
+class ProxyCommandError(TargetOfflineError):
+    """The program of a ``ProxyCommand`` could not be run, so the target may well be running."""
+
+
 class PluginError(PreflightError):
     """A plugin or the communication with it failed."""
 

@@ -467,12 +467,14 @@ class TargetUnreachableEvent(Event, frozen=True, kw_only=True, tag="target_unrea
     not be verified, or the login's settings are unusable.
     ``no_network`` means that the controller itself has no network that leads to it.
     ``was_connected`` means that this run had logged in to it before, and has lost it since.
+    ``proxy_not_run`` means that its ``ProxyCommand`` ended with status 126 or 127.
     """
 
     reason: str
     login_failed: bool = False
     no_network: bool = False
     was_connected: bool = False
+    proxy_not_run: bool = False
 
 
 class PlanRefused(Event, frozen=True, kw_only=True, tag="plan_refused"):

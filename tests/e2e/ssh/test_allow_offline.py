@@ -6,14 +6,30 @@ from contextlib import ExitStack
 import pytest
 
 from tests.e2e.ssh.test_wait_for_targets import closed_port, write_project
-from tests.support.command import RunningCommand, preflight
+from tests.support.command import RunningCommand, environment, preflight
 from tests.support.sshd import new_key, sshd
+from tests.support.wsman.server import PASSWORD, USER, wsman
+from tests.support.wsman.tls import Authority
 
 __all__ = ["closed_port"]
 
 pytestmark = pytest.mark.tier("ci")
 
 APPLY = "apply", "site.yml", "--allow-offline"
+DYING_SESSION = "ForceCommand kill -9 $PPID"
+
+
+def verdict(folder, *flags, env=None):
+    """Return the exit code, and the true flags of the one target that counts as offline."""
+    done = preflight(folder, *APPLY, "--output=json", *flags, env=env)
+    events = [json.loads(line) for line in done.out.splitlines()]
+    (lost,) = (event for event in events if event["type"] == "target_unreachable")
+    assert [event["no_contact"] for event in events if event.get("no_contact")] == ["offline"], lost
+    return done.code, [name for name, value in lost.items() if value is True]
+
+
+def login_of(server):
+    return {"address": "127.0.0.1", "username": "free", "private_key": str(server.key_file)}
 
 
 @pytest.mark.parametrize("flags", [[], ["--waves=1,rest", "--processes=2"]])
@@ -88,3 +104,71 @@ def test_changed_host_key_still_fails(servers, folder):
     write_project(folder, port=server.port, **login)
     done = preflight(folder, *APPLY)
     assert (done.code, "host key" in done.out) == (1, True), done
+
+
+@pytest.mark.parametrize("flags", [[], ["--processes=2"]])
+def test_session_that_dies_after_the_login_fails(servers, folder, flags):
+    server = servers.isolated(DYING_SESSION)
+    write_project(folder, port=server.port, **login_of(server))
+    assert verdict(folder, *flags) == (1, ["was_connected"])
+
+
+def test_login_counts_although_later_attempts_get_no_answer(servers, folder, closed_port):
+    keys = servers.isolated()
+    write_project(folder, port=closed_port, **login_of(keys))
+    lines = f"Port {closed_port}", f"AuthorizedKeysFile {keys.folder}/authorized_keys"
+    with ExitStack() as server:
+        server.enter_context(sshd(*lines, DYING_SESSION))
+        with RunningCommand(folder, [*APPLY, "--wait-for-targets=4s"], events=True) as run:
+            run.wait_for("target_waiting")
+            server.close()
+            assert run.finish() == 1
+
+
+def test_only_the_login_behind_a_jump_host_counts(servers, folder, closed_port):
+    gate, dying = servers.isolated(), servers.isolated(DYING_SESSION)
+    jump = {**login_of(gate), "port": gate.port}
+    write_project(folder, port=closed_port, jump=jump, **login_of(gate))
+    assert verdict(folder) == (0, [])
+    write_project(folder, port=dying.port, jump=jump, **login_of(dying))
+    assert verdict(folder) == (1, ["was_connected"])
+
+
+@pytest.mark.parametrize(
+    ("command", "flags", "expected"),
+    [
+        ("./missing", [], (1, ["proxy_not_run"])),
+        ("./site.yml", ["--processes=2"], (1, ["proxy_not_run"])),
+        ("./missing", ["--wait-for-targets=1s"], (1, ["proxy_not_run"])),
+        ("sh -c 'exit 255'", ["--processes=2"], (0, [])),  # as ssh -W for a machine that is off
+        ("sh -c 'echo SSH-2.0-drops; read line'", [], (0, [])),  # a drop before the login
+    ],
+    ids=["127", "126", "waiting", "off", "drop"],
+)
+def test_proxy_command_fails_if_it_cannot_be_run(folder, closed_port, command, flags, expected):
+    write_project(folder, port=closed_port, password="unused")
+    (folder / "home/.ssh").mkdir(parents=True)
+    (folder / "home/.ssh/config").write_text(f"ProxyCommand {command}\n")
+    env = {**environment(folder), "HOME": str(folder / "home"), "SHELL": "/bin/sh"}
+    assert verdict(folder, *flags, env=env) == expected
+
+
+@pytest.mark.tier("full", "https-later")
+@pytest.mark.parametrize(
+    ("https", "verb", "expected"),
+    [
+        (False, "Create", (1, ["was_connected"])),
+        (True, "Create", (0, [])),  # this request is the login, and it gets no answer
+        (True, "Command", (1, ["was_connected"])),
+    ],
+    ids=["http", "https-first", "https-later"],
+)
+def test_winrm_line_that_drops_fails_only_after_the_login(folder, https, verb, expected):
+    tls = Authority(folder).context("127.0.0.1") if https else None
+    with wsman(folder / "machine", fake_agent=True, tls=tls) as server:
+        server.inject(verb, "drop", times=100)
+        login = {"username": USER, "password": PASSWORD, "https": https}
+        if https:
+            login["host_key_policy"] = "insecure"
+        write_project(folder, transport="winrm", port=server.port, **login)
+        assert verdict(folder) == expected

@@ -181,7 +181,7 @@ class RemoteTargetRun(TargetRun):
             case HealthChecked():
                 self.health[event.phase] = event
             case TargetUnreachableEvent():
-                self.report.was_connected = event.was_connected
+                self.report.note_unreachable(event)
             case TargetFinished():
                 self._final_event = event
                 self.report.note_end(event)

@@ -8,7 +8,7 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Literal
 
-from preflight.errors import NoNetworkError, TargetOfflineError, TargetUnreachable
+from preflight.errors import TargetOfflineError, TargetUnreachable
 from preflight.events import Event, TargetWaiting
 from preflight.interfaces.target import Target
 from preflight.run.scheduling.limiter import Slot
@@ -54,8 +54,8 @@ async def _retry(target: Target, deadline: float) -> None:
             return
         except TargetOfflineError as exc:
             if time.monotonic() >= deadline:
-                error = NoNetworkError if isinstance(exc, NoNetworkError) else TargetOfflineError
-                raise error(f"still offline after waiting: {exc.message}") from exc
+                # The class says why, which the report needs.
+                raise type(exc)(f"still offline after waiting: {exc.message}") from exc
             delay_s = min(delay_s * 1.5, MAX_DELAY_S)
         except TargetUnreachable:
             # A booting machine may refuse logins. More than one retry could lock the account.

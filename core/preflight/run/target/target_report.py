@@ -5,7 +5,13 @@ from __future__ import annotations
 import time
 
 from preflight.control import CancelRequest
-from preflight.errors import NoNetworkError, PreflightError, Reason, TargetOfflineError
+from preflight.errors import (
+    NoNetworkError,
+    PreflightError,
+    ProxyCommandError,
+    Reason,
+    TargetOfflineError,
+)
 from preflight.events import (
     Diagnostic,
     HaltNotice,
@@ -58,11 +64,20 @@ class TargetReport:
         """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
         self.has_edits = False
         """Whether the target has stored this run as one with uncommitted edits."""
-        self.was_connected = False
+        self._was_connected = False
+        self._may_be_off = False
 
     @property
     def never_answered(self) -> bool:
-        return self.ending == "offline" and not self.was_connected
+        """Whether ``--allow-offline`` excuses the target."""
+        return self.ending == "offline" and self._may_be_off
+
+    def note_login(self) -> None:
+        self._was_connected = True
+
+    def note_unreachable(self, event: TargetUnreachableEvent) -> None:
+        """Keep what the exit code depends on. The event may come from a worker."""
+        self._may_be_off = not (event.was_connected or event.proxy_not_run)
 
     def started(self) -> None:
         plan, context = self._plan, self._context
@@ -236,15 +251,16 @@ class TargetReport:
 
     def unreachable(self, exc: PreflightError) -> str:
         login_failed = not isinstance(exc, TargetOfflineError)
-        self._context.emit(
-            TargetUnreachableEvent(
-                target=self._name,
-                reason=exc.message,
-                login_failed=login_failed,
-                no_network=isinstance(exc, NoNetworkError),
-                was_connected=self.was_connected,
-            )
+        event = TargetUnreachableEvent(
+            target=self._name,
+            reason=exc.message,
+            login_failed=login_failed,
+            no_network=isinstance(exc, NoNetworkError),
+            was_connected=self._was_connected,
+            proxy_not_run=isinstance(exc, ProxyCommandError),
         )
+        self.note_unreachable(event)
+        self._context.emit(event)
         self.health_unknown("after", exc.message, is_unreachable=True)
         for task in self._plan.tasks[:1]:
             self.outcomes.record(task.key, "unreachable")

@@ -23,6 +23,7 @@ from msgspec.structs import asdict, replace
 from preflight.control import Stopped
 from preflight.errors import PreflightError, Reason, TargetOfflineError
 from preflight.events import Counts, HealthChecked, HealthPhase
+from preflight.interfaces.logins import observe_logins
 from preflight.interfaces.target import Target
 from preflight.launchers.last_change import announce_change
 from preflight.notes.keeper import NoteKeeper
@@ -105,8 +106,10 @@ class TargetRun:
                 async with run.control.scope(self.name):
                     deadline = report.start + run.wait_for_targets_s
                     if not is_open:
-                        await connect_when_online(target, slot, deadline, run.emit, self._admit)
-                    report.was_connected = True
+                        # A login counts even if its session dies, or a later attempt fails sooner.
+                        with observe_logins(report.note_login):
+                            await connect_when_online(target, slot, deadline, run.emit, self._admit)
+                    report.note_login()  # for a borrowed connection, or a transport without logins
                     self._note.open(target)
                     scope = await self._build_scope(target)
             except Stopped as stop:

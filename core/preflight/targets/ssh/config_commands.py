@@ -13,7 +13,7 @@ from contextvars import ContextVar
 
 import msgspec
 
-from preflight.errors import TargetUnreachable
+from preflight.errors import ProxyCommandError, TargetOfflineError, TargetUnreachable
 from preflight.system.accounts import mode_allows, user_id
 from preflight.system.cancellation import run_shielded
 from preflight.system.pipe_reader import PipeReader
@@ -21,6 +21,7 @@ from preflight.system.processes import KILL_S, TERM_S, Process, describe_exit
 
 _SHELL = "/bin/sh"
 _KEPT_STDERR_BYTES = 4096
+_NOT_RUN = (126, 127)  # a shell's statuses for a program that is not executable, or not found
 _EXIT_S = 5.0  # for the command to exit after it has closed its socket
 
 # Names are inserted into commands unquoted, so they must have no meaning to a shell.
@@ -90,14 +91,15 @@ class ProxyProcess:
         self._stop_reading()
         self._process.kill_and_reap()
 
-    async def failure(self) -> str:
-        """Describe how the command exited, or return an empty string if it did not fail."""
+    async def failure(self) -> TargetOfflineError | None:
+        """Return an error that says how the command exited, or ``None`` if it did not fail."""
         exited = await self._process.wait_exit(_EXIT_S)
         await self.stop()
         if not exited or not self._process.returncode:
-            return ""
+            return None
         message = f"{self._location}: ProxyCommand {describe_exit(self._process.returncode)}"
-        return f"{message}: {self.last_error}" if self.last_error else message
+        error = ProxyCommandError if self._process.returncode in _NOT_RUN else TargetOfflineError
+        return error(f"{message}: {self.last_error}" if self.last_error else message)
 
     def _stop_reading(self) -> None:
         """Ignore further output, which would hide the original error."""

@@ -14,6 +14,7 @@ from typing import Any
 import msgspec
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
+from preflight.interfaces.logins import announce_login
 from preflight.interfaces.sudo import STORE_ADVICE, LoginRefusedError
 from preflight.interfaces.target import Notice
 from preflight.project.untemplated import password_hint
@@ -105,6 +106,8 @@ async def log_in(login: Login, tunnel: asyncssh.SSHClientConnection | None) -> C
             )  # a new host key is saved before the login
             raise
         else:
+            if not login.is_jump:
+                announce_login()
             return client
 
 
@@ -223,7 +226,7 @@ class Client(asyncssh.SSHClient):
                 error = self._translate(exc)
                 if isinstance(error, _DroppedError) and self.step == "banner":
                     if self.proxy is not None and (failure := await self.proxy.failure()):
-                        raise TargetOfflineError(failure) from exc
+                        raise failure from exc
                     slot.dropped()
                 raise error from exc
 

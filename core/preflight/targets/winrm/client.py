@@ -52,8 +52,8 @@ class Client:
         timeouts = (min(CONNECT_S, config.timeout), config.operation_timeout + READ_MARGIN_S)
         self._protocol.transport.read_timeout_sec = cast("int", timeouts)
 
-    def log_in(self) -> None:
-        """Set up authentication. Over HTTPS the login itself happens with the first request."""
+    def log_in(self) -> bool:
+        """Set up authentication. Return false if the login is left to the first request."""
         config, transport = self._config, self._protocol.transport
         session = requests.Session()
         session.trust_env = False  # ignore proxies and CA bundles named by the environment
@@ -71,6 +71,8 @@ class Client:
         transport.session = session
         if config.auth in _ENCRYPTING_METHODS and not config.https:
             transport.setup_encryption(session)
+            return True
+        return False
 
     def send(self, message: str) -> bytes:
         """Send a SOAP request and return the response body."""

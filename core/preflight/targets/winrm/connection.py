@@ -8,9 +8,10 @@ import queue
 import threading
 from concurrent.futures import Future
 
+from preflight.interfaces.logins import announce_login
 from preflight.targets.winrm.client import Client
 from preflight.targets.winrm.config import WinrmConfig
-from preflight.targets.winrm.errors import SOAP_FAULTS, classify
+from preflight.targets.winrm.errors import SOAP_FAULTS, PermanentError, classify
 
 _log = logging.getLogger(__name__)
 
@@ -22,6 +23,7 @@ class HttpConnection:
         self._config = config
         self._client: Client | None = None
         self._established = False
+        self._has_logged_in = False  # at any time; a lost connection does not reset it
         self._requests: queue.SimpleQueue[tuple[str, Future[bytes]] | None] = queue.SimpleQueue()
         # An executor's thread would delay the exit of the process until a stalled request ends.
         threading.Thread(target=self._serve, name=f"winrm {config}", daemon=True).start()
@@ -33,7 +35,11 @@ class HttpConnection:
         """
         response: Future[bytes] = Future()
         self._requests.put((message, response))
-        return await asyncio.wrap_future(response)
+        try:
+            return await asyncio.wrap_future(response)
+        finally:
+            if self._has_logged_in:  # announced here, since the thread lacks the caller's context
+                announce_login()
 
     def log_in_early(self) -> None:
         """Start the login in the background. If it fails, the next request tries again."""
@@ -55,6 +61,8 @@ class HttpConnection:
                 error.__cause__ = exc
                 if isinstance(exc, SOAP_FAULTS):
                     self._established = True
+                    # A fault follows a login, unless it is the refusal itself.
+                    self._has_logged_in |= not isinstance(error, PermanentError)
                 else:
                     self._disconnect()  # the encryption state would be out of step
                 response.set_exception(error)
@@ -64,11 +72,11 @@ class HttpConnection:
         if self._client is None:
             _log.debug("connecting to %s (auth: %s)", self._config.endpoint, self._config.auth)
             self._client = Client(self._config)
-            self._client.log_in()
+            self._has_logged_in |= self._client.log_in()
         if not message:
             return b""
         response = self._client.send(message)
-        self._established = True
+        self._established = self._has_logged_in = True
         return response
 
     def _disconnect(self) -> None:
