@@ -27,6 +27,7 @@ from preflight.events.masking.wrapping import PADDING
 from preflight.events.own_facts import free_text_fields
 from preflight.events.types import EventWithFacts, RolloutChanged, timestamp
 from preflight.events.warning_gate import WarningGate
+from preflight.events.whole_lines import has_parts
 from preflight.system.clocks import monotonic_s
 from preflight.warnings import Warn
 
@@ -187,7 +188,16 @@ class Bus:
             masked = self._streams.mask(texts, source, (event.item, stream), lookahead, ended)
             if masked is not texts:
                 lines = _with_texts(lines, stream, masked)
+        if has_parts(lines):
+            lines = [self._mask_part(line, source) for line in lines]
         return event if lines is event.lines else msgspec.structs.replace(event, lines=lines)
+
+    def _mask_part(self, line: Line, source: Hashable) -> Line:
+        """Mask a secret that joining would complete, if other lines came between its parts."""
+        if line.part is None:
+            return line
+        (text,) = self._streams.mask([line.text], source, line.part.line, ended=True)
+        return Line(line.stream, text, line.part)
 
     def _mask_struct(self, struct: S) -> S:
         changed: dict[str, object] = {}
@@ -223,7 +233,10 @@ def _texts(lines: Sequence[Line], stream: Stream) -> list[str]:
 
 def _with_texts(lines: Sequence[Line], stream: Stream, texts: Sequence[str]) -> list[Line]:
     replacements = iter(texts)
-    return [Line(stream, next(replacements)) if line.stream == stream else line for line in lines]
+    return [
+        Line(stream, next(replacements), line.part) if line.stream == stream else line
+        for line in lines
+    ]
 
 
 def _streams(lines: Sequence[Line]) -> set[Stream]:

@@ -4,11 +4,41 @@ from __future__ import annotations
 
 import re
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
+from operator import attrgetter
 
-from preflight.events.types import Line
+from preflight.events.types import Line, LinePart, Stream
 
 _BLANK = re.compile(r"(?:\s|\x1b\[[0-?]*[ -/]*[@-~])*")  # colours and the like draw nothing
+
+
+class PartText(str):
+    """The text of a ``part`` of a line, on its way through the callbacks that take lines.
+
+    Most of them need only the text. One that edits it and passes it on uses :func:`edited`.
+    """
+
+    part: LinePart
+
+    def __new__(cls, text: str, part: LinePart) -> PartText:
+        self = super().__new__(cls, text)
+        self.part = part
+        return self
+
+
+def edited(original: str, text: str) -> str:
+    """Return ``text`` as the same part of a line as ``original``, if that is one."""
+    return PartText(text, original.part) if isinstance(original, PartText) else text
+
+
+def as_line(stream: Stream, text: str) -> Line:
+    """Return what a callback was given in the form that events carry."""
+    return Line(stream, str(text), text.part) if isinstance(text, PartText) else Line(stream, text)
+
+
+def has_parts(lines: Sequence[Line]) -> bool:
+    """Return whether any line is a part. Few are, so this guards the slower paths."""
+    return any(map(attrgetter("part"), lines))
 
 
 def last_state(text: str) -> str:
@@ -44,9 +74,11 @@ class LineTail:
     def __iter__(self) -> Iterator[str]:
         return (last_state(text).removesuffix("\r") for text in self._texts)
 
-    def extend(self, lines: Iterable[Line]) -> None:
+    def extend(self, lines: Sequence[Line]) -> None:
         """Add lines. One that is continued after it was dropped returns as the last."""
         texts = self._texts
+        if texts.maxlen and len(lines) > texts.maxlen and not has_parts(lines):
+            lines = lines[-texts.maxlen :]  # these push out all others
         for line in lines:
             text = line.text
             if line.part is not None:

@@ -13,6 +13,7 @@ import msgspec
 
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import NO_FACTS, Change, MessageFacts, Stream
+from preflight.events.whole_lines import edited
 from preflight.interfaces.effects import CHANGES_ANYTHING, Touch
 from preflight.interfaces.module import (
     ApplyResult,
@@ -284,7 +285,7 @@ class PosixModule(StateModule[P, S]):
         def output(name: Stream, line: str) -> None:
             text, at_marker, _ = line.partition(marker)
             if name not in ended and (text or not at_marker):
-                ctx.output(name, text)
+                ctx.output(name, edited(line, text))
             if at_marker:
                 ended.add(name)
 

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from preflight.events import Stream
 from preflight.events.masking.wrapping import squeeze
+from preflight.events.whole_lines import edited
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.script_output import error_lines
@@ -32,7 +33,7 @@ def hiding_record(ctx: TaskContext) -> TaskContext:
     def output(stream: Stream, line: str) -> None:
         rest = re.sub(_RECORD, "", line) if stream == "err" else line
         if rest or not line:
-            ctx.output(stream, rest)
+            ctx.output(stream, edited(line, rest))
 
     return replace(ctx, output=output)
 

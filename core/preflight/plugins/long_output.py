@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections import defaultdict, deque
+from collections import defaultdict
 
 from msgspec.structs import replace
 
 from preflight.events import Stream
+from preflight.events.whole_lines import LineTail, as_line
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import ExecResult
 
@@ -16,10 +17,10 @@ _GAP = b"\n[...]\n"
 
 async def run_streamed(script: str, ctx: TaskContext, keep_bytes: int) -> ExecResult:
     """Keep the start of each stream and its last lines, which say why a command failed."""
-    last = defaultdict[Stream, deque[str]](lambda: deque(maxlen=_LAST_LINES))
+    last = defaultdict[Stream, LineTail](lambda: LineTail(_LAST_LINES))
 
     def output(stream: Stream, text: str) -> None:
-        last[stream].append(text)
+        last[stream].extend([as_line(stream, text)])
         ctx.output(stream, text)
 
     def with_end(start: bytes, stream: Stream) -> bytes:

@@ -69,6 +69,7 @@ class StderrTail:
         self._flush()
 
     def _on_line(self, stream: Stream, line: str) -> None:
+        line = str(line)  # plugin_stderr has no parts: each is a line
         if not self._batch:  # an unterminated line arrives from a timer, not from a read
             self._loop.call_soon(self._flush)
         self._batch.append(line)

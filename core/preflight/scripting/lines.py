@@ -1,11 +1,17 @@
-"""Split a byte stream into lines while retaining a bounded prefix."""
+"""Split a byte stream into lines while retaining a bounded prefix.
+
+A line that is emitted before its newline stays *open*. It and all that follows up to the newline
+are emitted as parts with one number, from which the views put the line together again.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import codecs
+import itertools
 
-from preflight.events import Stream
+from preflight.events import LinePart, Stream
+from preflight.events.whole_lines import PartText
 from preflight.interfaces.target import OnLine
 
 MAX_LINE_BYTES = 64 * 1024
@@ -16,6 +22,8 @@ IDLE_POLL_S = 0.2
 
 PROGRESS_S = 1.0
 """The interval between updates of a progress line that overwrites itself."""
+
+_line_numbers = itertools.count(1)  # shared, so that the lines of two commands never join
 
 
 class LineReader:
@@ -33,6 +41,9 @@ class LineReader:
         self._captured_bytes = 0
         self._pending: bytes = b""
         self._partly_emitted = False  # part of the current line was already emitted
+        self._open_line = 0  # its number, or 0 if no line is open
+        self._open_bytes = 0
+        self._indent: str | None = None  # after a carriage return, the blanks that were not emitted
 
     @property
     def captured(self) -> bytes:
@@ -46,7 +57,10 @@ class LineReader:
             return
         # The newline that ends an emitted fragment must not produce an empty line.
         if self._partly_emitted and not self._pending:
-            chunk = chunk.removeprefix(b"\r").removeprefix(b"\n")
+            if chunk.startswith(b"\r"):
+                chunk, self._indent = chunk[1:], ""
+            if chunk.startswith(b"\n"):
+                chunk, self._open_line = chunk[1:], 0
         self._partly_emitted = False
         whole, newline, rest = chunk.rpartition(b"\n")
         if newline:
@@ -65,20 +79,39 @@ class LineReader:
     def flush_partial(self) -> None:
         """Emit the unterminated line, or its latest update if it contains carriage returns."""
         text, consumed = codecs.utf_8_decode(self._pending, "replace", False)
-        updates = [update for update in text.split("\r") if update.strip()]
-        if updates:
+        if text.strip():
             self._pending = self._pending[consumed:]
             self._partly_emitted = True
-            self._emit(updates[-1])
+            self._emit_update(text)
 
     def flush_progress(self) -> None:
         """Emit the last complete update of a line that is overwritten by carriage returns."""
         whole, separator, rest = self._pending.rpartition(b"\r")
-        updates = [update for update in whole.split(b"\r") if update.strip()]
-        if separator and updates:
+        text = (whole + separator).decode("utf-8", "replace")
+        if text.strip():
             self._pending = rest
             self._partly_emitted = not rest
-            self._emit(updates[-1].decode("utf-8", "replace"))
+            self._emit_update(text)
+
+    def _emit_update(self, text: str) -> None:
+        """Emit the last update in ``text`` that is not blank, and leave its line open."""
+        updates = text.split("\r")
+        last = max(index for index, update in enumerate(updates) if update.strip())
+        if last:
+            self._indent = ""
+        part = self._as_part(updates[last])
+        self._indent = updates[-1] if last < len(updates) - 1 else None
+        if self._on_line is not None:
+            self._on_line(self._stream, part)
+
+    def _as_part(self, text: str) -> PartText:
+        """Add ``text`` to the open line. Open another if there is none, or if it is full."""
+        size = len(text.encode())
+        self._open_bytes = size + (self._open_bytes if self._indent is None else 0)
+        if not self._open_line or self._open_bytes > MAX_LINE_BYTES:
+            self._open_line, self._open_bytes, self._indent = next(_line_numbers), size, None
+        redraws = self._indent is not None
+        return PartText(text, LinePart(self._open_line, redraws, self._indent or ""))
 
     def _emit_lines(self, data: bytes) -> None:
         if len(data) <= MAX_LINE_BYTES:
@@ -98,8 +131,12 @@ class LineReader:
         return line[start:]
 
     def _emit(self, line: str) -> None:
+        """Emit a line, or the rest of the open one."""
+        line = line.removesuffix("\r")
+        if self._open_line:
+            line, self._open_line = self._as_part(line), 0
         if self._on_line is not None:
-            self._on_line(self._stream, line.removesuffix("\r"))
+            self._on_line(self._stream, line)
 
     def _capture(self, chunk: bytes) -> None:
         capacity = self._keep_bytes - self._captured_bytes

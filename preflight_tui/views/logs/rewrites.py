@@ -11,7 +11,7 @@ from array import array
 from msgspec.structs import replace
 
 from preflight.events import Line, TaskOutput
-from preflight.events.whole_lines import continued
+from preflight.events.whole_lines import continued, has_parts
 
 
 class Rewrites:
@@ -29,7 +29,7 @@ class Rewrites:
 
     def add(self, offset: int, event: TaskOutput) -> TaskOutput:
         """Take in an event, and return it with the whole line so far in place of each part."""
-        if not any(line.part for line in event.lines):
+        if not has_parts(event.lines):
             return event
         self._texts[offset] = {}
         lines = list(event.lines)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable, Sequence
 from enum import Enum
 from typing import NamedTuple
@@ -31,6 +31,7 @@ from preflight.events import (
     TaskStarted,
 )
 from preflight.events.warning_gate import was_left_alone
+from preflight.events.whole_lines import LineTail
 from preflight.interfaces.target import UNCONFIRMED
 from preflight.warnings import Warn
 from preflight_tui.views.changes.differences import Differences
@@ -207,10 +208,10 @@ class Problems:
             case TaskStarted():
                 self._progress(event)
             case TaskOutput() if self._fail_lines is not None:
-                self._progress(event).output.extend(line.text for line in event.lines)
+                self._progress(event).output.extend(event.lines)
             case TaskOutput() if event.item:
-                tail = self._progress(event).item_tails.setdefault(event.item, [])
-                tail[:] = [*tail, *(line.text for line in event.lines)][-2 * _TAIL_LINES :]
+                tails = self._progress(event).item_tails
+                tails.setdefault(event.item, LineTail(2 * _TAIL_LINES)).extend(event.lines)
             case ItemFinished():
                 self._progress(event).add_item(event)
             case TaskFinished():
@@ -284,7 +285,7 @@ class Problems:
     def _progress(self, event: Event) -> _Progress:
         key = event.target, event.task
         if key not in self._running:
-            self._running[key] = _Progress(deque(maxlen=self._fail_lines or None))
+            self._running[key] = _Progress(LineTail(self._fail_lines or None))
         return self._running[key]
 
     def _task_finished(self, event: TaskFinished) -> None:
@@ -385,16 +386,16 @@ def _cause_of(event: TaskFinished) -> str:
 class _Progress(msgspec.Struct):
     """What a running task has reported so far."""
 
-    output: deque[str]
+    output: LineTail
     errors: list[str] = []
-    item_tails: dict[str, list[str]] = {}  # of the running items
+    item_tails: dict[str, LineTail] = {}  # of the running items
     failed_tail: list[str] = []  # of the first item that failed
     items: Counter[str] = msgspec.field(default_factory=Counter[str])
 
     def add_item(self, event: ItemFinished) -> None:
         has_failed = bool(event.error) and not is_waiting(event)
         self.items["failed" if has_failed else event.status] += 1
-        tail = self.item_tails.pop(str(event.index), [])
+        tail = self.item_tails.pop(str(event.index), ())
         if has_failed and not self.errors:
             self.failed_tail = [line for line in tail if not event.error.startswith(line.strip())]
         if has_failed and len(self.errors) < _MAX_ITEMS:

@@ -6,12 +6,12 @@ A line whose end may be the start of a secret is held back until the next line a
 from __future__ import annotations
 
 import asyncio
-from collections import deque
 from collections.abc import Callable
 from math import inf
 
 from preflight.events import Line, Stream, TaskOutput
 from preflight.events.bus import MoreOutput
+from preflight.events.whole_lines import LineTail, as_line
 from preflight.run.context import EmitLines
 
 _FLUSH_S = 0.05
@@ -33,7 +33,7 @@ class TaskOutputBuffer:
         self._emit = emit
         self._lines: list[Line] = []
         self._chars = 0
-        self._tail: deque[str] = deque(maxlen=_TAIL_LINES)
+        self._tail = LineTail(_TAIL_LINES)
         self._item = ""
         self._timer: asyncio.TimerHandle | None = None
         self._next_flush_at = 0.0
@@ -42,7 +42,7 @@ class TaskOutputBuffer:
 
     @property
     def tail(self) -> list[str]:
-        """The last twenty lines that were shown."""
+        """The last twenty lines that were shown, each whole and in its last state."""
         return list(self._tail)
 
     def for_item(self, index: int) -> Callable[[Stream, str], None]:
@@ -52,14 +52,17 @@ class TaskOutputBuffer:
 
     def add(self, stream: Stream, text: str, item: str = "") -> None:
         """Add a line, split if it is huge. ``item`` is the index of its loop item, if any."""
-        for start in range(0, len(text) or 1, _LINE_CHARS):
+        if len(text) <= _LINE_CHARS:  # as every part of a line is
+            self._add(stream, text, item)
+            return
+        for start in range(0, len(text), _LINE_CHARS):
             self._add(stream, text[start : start + _LINE_CHARS], item)
 
     def _add(self, stream: Stream, text: str, item: str) -> None:
         if item != self._item:
             self.flush()
             self._item = item
-        self._lines.append(Line(stream, text))
+        self._lines.append(as_line(stream, text))
         self._chars += len(text)
         if len(self._lines) >= _BATCH_LINES or self._chars >= _BATCH_CHARS:
             self._send("soon")
@@ -96,7 +99,7 @@ class TaskOutputBuffer:
         self._next_flush_at = now + _FLUSH_S
         lines = TaskOutput(target=self._target, task=self._task, lines=self._lines, item=self._item)
         shown, self._lines = self._emit(lines, more)
-        self._tail.extend(line.text for line in shown[-_TAIL_LINES:])
+        self._tail.extend(shown)
         self._chars = sum(len(line.text) for line in self._lines)
         if not self._lines:
             self._hold_until = inf

@@ -5,7 +5,7 @@ Each state change gets a line, without carriage returns. Untrusted text is sanit
 
 from __future__ import annotations
 
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable
 from datetime import UTC, tzinfo
 from functools import partial
@@ -49,6 +49,7 @@ from preflight.events import (
     WaveChanged,
     status_word,
 )
+from preflight.events.whole_lines import LineTail
 from preflight.plugins.crash_cause import without_stderr
 from preflight.warnings import Warn
 from preflight_tui.command.shared.formats.action_totals import ActionTotal, ActionTotals
@@ -118,7 +119,7 @@ class TextView:
         self._colour = colour
         self._verbose = verbose
         self._fail_lines = fail_lines  # 0: all output; None: the event's own tail
-        self._tails: dict[tuple[str, str], deque[str]] = {}
+        self._tails: dict[tuple[str, str], LineTail] = {}
         self._zone = zone
         self._totals: dict[str, int] = {}
         self._names = TaskNames()
@@ -191,9 +192,9 @@ class TextView:
             case Diagnostic(level="warning") | PluginWarning():
                 self._warning(event)
             case TaskOutput() if self._fail_lines is not None:
-                buffer = deque[str](maxlen=self._fail_lines or None)
+                buffer = LineTail(self._fail_lines or None)
                 tail = self._tails.setdefault((event.target, event.task), buffer)
-                tail.extend(line.text for line in event.lines)
+                tail.extend(event.lines)
             case TransferProgress():
                 self._transfer_progress(event)
             case TaskProgress() if event.plugin:

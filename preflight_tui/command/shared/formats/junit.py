@@ -7,7 +7,6 @@ people read, a machine's outcome and the text of a failure, comes from the model
 from __future__ import annotations
 
 import re
-from collections import deque
 from collections.abc import Sequence
 from typing import NamedTuple, TextIO
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
@@ -33,6 +32,7 @@ from preflight.events import (
 )
 from preflight.events.bus import Sink
 from preflight.events.warning_gate import was_left_alone
+from preflight.events.whole_lines import LineTail
 from preflight.text import escape_controls
 from preflight_tui.command.shared.formats.task_names import TaskNames
 from preflight_tui.command.shared.report.results import Results
@@ -55,7 +55,7 @@ class _FailedItems:
     """Keeps the errors and last output of failed items. A loop's own tail is of its last item."""
 
     def __init__(self) -> None:
-        self._tails: dict[tuple[str, str, str], deque[str]] = {}  # by target, task and item
+        self._tails: dict[tuple[str, str, str], LineTail] = {}  # by target, task and item
         self._lines: dict[tuple[str, str], list[str]] = {}
 
     def add(self, event: TaskOutput | ItemFinished) -> None:
@@ -66,8 +66,8 @@ class _FailedItems:
                 heading = f"item {plain(event.label) or event.index}: {event.error or event.status}"
                 self._lines.setdefault(task, []).extend([*plain_lines(heading), *output])
         elif event.item:
-            tail = self._tails.setdefault((*task, event.item), deque(maxlen=_ITEM_TAIL_LINES))
-            tail.extend(line.text for line in event.lines)
+            tail = self._tails.setdefault((*task, event.item), LineTail(_ITEM_TAIL_LINES))
+            tail.extend(event.lines)
 
     def complete(self, event: TaskFinished) -> TaskFinished:
         lines = self._lines.pop((event.target, event.task), event.output_tail)
