@@ -62,3 +62,8 @@ class Release:
         )
         assert "Traceback" not in done.stderr, done.stderr
         return Outcome(done.returncode, done.stdout, done.stderr)
+
+    def python(self, folder: Path, code: str, stdin: str = "") -> str:
+        """Run ``code`` with the release's packages in ``folder``, and return what it prints."""
+        command, env = [sys.executable, "-c", code], environment(folder, PYTHONPATH=self.path)
+        return subprocess.check_output(command, cwd=folder, env=env, input=stdin, text=True)

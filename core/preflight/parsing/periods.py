@@ -38,7 +38,12 @@ class Period(NamedTuple):
 
     @property
     def is_dated(self) -> bool:
-        return self.written_days[:1].isdigit()
+        return is_dated(self.written_days)
+
+
+def is_dated(period: str) -> bool:
+    """Return whether a match of ``PERIOD`` begins with a date."""
+    return period[:4].isdigit()
 
 
 @lru_cache(maxsize=1024)

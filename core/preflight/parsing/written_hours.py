@@ -3,9 +3,18 @@
 from __future__ import annotations
 
 import re
-from itertools import combinations, dropwhile
+from functools import lru_cache
+from itertools import dropwhile
 
-from preflight.parsing.periods import DATE, DAYS_OR_DATES, PERIOD, calendar_of, parse_period
+from preflight.parsing.periods import (
+    DATE,
+    DAYS_OR_DATES,
+    PERIOD,
+    Day,
+    calendar_of,
+    is_dated,
+    parse_period,
+)
 
 # A comma ends a period only after its times or "closed". Others are between days or dates.
 _LAST_WORDS = (r"[\dm]", r"m\.", "noon", "midnight", "hours", "closed", "off")
@@ -45,9 +54,13 @@ _DOOR_SIGN = re.compile(r"\b(0?\d|1[0-2]):\d\d ?- ?\d:")
 
 def read_hours(hours: str | list[str]) -> list[str]:
     """Return the standard periods. Raise ``ValueError``, with advice, for what is not clear."""
-    texts = hours if isinstance(hours, list) else [hours]
-    periods = [period for text in texts for period in read_text(text)]
-    if periods and not any(calendar_of(tuple(periods)).starting.values()):
+    return list(_read_texts(tuple(hours) if isinstance(hours, list) else (hours,)))
+
+
+@lru_cache(maxsize=64)  # most machines share their hours
+def _read_texts(texts: tuple[str, ...]) -> tuple[str, ...]:
+    periods = tuple(period for text in texts for period in read_text(text))
+    if periods and not any(calendar_of(periods).starting.values()):
         raise ValueError(
             "these hours only close: add when it is open, or '24/7' for all other days"
         )
@@ -75,7 +88,7 @@ def without_days_after_days(periods: list[str]) -> list[str]:
     """Return the periods of a list that hold every day, but may be meant for the days before."""
 
     def has_no_days(period: str) -> bool:
-        return not parse_period(period).written_days
+        return not is_dated(period) and not parse_period(period).written_days
 
     return list(filter(has_no_days, dropwhile(has_no_days, periods)))
 
@@ -86,15 +99,29 @@ def is_from_door_sign(period: str) -> bool:
 
 
 def _refuse_two_meanings(periods: dict[str, str]) -> None:
-    parsed = {text: parse_period(period) for text, period in periods.items()}
-    for (first, earlier), (second, later) in combinations(parsed.items(), 2):
-        if earlier.written_days and not later.written_days:
-            raise ValueError(f"{second!r} may mean every day, or the days before it: name its days")
-        if not (earlier.span and later.span and earlier.days & later.days):
+    has_named_days = False
+    inside: dict[Day, int] = {}  # a bit for each minute that lies strictly within an earlier span
+    for text, period in periods.items():
+        written_days, days, span = parse_period(period)
+        if has_named_days and not written_days:
+            raise ValueError(f"{text!r} may mean every day, or the days before it: name its days")
+        has_named_days = bool(written_days)
+        if not span:
             continue
-        start, end = earlier.span
-        if any(start < minute < end for minute in later.span):
-            raise ValueError(f"{second!r} may replace {first!r}, or add to it: remove the overlap")
+        start, end = (1 << minute for minute in span)
+        for day in days:
+            if inside.get(day, 0) & (start | end):
+                first = next(each for each in periods if _cuts_into(period, periods[each]))
+                raise ValueError(
+                    f"{text!r} may replace {first!r}, or add to it: remove the overlap"
+                )
+            inside[day] = inside.get(day, 0) | (end - 2 * start)
+
+
+def _cuts_into(period: str, other: str) -> bool:
+    later, earlier = parse_period(period), parse_period(other)
+    start, end = earlier.span or (0, 0)
+    return any(start < at < end for at in later.span or ()) and bool(earlier.days & later.days)
 
 
 def _standard(written: str) -> str:

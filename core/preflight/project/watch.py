@@ -11,7 +11,7 @@ from typing import Annotated, Literal, TypeAlias, cast
 import msgspec
 from msgspec import Meta
 
-from preflight.parsing.periods import Calendar, calendar_of, parse_period
+from preflight.parsing.periods import Calendar, calendar_of, is_dated, parse_period
 from preflight.parsing.suggest import did_you_mean
 from preflight.parsing.written_hours import read_hours, read_text
 from preflight.project.schema import Violation
@@ -40,18 +40,24 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
 
     def __post_init__(self) -> None:
         with suppress(ValueError):  # _hours_violations reports it, with its position
-            msgspec.structs.force_setattr(self, "open", read_hours(self.open))
+            # The history stores the dates apart. In this order, they come back equal.
+            periods = sorted(read_hours(self.open), key=is_dated)
+            msgspec.structs.force_setattr(self, "open", periods)
 
     def _calendar(self) -> Calendar:
         return calendar_of(tuple(self.open), tuple(self.closed))
 
+    @property
+    def is_weekly(self) -> bool:
+        """Whether the hours have no date, and no period that closes."""
+        periods = map(parse_period, self.open)
+        return not self.closed and all(period.span and not period.is_dated for period in periods)
+
     def as_weekly(self) -> Hours:
-        """Return the nearest hours that 0.13.0 can read. They lack the times of special days."""
-        if all(period.span and not period.is_dated for period in map(parse_period, self.open)):
+        """Return the usual week, in periods that every release can read."""
+        if self.is_weekly:
             return self
-        calendar = self._calendar()
-        closed = [day.isoformat() for day in calendar.dates if not calendar.starting[day]]
-        return Hours(timezone=self.timezone, open=calendar.weekly_periods(), closed=closed)
+        return Hours(timezone=self.timezone, open=self._calendar().weekly_periods())
 
     def is_open(self, at: float) -> bool:
         """Return whether a Unix time lies in one of the periods."""

@@ -107,7 +107,7 @@ def timelines(
     oldest = min(history.last_pass_at, int(time.time())) - KEPT_DAYS * DAY_S
     for host in hosts:
         machine = history.machines.get(host.name, Machine())
-        (_, first), *later = machine.full_hours or [(0, config.hours_of(host.name, host.groups))]
+        (_, first), *later = machine.hours or [(0, config.hours_of(host.name, host.groups))]
         hours = [(0, first), *later]
         if (hours_key := msgspec.json.encode(hours)) not in opened:
             opened[hours_key] = _open_spans(hours, period)

@@ -27,6 +27,7 @@ import msgspec
 from preflight.parsing.written_hours import read_hours
 from preflight.project.watch import Hours
 from preflight.watch.reserve import read_json, reserve_of, write_with_reserve
+from preflight.watch.stored_hours import HoursEntries, HoursPacker, HoursUnpacker, SharedEntries
 
 KEPT_DAYS = 400
 DAY_S = 86400
@@ -59,27 +60,19 @@ class Machine(msgspec.Struct):
     """Each entry has the time from which it applies. Without any ``Hours``, it is always open."""
 
     verdicts: list[tuple[int, str]] = []
-    hours: list[tuple[int, list[Hours]]] = []
-    # Up to 0.13.0, a date or "closed" in a period counts as damage. So from the first such period
-    # on, all entries are also here in full. Those releases drop this field when they write.
-    dated_hours: list[tuple[int, list[Hours]]] = []
+    hours: HoursEntries = []
+    # Only the file has these. ``History`` moves them to ``hours``; see ``stored_hours.py``.
+    shared_hours: SharedEntries = []
+    dated_hours: HoursEntries = []  # as 0.14.0 stored them: in full, for each machine
 
     def __post_init__(self) -> None:
-        for _, entry in self.full_hours:
+        for _, entry in self.dated_hours or self.hours:
             for hours in entry:
                 read_hours(hours.open)  # raises if the file is damaged
 
-    @property
-    def full_hours(self) -> list[tuple[int, list[Hours]]]:
-        return self.dated_hours or self.hours
-
     def note_hours(self, now: int, hours: list[Hours]) -> None:
-        if self.full_hours and self.full_hours[-1][1] == hours:
-            return
-        weekly = [each.as_weekly() for each in hours]
-        if self.dated_hours or weekly != hours:
-            self.dated_hours = [*self.full_hours, (now, hours)]
-        self.hours.append((now, weekly))
+        if not self.hours or self.hours[-1][1] != hours:
+            self.hours.append((now, hours))
 
 
 class Undo(NamedTuple):
@@ -97,6 +90,14 @@ class History(msgspec.Struct):
     # Release 0.11.0 ignores these two, and drops them when it writes.
     undo: Undo | None = None
     serial: int = 0
+    shared_lists: list[list[str]] = []  # only in the file
+
+    def __post_init__(self) -> None:
+        unpacker = HoursUnpacker(self.shared_lists)
+        for each in self.machines.values():
+            each.hours = unpacker.unpack(each.shared_hours) or each.dated_hours or each.hours
+            each.shared_hours, each.dated_hours = [], []
+        self.shared_lists = []
 
     @property
     def version(self) -> int:
@@ -127,7 +128,7 @@ class History(msgspec.Struct):
                 each.stretches[-1:] = [undo.stretch] if undo.stretch else []
         self.watched = [each for each in self.watched if each.stretches]
         for machine in self.machines.values():
-            for entries in (machine.verdicts, machine.hours, machine.dated_hours):
+            for entries in (machine.verdicts, machine.hours):
                 del entries[bisect_right(entries, now, key=itemgetter(0)) :]
         self.serial = self.version
         self.same_hold, self.undo = undo.same_hold, None
@@ -179,7 +180,7 @@ class History(msgspec.Struct):
         kept = inventory.union(*(each.names for each in self.watched))
         self.machines = {name: each for name, each in self.machines.items() if name in kept}
         for machine in self.machines.values():
-            for entries in (machine.verdicts, machine.hours, machine.dated_hours):
+            for entries in (machine.verdicts, machine.hours):
                 older = bisect_left(entries, oldest, key=itemgetter(0))
                 del entries[: max(0, older - 1)]  # the last of them still applies
 
@@ -202,4 +203,10 @@ def read_history(project: Path) -> History:
 
 
 def write_history(project: Path, history: History) -> OSError | None:
-    return write_with_reserve(history_path(project), msgspec.json.encode(history))
+    packer = HoursPacker()
+    machines = {
+        name: {"verdicts": machine.verdicts, **packer.pack(machine.hours)}
+        for name, machine in history.machines.items()
+    }
+    stored = msgspec.structs.asdict(history) | {"machines": machines, "shared_lists": packer.lists}
+    return write_with_reserve(history_path(project), msgspec.json.encode(stored))

@@ -1,10 +1,10 @@
-"""The real 0.13.0 agrees on the hours that it accepts, and reads a history that has dates."""
+"""The real 0.13.0 and 0.14.0 agree on the hours that they accept, and share the history."""
 
 import json
 import random
-import subprocess
-import sys
+import time
 from datetime import UTC, datetime
+from functools import cache
 
 import pytest
 
@@ -12,8 +12,8 @@ from preflight.project.inventory.loader import find_project
 from preflight.project.watch import Hours
 from preflight.templating.template import Scope, render
 from preflight.watch.downtime import timelines
-from preflight.watch.history import DAY_S, History, read_history, write_history
-from tests.support.command import environment
+from preflight.watch.history import DAY_S, History, history_path, read_history, write_history
+from tests.support.command import preflight
 from tests.support.releases import Release
 
 TIMETABLES = """
@@ -29,34 +29,43 @@ from pathlib import Path
 from preflight.watch.history import read_history, write_history
 write_history(Path(), read_history(Path()))
 """
+WRITE_HISTORY = """
+import json, sys
+from pathlib import Path
+from preflight.project.watch import Hours
+from preflight.watch.history import History, write_history
+history = History()
+for now, verdicts, hours in json.load(sys.stdin):
+    hours = {name: [Hours(**each) for each in own] for name, own in hours.items()}
+    history.add_pass(now, verdicts, hours, 6 * 3600)
+write_history(Path(), history)
+"""
+DATES = ["2027-05-15 ", "2027-05-14 to 2027-05-16 ", "2027-05-16,2027-12-24 "]
 DAYS = ["", "", "", "Mo-Fr ", "sat, Sun ", "Tues. to Thurs., ", "daily: ", "fri-mon:", "Su & We "]
 TIMES = ["9am-5pm", "8.00 - 19.00", "6 P.M. to 2 a.m.", "noon-midnight", "0:00-24:00", "9:00-9:00"]
 
 
 @pytest.fixture(scope="module")
-def run_old(tmp_path_factory):
-    release = Release("0.13.0", tmp_path_factory.mktemp("release"))
-
-    def run(folder, code, text=""):
-        command, env = [sys.executable, "-c", code], environment(folder, PYTHONPATH=release.path)
-        return subprocess.check_output(command, cwd=folder, env=env, input=text, text=True)
-
-    return run
+def release(tmp_path_factory):
+    return cache(lambda version: Release(version, tmp_path_factory.mktemp("release")))
 
 
-def test_generated_hours_keep_their_timetable(run_old, tmp_path):
+@pytest.mark.parametrize("version", ["0.13.0", "0.14.0"])
+def test_generated_hours_keep_their_timetable(release, tmp_path, version):
     rng, cases = random.Random(0), ["9am-5pm; mon 8am-7pm, 9am-5pm"]
+    days, times = (DAYS, TIMES) if version == "0.13.0" else (DAYS + DATES, [*TIMES, "closed"])
     for _ in range(1500):
-        periods = [rng.choice(DAYS) + rng.choice(TIMES) for _ in range(rng.randint(1, 4))]
+        periods = [rng.choice(days) + rng.choice(times) for _ in range(rng.randint(1, 4))]
         cases += [periods, "".join(it + rng.choice([";", ", ", "\n", ",\n"]) for it in periods)]
-    accepted = run_old(tmp_path, TIMETABLES, json.dumps(cases)).splitlines()
-    assert len(accepted) > 1800
+    accepted = release(version).python(tmp_path, TIMETABLES, json.dumps(cases)).splitlines()
+    assert len(accepted) > (1800 if version == "0.13.0" else 1400)
     for hours, lines in map(json.loads, accepted):
         result = render("{{ hours | _hours }}", Scope(vars={"hours": hours}))  # as its bundles do
         assert result == {"timetable": lines, "problem": ""}, hours
 
 
-def test_history_with_dates_loses_only_special_times_to_the_old_release(run_old, tmp_path):
+@pytest.mark.parametrize("version", ["0.13.0", "0.14.0"])
+def test_history_loses_only_its_dates_to_an_old_release(release, tmp_path, version):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
     project, history = find_project(tmp_path), History()
     monday = int(datetime(2027, 1, 4, tzinfo=UTC).timestamp())
@@ -73,7 +82,40 @@ def test_history_with_dates_loses_only_special_times_to_the_old_release(run_old,
     (tmp_path / ".preflight/watch").mkdir(parents=True, exist_ok=True)
     write_history(tmp_path, history)
     assert hours_down() == [1, 0, 0, 3, 2]
-    run_old(tmp_path, REWRITE_HISTORY)
-    assert hours_down() == [1, 0, 0, 8, 2]
+    release(version).python(tmp_path, REWRITE_HISTORY)
+    assert hours_down() == [1, 0, 8, 8, 2]
     assert history.make_room_for(days[-1] - 1)
-    assert [since for since, _ in history.machines["a"].full_hours] == days[:2]
+    assert [since for since, _ in history.machines["a"].hours] == days[:2]
+
+
+def test_history_of_0_14_gives_the_report_that_it_gave_there(release, tmp_path):
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
+    rng, now, passes = random.Random(0), int(time.time()), []
+
+    def day(days_ago):
+        return datetime.fromtimestamp(now - days_ago * DAY_S, UTC).date().isoformat()
+
+    # Both ends of the period are closed, so the moment of a report does not matter.
+    periods = [f"{day(32)} to {day(28)} closed", "10am-6pm", f"{day(2)} to {day(-2)} closed"]
+    for at in range(now - 27 * DAY_S, now - 3 * DAY_S, 5 * 3600):
+        if rng.random() < 0.15:
+            special = rng.choice(["closed", "8am-11pm", "10pm-3am"])
+            periods = [*periods, f"{day(rng.randint(4, 26))} {special}"]
+        house = {"timezone": "Europe/Berlin", "open": periods}
+        cafe = {"timezone": "UTC", "open": ["mon closed", *periods], "closed": [day(10)]}
+        hours = {"a": [house], "b": [cafe], "c": [house, cafe]}
+        passes.append([at, {name: rng.choice(["up", "offline"]) for name in hours}, hours])
+    old = release("0.14.0")
+    old.python(tmp_path, WRITE_HISTORY, json.dumps(passes))
+    assert b'"dated_hours":[[' in history_path(tmp_path).read_bytes()
+
+    def report(run):
+        rows = json.loads(run(tmp_path, "status", "--downtime", "30d", "--output", "json").out)
+        return [{key: row[key] for key in row.keys() - {"start", "end"}} for row in rows]
+
+    expected = report(old.preflight)
+    assert [len(row["outages"]) > 5 for row in expected] == [True] * 3
+    assert report(preflight) == expected
+    write_history(tmp_path, read_history(tmp_path))
+    assert b"dated_hours" not in history_path(tmp_path).read_bytes()
+    assert report(preflight) == expected

@@ -2,13 +2,16 @@
 
 import calendar
 import random
+import sys
+from datetime import date, timedelta
+from itertools import combinations
 
 import msgspec
 import pytest
 import yaml
 
 from preflight.kiosk.inputs import screen_periods
-from preflight.parsing.periods import timetable
+from preflight.parsing.periods import parse_period, timetable
 from preflight.parsing.written_hours import is_from_door_sign, read_hours
 from preflight.project.watch import Hours
 from preflight.templating.template import Scope, render
@@ -87,6 +90,46 @@ def test_periods_of_0_12_stay_as_they_are_and_other_spellings_mean_the_same():
         assert timetable(read_hours(new)) == timetable([old]), new
         standard.append(old)
     assert read_hours(standard) == standard
+
+
+def test_one_text_is_refused_exactly_if_a_period_cuts_into_an_earlier_one():
+    rng, refused = random.Random(2), 0
+    for _ in range(500):
+        days = rng.choices(["mon", "mon-fri", "sun", "2027-05-15", "2027-05-14 to 2027-05-16"], k=3)
+        times = ["08:00", "08:01", "12:00", "17:59", "18:00"]
+        periods = [*dict.fromkeys(f"{it} {rng.choice(times)}-{rng.choice(times)}" for it in days)]
+        if any(
+            first.days & second.days and first.span[0] < minute < first.span[1]
+            for first, second in combinations(map(parse_period, periods), 2)
+            for minute in second.span
+        ):
+            refused += 1
+            with pytest.raises(ValueError, match="remove the overlap"):
+                read_hours("; ".join(periods))
+        else:
+            assert read_hours("; ".join(periods)) == periods
+    assert 100 < refused < 400
+
+
+def test_work_grows_in_line_with_the_dates():
+    def lines_run(year, count):
+        text = "; ".join(f"{date(year, 1, 1) + timedelta(day)} 9am-5pm" for day in range(count))
+        lines, tracer = 0, sys.gettrace()
+
+        def count_line(*_):
+            nonlocal lines
+            lines += 1
+            return count_line
+
+        sys.settrace(count_line)
+        try:
+            read_hours(text)
+        finally:
+            sys.settrace(tracer)
+        return lines
+
+    lines_run(2100, 1)  # compiles the patterns
+    assert lines_run(2101, 300) < 11 * lines_run(2102, 30)
 
 
 def test_history_with_a_bad_period_counts_as_damaged():
