@@ -56,6 +56,15 @@ def test_a_history_without_records_serves_both_releases(project, tmp_path_factor
     assert "unhealthy" in old.preflight(project, "status").out
 
 
+def test_confirmation_of_0_14_is_read(project, tmp_path_factory):
+    old = Release("0.14.0", tmp_path_factory.mktemp("old"))
+    for run_id in ("first", "second"):
+        old.preflight(project, "health", "site.yml", "-t", "a", "--run-id", run_id)
+    shutil.rmtree(runs_folder(project))
+    assert b'"second"' not in summary_path(project).read_bytes()
+    assert (verdict(project).verdict, verdict(project).run_id) == ("healthy", "second")
+
+
 def test_confirmations_that_a_kill_left_behind_hide_no_later_verdict(project):
     file = summary_path(project).with_name("confirmed.json")
     refresh(project)

@@ -1,4 +1,4 @@
-"""A kiosk's bundle, record and hold from the real 0.13.0 work with today's code and action.
+"""A kiosk's bundle, record and hold from a real release work with today's code and action.
 
 All targets are the same machine. So that b and c have something to change, the bundle takes the
 machine back to the first page after the halt.
@@ -24,8 +24,10 @@ INPUTS = {
 }
 
 
-def test_bundle_record_and_hold(tmp_path, tmp_path_factory):
-    old = Release("0.13.0", tmp_path_factory.mktemp("release")).shell_command
+@pytest.mark.tier("full", "0.13.0")
+@pytest.mark.parametrize("version", ["0.13.0", "0.14.0"])
+def test_bundle_record_and_hold(tmp_path, tmp_path_factory, version):
+    old = Release(version, tmp_path_factory.mktemp("release")).shell_command
     site = Site(tmp_path)
     site.targets("a", "b", "c", "offline")
     config = json.loads(site.read("preflight.yml")) | {"warnings": {"rollout_stopped": "error"}}
