@@ -35,6 +35,25 @@ async def test_rows_name_their_task_and_unseen_problems_are_counted(console: Ope
         await ui.sees("▸lobby-04")
 
 
+async def test_a_finished_run_gives_the_width_of_short_statuses_to_its_tasks(console: Opener):
+    scene = Scene()
+    scene.start(["lobby"], [(f"task {number}", "shell") for number in range(45)])
+    scene.contact("lobby")
+    for task in range(45):
+        if task < 2:
+            scene.run("lobby", task, "ignored", error="exit 1")
+        else:
+            scene.run("lobby", task, "changed")
+    scene.close("lobby")
+    async with console(scene.lines, size=(80, 24)) as ui:
+        await ui.sees("43 changed, 2 ignored", "of 45")
+        scene.finish()
+        await ui.push(scene.lines[-1:])
+        await ui.press("1")
+        await ui.sees(f"lobby    xx{'~' * 43}  43 changed, 2 ignored│")
+        assert "of 45" not in ui.text
+
+
 async def test_search_steps_through_the_whole_run(console: Opener) -> None:
     scene = tree("a", "b", "c", uses="preflight/linux-app")
     scene.emit(Diagnostic(level="info", summary="oom in the run"))

@@ -81,18 +81,30 @@ class Layout(NamedTuple):
 
 
 def allocate_widths(
-    width: int, longest: int, columns: int, left: int, *, has_names: bool = False
+    width: int,
+    longest: int,
+    columns: int,
+    left: int,
+    *,
+    has_names: bool = False,
+    status: int = _STATUS_CELLS,
 ) -> Layout:
     """Lay out ``columns`` tasks, scrolled as close to column ``left`` as possible.
 
     ``has_names`` means that each task has one name for all targets, which can be its heading.
+    ``status`` is the width of the longest status, if that is known.
     """
     name = max(_MIN_NAME_CELLS, min(longest, _NAME_CELLS))
-    available = max(_MIN_SYMBOL_CELLS, width - name - _GAP_CELLS - min(_STATUS_CELLS, width // 2))
+    shared = width - name - _GAP_CELLS  # by the symbols and the status
+    available = max(_MIN_SYMBOL_CELLS, shared - min(_STATUS_CELLS, width // 2))
     # A lone task, such as a script, needs the room for its output more than for a heading.
     least_width = _MIN_NAMED_WIDTH if columns > 1 else 2 * _STATUS_CELLS
     named = _NAMED_STEPS if has_names and width >= least_width else ()
     step = _widest_step((*named, 3, 2), columns, min(available, _MAX_PADDED_CELLS))
+    if columns > available:
+        # The status gives up what it does not need. To show all tasks, it shrinks to a third.
+        fits = columns <= shared - width // 3
+        available = max(available, shared - status, columns if fits else 0)
     shown = max(0, min(columns, available // step))
     first = max(0, min(left, columns - shown))
     spare = available - shown * step
@@ -164,6 +176,7 @@ class Matrix(Pane, can_focus=True):
         self._viewport = Size(0, 0)
         self._shape: tuple[int, ...] | None = None
         self._widths = allocate_widths(0, 0, 0, 0)
+        self._status_cells = _STATUS_CELLS
         self._names: list[str] = []
         self._problems: list[int] = []  # the positions of the targets that have one
         self._alert: Parts = []
@@ -321,9 +334,7 @@ class Matrix(Pane, can_focus=True):
         ]
         used = _GAP_CELLS + layout.name + layout.columns * layout.step
         available = max(0, width - used)
-        duration = ""
-        if self._is_timed:
-            duration = f"{format_stopwatch(target_elapsed_s(self.store, number))}  "
+        duration = self._duration(number)
         brief = None
         if is_current and not self.is_maximized:  # the output is on the screen too
             brief = status_without_cause(self.store, *self.cursor)
@@ -334,6 +345,12 @@ class Matrix(Pane, can_focus=True):
         text = set_cell_size(self.displayable(fit_width(text, available)), available)
         segments.append(Segment(text, self.style_over(style, over)))
         return Strip(segments, used + available).adjust_cell_length(width, base_style)
+
+    def _duration(self, number: int) -> str:
+        """Return the text before a target's status."""
+        if not self._is_timed:
+            return ""
+        return f"{format_stopwatch(target_elapsed_s(self.store, number))}  "
 
     def _cells(self, number: int, over: Style | None) -> list[Segment]:
         """Return the segments for a target's task symbols."""
@@ -384,20 +401,39 @@ class Matrix(Pane, can_focus=True):
         return self.strip([(text, "muted")], self._viewport.width)
 
     def _lay_out(self) -> None:
-        """Recompute the layout if the size, targets, tasks or scroll position changed."""
+        """Recompute the layout if anything that it depends on has changed."""
         grid, count = self.store.grid, len(self.store.outline.cells)
         self._viewport = self.size
-        shape = (self._viewport.width, len(grid.rows), count, self._left, grid.has_common_names)
+        content = (len(grid.rows), count, grid.finished is not None, self._is_timed)
+        shape = (*content, self._viewport.width, self._left, grid.has_common_names)
         if shape != self._shape:
+            if self._shape is None or content != self._shape[: len(content)]:
+                self._status_cells = self._longest_status()
             names = [row.name for row in grid.rows]
             longest = max(map(cell_width, names), default=6)
             before = (len(self._names), self._widths.name)
             self._shape = shape
             self._widths = allocate_widths(
-                self._viewport.width, longest, count, self._left, has_names=grid.has_common_names
+                self._viewport.width,
+                longest,
+                count,
+                self._left,
+                has_names=grid.has_common_names,
+                status=self._status_cells,
             )
             if before != (len(names), self._widths.name):  # not needed for mere scrolling
                 self._names = abbreviate(names, self._widths.name)
+
+    def _longest_status(self) -> int:
+        """Return the width that the status needs.
+
+        It is measured only after the run. Until then, the columns would jump with each line.
+        """
+        if self.store.grid.finished is None:
+            return _STATUS_CELLS
+        rows = range(len(self.store.grid.rows))
+        texts = (self._duration(row) + status_text(self.store, row)[0] for row in rows)
+        return max(map(cell_width, ("status", *texts)))
 
     @property
     def _rows(self) -> int:

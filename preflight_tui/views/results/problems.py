@@ -142,6 +142,7 @@ class Problems:
         self._cancelling: dict[str, dict[str, str]] = {}  # plugins, by target and task
         self._running: dict[tuple[str, str], _Progress] = {}  # by target and task
         self._kinds: dict[str, set[Kind]] = {}
+        self._ignored: dict[str, set[str]] = {}  # the tasks' keys, by target
         self.left_out: dict[str, dict[str, str]] = {}
         """The names of the tasks that a failure or a cancel left out, by target and key."""
         self._last_begun: dict[str, str] = {}  # the task that failed or was cancelled, by target
@@ -201,6 +202,10 @@ class Problems:
 
     def kinds_of(self, target: str) -> set[Kind]:
         return self._kinds.get(target, set())
+
+    def count_ignored(self, target: str) -> int:
+        """Count a target's tasks and health checks whose failure was ignored."""
+        return len(self._ignored.get(target, ()))
 
     def __call__(self, event: Event) -> None:
         self.halts(event)
@@ -370,6 +375,8 @@ class Problems:
         problem.reports.append(_Report(event.target, text, tuple(output)))
         problem.causes = {}
         self._kinds.setdefault(event.target, set()).add(kind)
+        if kind is Kind.IGNORED:
+            self._ignored.setdefault(event.target, set()).add(key)
         if self.on_report is not None:
             self.on_report(problem, text)
 

@@ -175,6 +175,15 @@ def _idle_status(store: Store, number: int, available: int) -> Part:
     if row.status != "ok":
         outcome = store.outcome_of(number, is_over=True)
         return outcome.word, outcome.style
+    text, style = _success_status(store, number)
+    if ignored := store.problems.count_ignored(row.target):
+        return f"{text}, {ignored} ignored", "ignored"
+    return text, style
+
+
+def _success_status(store: Store, number: int) -> Part:
+    grid = store.grid
+    row = grid.rows[number]
     if store.script is not None:
         return (row.answer, "") if row.answer else ("no output", "muted")
     is_healthy = row.health is not None and row.health.verdict == "healthy"

@@ -27,3 +27,12 @@ def test_numbers_over_cells_that_are_two_wide_do_not_run_together() -> None:
 @pytest.mark.parametrize(("tasks", "step"), [(1, 3), (2, 13), (3, 9), (4, 3)])
 def test_a_few_tasks_have_room_for_names_at_80_columns(tasks: int, step: int) -> None:
     assert allocate_widths(78, 7, tasks, 0, has_names=True).step == step
+
+
+@pytest.mark.parametrize(
+    ("tasks", "status", "shown"),
+    [(25, 52, 25), (35, 52, 35), (36, 52, 22), (60, 10, 51), (60, 200, 22), (40, 10, 40)],
+)
+def test_tasks_get_the_width_that_the_status_can_spare(tasks: int, status: int, shown: int) -> None:
+    layout = allocate_widths(78, 12, tasks, 0, status=status)
+    assert (layout.step, layout.columns) == (1, shown)

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import pytest
 
+from preflight.errors import Reason
 from preflight.events import Change, Status
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.results.script_run import OneTask
@@ -88,3 +89,23 @@ def test_output_explains_only_a_script_that_failed_by_itself(reason: str, shown:
     store = store_from(scene.lines)
     store.script, store.grid.rows[0].answer = OneTask(), "last line"
     assert shown in status_text(store, 0)[0]
+
+
+@pytest.mark.parametrize(
+    ("status", "reason", "text"),
+    [
+        ("ignored", Reason.MODULE_ERROR, "up to date, 2 ignored"),
+        ("changed", Reason.MODULE_ERROR, "2 changed, 2 ignored"),  # loops with a failed item
+        ("ignored", Reason.UNKNOWN_VALUE, "up to date"),  # they only wait for earlier changes
+    ],
+)
+def test_a_row_counts_its_own_ignored_failures(status: Status, reason: str, text: str) -> None:
+    scene = Scene()
+    scene.start(["a", "b"], [("one", "shell"), ("two", "shell")])
+    for task in (0, 1):
+        scene.run("a", task, status, error="exit 1", reason=reason)
+        scene.run("b", task)
+    scene.close("a")
+    scene.close("b")
+    store = store_from(scene.lines)
+    assert [status_text(store, row)[0] for row in (0, 1)] == [text, "up to date"]
