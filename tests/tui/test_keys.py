@@ -167,6 +167,14 @@ async def test_the_palette_runs_an_action_by_its_name(console: Opener) -> None:
         await ui.until(lambda: isinstance(ui.app.screen, PluginsScreen))
 
 
+@pytest.mark.parametrize("query", ["light", "theme light"])
+async def test_the_palette_prefers_the_beginning_of_a_word(console: Opener, query: str) -> None:
+    async with console(scene_lines("running"), keys=("colon", *query)) as ui:
+        await ui.press("enter")
+        await ui.until(lambda: ui.app.theme != "preflight-dark")
+        assert ui.app.theme == "preflight-light"
+
+
 async def test_palette_includes_the_focused_panes_actions(console: Opener) -> None:
     async with console(scene_lines("failures"), keys=("colon",)) as ui:
         before = ui.app.cursor

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from functools import partial
 from heapq import nlargest
@@ -142,7 +143,10 @@ class Commands(Provider):
 
 
 def _score(command: Command, query: str) -> float:
-    """Rank an exact name above a prefix, and both above scattered words. 0 is no match."""
+    """Rank an exact name above a prefix, and both above scattered words. 0 is no match.
+
+    Within a rank, the beginnings of words come first: "light" is also a part of "preflight".
+    """
     text = command.text.lower()
     searched = f"{text} {command.note.lower()}"
     if not all(word in searched for word in query.split()):
@@ -151,4 +155,7 @@ def _score(command: Command, query: str) -> float:
         return 4
     if text.startswith(query):
         return 3
-    return 2 if query in text else 1
+    begins_words = all(
+        re.search(rf"(?<![^\W_]){re.escape(word)}", searched) for word in query.split()
+    )
+    return (2 if query in text else 1) + (0.5 if begins_words else 0)
