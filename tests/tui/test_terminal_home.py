@@ -40,7 +40,7 @@ def test_from_an_empty_folder_to_a_cancelled_run_and_home_again(tmp_path):
         terminal.start(
             ["env", f"XDG_STATE_HOME={tmp_path}", f"VISUAL=sh {tmp_path / 'editor'}", *PYTHON]
         )
-        terminal.sees("no project in this folder")
+        terminal.sees("no project in this folder", "preflight sets up kiosks")
         assert not list(folder.iterdir())
         press("i", "Machines (1)", "not contacted yet")
         press("Space 2", "site.yml", "✓ valid")

@@ -9,6 +9,7 @@ from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.views.text.parts import Parts
 
+_PURPOSE = "preflight sets up kiosks, signage and exhibit PCs over SSH or WinRM."
 _OPTIONS = {
     "demo": (
         "Explore the demo",
@@ -31,10 +32,10 @@ class WelcomeScreen(HomeScreen):
     HINTS: ClassVar = {"nav.open": "choose", "home.demo": "demo", "home.init": "new project"}
 
     def show_list(self) -> None:
-        lines: list[Parts] = [[("There is no project in this folder yet.", "muted")]]
+        lines: list[Parts] = [[(_PURPOSE, "")]]
         for name, (title, *_) in _OPTIONS.items():
             lines.append([(f"{self.key(f'home.{name}'):<3}", "key"), (title, "bold")])
-        self.list_pane.frame("Welcome")
+        self.list_pane.frame("Welcome · no project in this folder yet")
         self.set_rows(list(_OPTIONS), lines)
 
     def show_detail(self) -> None:
