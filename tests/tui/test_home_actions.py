@@ -174,7 +174,6 @@ async def test_a_waiting_rollout_is_announced_and_opened_first(museum):
         assert museum.options.run_id == "91bd"
 
 
-@pytest.mark.tier("full")
 async def test_pasted_text_is_never_cut_to_its_first_line(museum):
     async with open_app(museum) as ui:
         await ui.press("/")
@@ -184,7 +183,12 @@ async def test_pasted_text_is_never_cut_to_its_first_line(museum):
         museum.post_message(Paste("uptime\n"))
         await ui.sees("uptime")
         await ui.press("enter", "y")
-    assert museum.started == [["exec", "-t", "lobby-01", "--", "uptime"]]
+        assert museum.started == [["exec", "-t", "lobby-01", "--", "uptime"]]
+        await ui.press("!")
+        museum.post_message(Paste("cd /srv\r\nls"))
+        await ui.sees("This script in production on lobby-01")
+        await ui.press("y")
+    assert museum.started[1:] == [["exec", "-t", "lobby-01", "--", "cd /srv\nls"]]
 
 
 @pytest.mark.tier("full")
@@ -291,6 +295,16 @@ async def test_the_palette_finds_plugins():
         await ui.press("colon", *"lights")
         await ui.press("enter")
         assert ui.app.screen.selected.endswith("lights")
+
+
+async def test_the_palette_of_a_run_lists_the_project_as_it_is_now():
+    async with open_app(ConsoleApp()) as ui:
+        await ui.sees("alpha")
+        await ui.press("!", *"true", "enter", "y")
+        await ui.sees("FINISHED")
+        Path("preflight.yml").write_text(CONFIG.replace("beta", "gamma"))
+        names = {command.text for command in await ui.app.named_commands()}
+        assert names & {"alpha", "beta", "gamma"} == {"alpha", "gamma"}
 
 
 async def test_a_dialog_that_is_answered_twice_closes_only_itself(museum):

@@ -148,6 +148,22 @@ async def test_asks_about_an_unknown_verdict(console):
         await ui.until(lambda: "Health unknown" not in ui.text)
 
 
+async def test_enter_and_a_cancel_aim_at_the_selected_machine(console):
+    scene = first_wave()
+    scene.emit(WaveChanged(wave=2, name="rest", state="running", targets=KIOSKS[1:]))
+    for target in KIOSKS[1:]:
+        scene.contact(target)
+        scene.begin(target, 0)
+    async with console(scene.lines, keys=("9", "end")) as ui:
+        await ui.sees("kiosk-3 before")
+        assert ui.app.cursor[0] != 2
+        await ui.press("c", "y")
+        await ui.until(lambda: ui.feed.cancels)
+        assert ui.feed.cancels == [("kiosk-3/t01", False)]
+    async with console(scene.lines, keys=("9", "end", "enter")) as ui:
+        await ui.sees("▸kiosk-3")
+
+
 async def test_a_run_without_waves_says_so(console):
     async with console(scene_lines("running"), keys=("9", "P")) as ui:
         await ui.sees("This run has no waves")
