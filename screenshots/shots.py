@@ -105,6 +105,7 @@ SHOTS: dict[str, Shot] = {
     "retry-all": Shot("failures", SMALL, ("R",)),
     "help": Shot("running", WIDE, ("question_mark", "a")),
     "help-small": Shot("running", SMALL, ("question_mark",)),
+    "help-find": Shot("running", SMALL, ("question_mark", "slash", *"copy", "enter")),
     "plugins-none": Shot("no-plugins", SMALL, ("3",)),
     "plugins-none-wide": Shot("no-plugins", MEDIUM, ("3",)),
     "wire-large": Shot("wire", LARGE, ("5", "ampersand", *"signage", "enter", *["up"] * 7)),

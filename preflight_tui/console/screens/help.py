@@ -1,4 +1,7 @@
-"""The help: a short list of the focused pane's keys, and on request all keys, in columns."""
+"""The help: a short list of the focused pane's keys, and on request all keys, in columns.
+
+A search filters both lists at once.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +13,7 @@ from rich.cells import cell_len
 from textual.binding import BindingType
 from textual.screen import Screen
 
+from preflight_tui.console.interface import console
 from preflight_tui.console.keys.table import (
     PRIORITY,
     SECTIONS,
@@ -17,6 +21,7 @@ from preflight_tui.console.keys.table import (
     Key,
     bindings,
     bound,
+    bound_actions,
     by_id,
     names,
     section_of,
@@ -26,10 +31,11 @@ from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.hints import split_style
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
-from preflight_tui.console.screens.dialogs import Dialog, TextDialog, dialog_key
+from preflight_tui.console.screens.dialogs import Dialog, Prompt, TextDialog, dialog_key
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views.tasks.states import APPEARANCES, Appearance, legend
 from preflight_tui.views.text.parts import Part, Parts, clickable, text_of
+from preflight_tui.views.text.sanitize import plain
 
 _COLUMN_WIDTH, _GAP, _MAX_COLUMNS = 50, 2, 3
 _SINGLE_COLUMN_WIDTH = 66
@@ -50,21 +56,38 @@ _SYNONYMS = {
 }
 """Actions that the help lists under another ID, unless the user has given them other keys."""
 _ABOUT_THE_MATRIX = ("run.filter", "run.sort", "run.diff", "task.given", "task.edit", "run.command")
+_ON_THE_FIRST_PAGE = ("palette", "copy.line", "screen.stream")
 _SHARED_AT_HOME = ("home.check", "home.review", "home.apply", "home.edit")
+
+
+class HelpRow(NamedTuple):
+    """A key or a symbol with its meaning. A search also finds it by its ``other_names``."""
+
+    name: Part
+    text: str
+    other_names: str = ""
+
+    def matches(self, query: str) -> bool:
+        """Return whether the row has each word. A single character stands for that key."""
+        names = f"{self.name[0]} {self.other_names}".replace(", ", " ").lower()
+        return all(
+            word in (names.split() if len(query) == 1 else f"{names} {self.text.lower()}")
+            for word in query.lower().split()
+        )
 
 
 class Section(NamedTuple):
     """A heading, and keys or symbols with their meanings."""
 
     title: str
-    rows: list[tuple[Part, str]]
+    rows: list[HelpRow]
     note: str = ""
 
 
 class HelpDialog(TextDialog):
     """Lists the keys of the focused pane of ``screen``, or those of all its tabs."""
 
-    BINDINGS: ClassVar[list[BindingType]] = bindings("help")
+    BINDINGS: ClassVar[list[BindingType]] = [*bindings("help"), *bindings("app", only="find.open")]
     DEFAULT_CSS = "HelpDialog #lines { max-width: 100%; max-height: 100%; }"
 
     def __init__(
@@ -79,6 +102,7 @@ class HelpDialog(TextDialog):
         self._is_about_dialog = not isinstance(screen, BaseScreen)
         self._other_sections: list[Section] = []  # the long list while the short one shows
         self._shows_all = False
+        self._query = ""
         if isinstance(screen, ConsoleScreen) and not at_home:
             self._sections, self._other_sections = self._pane_sections(screen), self._run_sections()
         elif isinstance(screen, BaseScreen):
@@ -90,39 +114,63 @@ class HelpDialog(TextDialog):
             self._sections = [self._section("palette", keys)]
 
     def action_all_keys(self) -> None:
-        """Switch between the short list and the long one."""
-        if self._other_sections:
+        """Switch between the short list and the long one. A search gives way to the long one."""
+        if self._other_sections and not (self._query and self._shows_all):
             self._sections, self._other_sections = self._other_sections, self._sections
             self._shows_all = not self._shows_all
-            self.on_resize()
-            self.query_one(ListPane).action_edge(-1)
+        self._search("")
+
+    def action_find(self) -> None:
+        """Ask for a text, and list the keys that match it while it is typed."""
+        prompt = Prompt("find a key", "a word, such as copy, or a key", self._query, self._search)
+        console(self).push_screen(prompt, self._search)
+
+    def _search(self, query: str | None) -> None:
+        self._query = (query or "").strip()
+        self.on_resize()
+        self.query_one(ListPane).action_edge(-1)
+
+    def _found(self) -> list[Section]:
+        """Return the matches in both lists, each only once."""
+        found: list[Section] = []
+        seen: set[str] = set()
+        for title, rows, _ in (*self._sections, *self._other_sections):
+            if new := [row for row in rows if row.text not in seen and row.matches(self._query)]:
+                found.append(Section(title, new))
+                seen.update(row.text for row in new)
+        return found or [Section("No key matches.", [])]
 
     def on_resize(self) -> None:
         """Use as many columns as fit."""
         room = max(1, self.size.width - _FRAME_WIDTH)
         fitting = (room + _GAP) // (_COLUMN_WIDTH + _GAP)
-        columns = max(1, min(fitting, _MAX_COLUMNS, len(self._sections)))
+        sections = self._found() if self._query else self._sections
+        columns = max(1, min(fitting, _MAX_COLUMNS, len(sections)))
         width = _COLUMN_WIDTH if columns > 1 else min(room, _SINGLE_COLUMN_WIDTH)
-        blocks = [_lines(section, width) for section in self._sections]
+        blocks = [_lines(section, width) for section in sections]
         self._lines[:] = _side_by_side(_balanced(blocks, columns), width + _GAP)
         pane = self.query_one(ListPane)
         pane.styles.width = columns * (width + _GAP) - _GAP + _FRAME_WIDTH
         pane.show(list(self._lines))
+        hints = [pane.hint("find.open", "find"), pane.hint("dialog.close", "close")]
         if self._other_sections:
-            switch = pane.hint("dialog.all_keys", "fewer keys" if self._shows_all else "all keys")
-            pane.frame("Keys", hints=[switch, pane.hint("dialog.close", "close")])
+            switch = "fewer keys" if self._shows_all and not self._query else "all keys"
+            hints.insert(1, pane.hint("dialog.all_keys", switch))
+        pane.frame(f"Keys · {plain(self._query)}" if self._query else "Keys", hints=hints)
 
     def _section(self, title: str, keys: Iterable[Key]) -> Section:
         listed = (key for key in keys if key.id not in _SYNONYMS or key.id in self._overrides)
         return Section(title, list(map(self._row, listed)))
 
-    def _row(self, key: Key) -> tuple[Part, str]:
+    def _row(self, key: Key) -> HelpRow:
         """Describe a key. If it works on the screen below, a click presses it there."""
         pressed = self._working_keys.get(key.id)
         if self._is_about_dialog or key.where == "anywhere":
             pressed = self._overrides.get(key.id, key.keys).split(",")[0]
         keys = ("dialog.close", pressed) if pressed else ()
-        return clickable(self._key_names(key), "key", *keys), key.text
+        # The ID and the label in the key bar have words that the text lacks, such as "zoom".
+        others = *names(self._overrides.get(key.id, key.keys)), key.id.rpartition(".")[2], key.hint
+        return HelpRow(clickable(self._key_names(key), "key", *keys), key.text, " ".join(others))
 
     def _key_names(self, key: Key) -> str:
         """Name the advertised key. The user's own keys and those for moving are all named."""
@@ -139,9 +187,15 @@ class HelpDialog(TextDialog):
         ids = [name for name in ids if name == "nav.open" or not name.startswith("nav.")]
         if not screen.store.plugins.used:
             ids = [name for name in ids if name != "run.wire"]
-        ids += _ABOUT_THE_MATRIX if "matrix" in contexts else ["copy.line"]
+        ids = [name for name in ids if name not in _ON_THE_FIRST_PAGE]
+        if "matrix" in contexts:
+            ids += _ABOUT_THE_MATRIX
         conditions = screen.run_conditions()
-        of_run = [key for key in TABLE if key.where in conditions]
+        of_run = [
+            *map(by_id, _ON_THE_FIRST_PAGE),
+            *(key for key in TABLE if key.where in conditions),
+        ]
+        of_run.append(by_id("pane.zoom"))
         if "frames" in contexts:  # there, the key that finds is a filter too
             ids.append("find.filter")
         else:
@@ -157,8 +211,19 @@ class HelpDialog(TextDialog):
     def _tab_sections(self, screen: BaseScreen) -> list[Section]:
         """List the keys of one tab of the project."""
         context = "installed" if screen.TAB == "plugins" else screen.TAB
-        keys = [key for key in TABLE if context in bound(key)] or screen.hints()
-        return [Section("this tab", list(map(self._row, keys)))]
+        offered = bound_actions(screen)  # without a project, another screen stands in for the tab
+        keys = [key for key in TABLE if context in bound(key) and key.id in offered]
+        keys = keys or screen.hints()
+        if all(key.id != "palette" for key in keys):
+            keys = [*keys, by_id("palette")]
+        rows: dict[str, HelpRow] = {}  # two keys for one action share a row
+        for key in keys:
+            row = self._row(key)
+            if first := rows.get(key.action or key.text):
+                name = f"{first.name[0]}, {row.name[0]}", first.name[1]
+                row = HelpRow(name, first.text, f"{first.other_names} {row.text}")
+            rows[key.action or key.text] = row
+        return [Section("this tab", list(rows.values()))]
 
     def _run_sections(self) -> list[Section]:
         keys = [key for key in TABLE if works_in_run(key)]
@@ -186,13 +251,15 @@ class HelpDialog(TextDialog):
 
 
 def _symbols(states: Iterable[Appearance]) -> Section:
-    return Section("symbols", [((state.symbol, state.style), state.label) for state in states])
+    return Section(
+        "symbols", [HelpRow((state.symbol, state.style), state.label) for state in states]
+    )
 
 
 def _lines(section: Section, width: int) -> list[Parts]:
-    indent = max((cell_len(name) for (name, _), _ in section.rows), default=0) + 2
+    indent = max((cell_len(row.name[0]) for row in section.rows), default=0) + 2
     lines: list[Parts] = [[(section.title, "bold")]]
-    for (name, style), text in section.rows:
+    for (name, style), text, _ in section.rows:
         meaning = clickable(
             " " * (indent - cell_len(name)) + text, "", *split_style(style)[1].values()
         )
