@@ -10,6 +10,7 @@ import signal
 import stat
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import cast
 
 import pytest
@@ -28,9 +29,11 @@ from tests.support.processes import (
     sleepers,
     start_daemon,
     unique_duration,
+    until_exists,
     wait_for_no_sleepers,
     wait_for_sleeper,
 )
+from tests.support.shown_lines import ShownLines
 from tests.support.ssh_fixtures import TargetFixture
 from tests.support.streams import (
     MIB,
@@ -120,6 +123,20 @@ async def test_lines_arrive_while_the_script_runs(exec_target: TargetFixture, me
         result = await target.exec(script, on_line=on_line)
     assert watch.of("out") == ["ready", "done"]
     assert result.text == f"{message}done\n"
+
+
+async def test_slowly_written_line_is_one_line(exec_target: TargetFixture, folder: Path) -> None:
+    shown = ShownLines()
+
+    def on_line(stream: Stream, text: str) -> None:
+        shown(stream, text)
+        (folder / text).touch()
+
+    first, second = until_exists(folder / "lamp"), until_exists(folder / "1%")
+    script = rf"printf lamp; {first}; echo ' worn'; printf 1%%; {second}; printf '\r2%%'"
+    async with entered(exec_target) as target:
+        await target.exec(script, on_line=on_line)
+    assert shown.lines == ["lamp worn", "2%"]
 
 
 async def test_each_stream_is_whole_and_in_order(exec_target: TargetFixture) -> None:

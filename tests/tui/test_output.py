@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.events import Change, ItemFinished, Line, TaskOutput, TaskProgress, encode
+from preflight.events import Change, ItemFinished, Line, LinePart, TaskOutput, TaskProgress, encode
 from preflight_tui.console.interface import Options
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.demo.scene import Scene
@@ -49,6 +49,28 @@ async def test_the_end_is_followed_until_the_operator_goes_up(console: Opener) -
         assert ui.text.splitlines()[4] == top
         await ui.press("f")
         await ui.sees("new 49", "FOLLOW")
+
+
+@pytest.mark.parametrize("keys", [("2", "tab"), ("8",)])
+async def test_rewritten_line_is_repainted_and_filtered_again(console: Opener, keys) -> None:
+    scene = long_scene(0)
+
+    def write(text: str, part: LinePart) -> list[bytes]:
+        scene.emit(
+            TaskOutput(target="web", task=scene.tasks[0].key, lines=[Line("out", text, part)])
+        )
+        return scene.lines[-1:]
+
+    write("lamp... ", LinePart(1))
+    write("reel 1%", LinePart(2))
+    async with console(scene.lines, keys=keys) as ui:
+        await ui.sees("lamp...", "reel 1%")
+        await ui.push(write("reel 2%", LinePart(2, redraws=True)))
+        await ui.until(lambda: "reel 2%" in output_pane(ui).text and "reel 1%" not in ui.text)
+        await ui.press("ampersand", *"worn", "enter")
+        await ui.sees("&worn 0 of")
+        await ui.push(write("WORN", LinePart(1)))
+        await ui.sees("&worn 1 of", "lamp... WORN")
 
 
 async def test_dry_run_output_reports_pending_changes(console: Opener) -> None:

@@ -189,15 +189,17 @@ class Bus:
             if masked is not texts:
                 lines = _with_texts(lines, stream, masked)
         if has_parts(lines):
-            lines = [self._mask_part(line, source) for line in lines]
+            lines = [
+                self._mask_part(*pair, source) for pair in zip(event.lines, lines, strict=True)
+            ]
         return event if lines is event.lines else msgspec.structs.replace(event, lines=lines)
 
-    def _mask_part(self, line: Line, source: Hashable) -> Line:
-        """Mask a secret that joining would complete, if other lines came between its parts."""
+    def _mask_part(self, line: Line, masked: Line, source: Hashable) -> Line:
+        """Follow a secret from part to part. Its stream loses it if other lines come between."""
         if line.part is None:
-            return line
+            return masked
         (text,) = self._streams.mask([line.text], source, line.part.line, ended=True)
-        return Line(line.stream, text, line.part)
+        return Line(line.stream, text, line.part) if masked.text == line.text else masked
 
     def _mask_struct(self, struct: S) -> S:
         changed: dict[str, object] = {}
