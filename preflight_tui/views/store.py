@@ -155,7 +155,8 @@ class Store:
         if isinstance(event, TaskOutput):
             whole = self.rewrites.add(offset, event)
             self._index(self.rewrites.shown(offset, event), offset, len(line))
-            self._logs.add((event.target, event.task))  # also if it only rewrites a line
+            if event.lines:  # they may only rewrite a line, and add none
+                self._logs.add((event.target, event.task))
             self.update(whole)
         else:
             self._index(event, offset, len(line))
