@@ -12,6 +12,7 @@ from typing import NamedTuple, cast
 from textual.app import App
 from textual.dom import DOMNode
 from textual.notifications import SeverityLevel
+from textual.screen import Screen
 
 from preflight_tui.console.cursor import Cursor
 from preflight_tui.console.engine_process import ChildExit
@@ -102,6 +103,8 @@ class Console(App[int]):
     seen_question: int
     """The sequence number of the last question of a rollout that the operator was shown."""
     trail: Trail
+    searches: list[str]
+    """The searches of this session, oldest first."""
 
     @property
     @abstractmethod
@@ -169,6 +172,10 @@ class Console(App[int]):
     @abstractmethod
     def action_go(self, name: str) -> None:
         """Open a screen."""
+
+    @abstractmethod
+    def named_screen(self, name: str) -> Screen[None]:
+        """Return a screen of the open run."""
 
     @abstractmethod
     def show_targets(self, query: str, rows: Sequence[int] = ()) -> None:

@@ -61,6 +61,7 @@ _COUNTDOWN_S = 0.2  # paint interval during a countdown
 _IDLE_PAINT_S = 1.0  # paint interval while idle
 _ACK_TIMEOUT_S = 1.0  # report a cancel that is unacknowledged for this long
 _SEARCH_SLICE_S = 0.010  # time per tick for searching and filtering
+_SEARCH_PAUSE_S = 0.002  # between two such ticks, for input and painting
 _RECENT_S = 10.0  # older diagnostics raise no notification when a console attaches
 
 _RUN_WORKERS = "open run"
@@ -94,6 +95,7 @@ class RunConsole(BaseApp, Console):
         self._left_runs: dict[Path | None, tuple[Position, set[str], Order]] = {}
         """The cursor, marks and order of each run that Escape may return to."""
         self._current_title = ""
+        self.searches: list[str] = []
         if source is None:
             feed = MemoryFeed([])
             source = RunSource(Bridge(Store(EngineClock()), feed, feed.record))
@@ -195,10 +197,11 @@ class RunConsole(BaseApp, Console):
             self.bridge.record.close()
 
     async def _tick_loop(self) -> None:
-        """Tick 20 times a second while busy, and otherwise only when something is due."""
+        """Tick 20 times a second while busy, faster in a search, and else when something is due."""
         while True:
             self.tick()
-            next_at = self.monotonic() + DRAIN_S
+            is_scanning = self.view is not None and self.view.is_scanning
+            next_at = self.monotonic() + (_SEARCH_PAUSE_S if is_scanning else DRAIN_S)
             if not self._is_busy():
                 await self.bridge.arrival(within_s=self._idle_timeout_s())
             await asyncio.sleep(next_at - self.monotonic())
@@ -223,7 +226,7 @@ class RunConsole(BaseApp, Console):
         self.bridge.drain(_CATCH_UP_S if catching_up else SLICE_S)
         if not self.screen_stack or not self.is_running:  # switching screens or exiting
             return
-        if self.view is not None:
+        if self.view is not None and not self.key_queue.is_busy:
             until = self.monotonic() + _SEARCH_SLICE_S
             self.view.scan(lambda: self.monotonic() < until)
         over = self.store.grid.finished is not None

@@ -25,6 +25,7 @@ SMALL_RUNS = {
     "home": "5 2",
     "kiosk": "--only-edit",
     "kiosk_fleet": "--names 2 --runs 1",
+    "output_keys": "--targets 4 --lines 100",
     "page_keeper": "labwc",
     "page_refresh": "1",
     "picture": "--delay 20",

@@ -83,6 +83,33 @@ def test_the_key_that_stops_refreshes_yields_without_a_warning(tmp_path, monkeyp
     assert load_user_keys() == ({"home.playbooks": "P", "home.stop_live": ""}, [])
 
 
+@pytest.mark.parametrize(
+    ("name", "key", "loser"),
+    [
+        ("log.wrap", "v", "log.select"),
+        ("screen.review", "v", "log.select"),
+        ("viewer.wrap", "v", "log.select"),
+        ("nav.page_up", "shift+up", "nav.extend_up"),
+        ("run.next_failure", "v", ""),  # in its own pane, it comes first anyway
+    ],
+)
+def test_the_keys_that_select_yield_without_a_warning(tmp_path, name, key, loser) -> None:
+    path = tmp_path / ".config" / "preflight-tui" / "keys.toml"
+    path.parent.mkdir(parents=True)
+    path.write_text(f'{name} = "{key}"', encoding="utf-8")
+    assert load_user_keys() == ({name: key} | ({loser: ""} if loser else {}), [])
+
+
+async def test_a_users_v_wins_in_the_output_pane(console: Opener, tmp_path: Path) -> None:
+    path = tmp_path / ".config" / "preflight-tui" / "keys.toml"
+    path.parent.mkdir(parents=True)
+    path.write_text('run.sort = "v"', encoding="utf-8")
+    keys = load_user_keys().keys
+    async with console(scene_lines("running"), user_keys=keys, keys=("2", "v")) as ui:
+        await ui.sees("Machines: worst first", "FOLLOW")
+        assert " select" not in ui.text
+
+
 def works_at_home(key) -> bool:
     return bool({"home", "targets", "playbooks", "installed", "actions", "list"} & {*bound(key)})
 

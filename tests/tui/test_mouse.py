@@ -204,7 +204,7 @@ async def test_a_selection_may_lie_outside_a_pane_that_has_shrunk():
     async with open_console(SCENES["running"]().lines, keys=("8",)) as ui:
         screen = ui.app.screen
         pane = screen.query_one("OutputPane")
-        lines = pane.get_selection(Selection(None, None))[0].splitlines()
+        lines = [pane.render_line(y).text.rstrip() for y in range(len(pane.viewport.shown))]
         for x, y, text in [(2, 0, lines[0][2:]), (300, 0, ""), (0, len(lines), "")]:
             screen.selections = {pane: Selection(Offset(x, y), Offset(400, y))}
             await ui.pilot.pause()

@@ -119,7 +119,7 @@ async def test_a_run_that_continues_another_takes_its_place(argv, returns_to_the
         ("no-plugins", "1", "1 Run   2 Output   6 Summary   < > switch"),
         ("no-plugins", "3", "2 Output   3 Plugins   6 Summary"),
         ("running", "1", "1 Run   2 Output   3 Plugins ✓3   4 Capabilities   5 Wire   6 Summary"),
-        ("running", "8", "1 Run  2 All machines  3 Plugins"),
+        ("running", "8", "1 Run  8 All machines  3 Plugins"),
         ("plugins", "1", "Plugins ✗"),
     ],
 )

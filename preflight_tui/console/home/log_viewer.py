@@ -20,6 +20,7 @@ from preflight_tui.console.panes.bars import Bar, KeyBar
 from preflight_tui.console.panes.base import fit
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Dialog, Prompt
+from preflight_tui.console.screens.history_prompt import SearchPrompt
 from preflight_tui.views.logs.search import FILTER_HINT
 from preflight_tui.views.logs.text_log import TextLog
 from preflight_tui.views.text.parts import Item, Part, clickable
@@ -134,22 +135,27 @@ class LogViewer(Dialog[None]):
         self.run_worker(self.read, exclusive=True)
 
     def action_back(self) -> None:
-        """End the search, then remove the filter, then close."""
-        if self._pane.find is not None:
-            self._pane.search("")
+        """End the selection and the search, then remove the filter, then close."""
+        if self._pane.find is not None or self._pane.selected is not None:
+            self._pane.end_selection()
         elif self._pane.filter is not None:
             self._pane.set_filter("")
         else:
             self.dismiss()
 
     def action_find(self) -> None:
-        find = self._pane.find
-        prompt = Prompt("find", "case-sensitive if it has capitals", find.needle if find else "")
-        self._home.app.push_screen(prompt, self._search)
+        view = self._pane.save()
 
-    def _search(self, text: str | None) -> None:
-        self._pane.search(text or "")
-        self._scan()
+        def search(text: str | None) -> None:
+            if view.reader is self._text:  # else the earlier lines were dropped meanwhile
+                self._pane.restore(view)
+            if text is not None:
+                self._pane.search(text)
+                self._scan()
+
+        query = view.find.needle if view.find else ""
+        prompt = SearchPrompt("find", "text or a pattern; up recalls", query, search)
+        self._home.app.push_screen(prompt, search)
 
     def action_filter(self) -> None:
         query = "" if self._pane.filter is None else self._pane.filter.text

@@ -29,7 +29,9 @@ from preflight_tui.console.keys.table import (
 )
 
 _KEY_NAMES = {key.value for key in Keys} | {name for key in TABLE for name in key.keys.split(",")}
-_YIELDING = {"home.stop_live"}  # newer than users' files, which must not begin to warn
+# These are newer than users' files, whose keys must keep working, and without a warning.
+_YIELDING = {"home.stop_live", "log.select", "nav.extend_up", "nav.extend_down", "nav.open_task"}
+_VIEWER = {"viewer", "dialog"}  # the log viewer's keys, which those of its output pane would shadow
 
 
 class UserKeys(NamedTuple):
@@ -119,6 +121,8 @@ def _conflicts(overrides: Mapping[str, str]) -> Iterator[tuple[str, str, str, bo
         for key, other in product(keys.split(","), TABLE):
             if other.id in overrides or key not in other.keys.split(","):
                 continue
+            if other.id in _YIELDING and "log" in contexts[other.id] and contexts[name] & _VIEWER:
+                yield key, name, other.id, False
             for everywhere, scope in scopes:
                 new, old = contexts[name] & scope, contexts[other.id] & scope
                 if new and old and (new & old or everywhere in new | old):
@@ -137,10 +141,10 @@ def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
     for key, name, old, elsewhere in _conflicts(overrides):
         shown = names(key)[0]
         if elsewhere:
-            problems.append(f"keys.toml: {shown} runs {name} in its pane, and {old} elsewhere")
-            continue
+            problem = f"{shown} runs {name} in its pane, and {old} elsewhere"
+        else:
+            problem = f"{shown} now runs {name} instead of {old}"
+            resolved[old] = ",".join(other for other in keys_of(old, resolved) if other != key)
         if old not in _YIELDING:
-            problems.append(f"keys.toml: {shown} now runs {name} instead of {old}")
-        remaining = keys_of(old, resolved)
-        resolved[old] = ",".join(other for other in remaining if other != key)
+            problems.append(f"keys.toml: {problem}")
     return UserKeys(resolved, problems)

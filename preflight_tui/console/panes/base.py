@@ -11,6 +11,7 @@ from rich.cells import cell_len, set_cell_size
 from rich.segment import Segment
 from rich.style import Style
 from textual.geometry import Region
+from textual.selection import Selection
 from textual.strip import Strip
 from textual.widget import Widget
 
@@ -125,16 +126,9 @@ class Pane(Widget):
             segments.append(Segment(" " * (width - used), rest))
         return Strip(segments, max(width, 0))
 
-    def selectable(self, strip: Strip, y: int) -> Strip:
-        """Make line ``y`` selectable and highlight its selected part."""
-        selection = self.text_selection
-        if selection is not None and (span := selection.get_span(y)) is not None:
-            start, end = span
-            end = strip.cell_length if end == -1 else min(end, strip.cell_length)
-            if start < end:  # the pane may have shrunk since the drag
-                selected = strip.crop(start, end).apply_style(Style(reverse=True))
-                strip = Strip.join([strip.crop(0, start), selected, strip.crop(end)])
-        return strip.apply_offsets(0, y)
+    def get_selection(self, selection: Selection) -> tuple[str, str] | None:
+        """Offer no text. Textual would offer its placeholder, which is the widget's name."""
+        return None
 
     def blank(self, width: int) -> Strip:
         """Return an empty line."""

@@ -56,6 +56,32 @@ class Hit(NamedTuple):
     style: str
 
 
+class WrappedLine(NamedTuple):
+    """A painted line. Each strip has a margin, and then its part of ``text``."""
+
+    strips: list[Strip]
+    text: str
+    margins: tuple[int, int]
+    """The characters before the text in the first strip, and in the others."""
+
+    def strip(self, piece: int) -> Strip:
+        """Return a strip, or the last if the line has become shorter."""
+        return self.strips[min(piece, len(self.strips) - 1)]
+
+    def margin(self, piece: int) -> int:
+        """Return the number of characters before the text in a strip."""
+        return self.margins[piece > 0]
+
+    def text_index(self, piece: int, column: int) -> int:
+        """Map a character of a strip to its index in ``text``."""
+        start = end = 0
+        for number, strip in enumerate(self.strips[: piece + 1]):
+            part = strip.text[self.margin(number) :]
+            start = self.text.index(part, end)  # wrapping drops the spaces at a break
+            end = start + len(part)
+        return min(start + max(0, column - self.margin(piece)), end)
+
+
 def stamp_text(ts: str, time: str, zone: tzinfo | None, start_at: float) -> str:
     """Format a timestamp in one of the :data:`TIMES` modes, or as spaces if ``ts`` is empty."""
     if time == "off":
@@ -79,8 +105,8 @@ def with_marked_text(underline: LogRow, above: LogRow) -> LogRow:
 
 def row_strips(
     pane: Pane, row: LogRow, stamp: str, hit: Hit, *, available: int, marked: bool = False
-) -> list[Strip]:
-    """Render an output line as strips of at most ``available`` cells."""
+) -> WrappedLine:
+    """Render an output line as strips of at most ``available`` cells, after ``stamp``."""
     base = pane.named_style("")
     plain = pane.named_style("bold") if row.kind in _BOLD_KINDS else base
     head = [
@@ -102,7 +128,9 @@ def row_strips(
     body = truncate(body, MAX_CELLS, pane.named_style("muted"), until=first)
     if pane.in_ascii:
         body = [Segment(pane.displayable(text), style) for text, style, _ in body]
-    return wrap_segments(head, body, available, base)
+    margin, text = ("".join(segment.text for segment in part) for part in (head, body))
+    strips = wrap_segments(head, body, available, base)
+    return WrappedLine(strips, text, (len(margin), cell_len(margin)))
 
 
 def _legible(style: Style, pane: Pane) -> Style:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable
+from copy import copy
 from datetime import UTC, tzinfo
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from textual import events
+from textual.message import Message
 from textual.selection import Selection
 from textual.strip import Strip
 
@@ -18,14 +20,21 @@ from preflight_tui.console.panes.output_line import (
     MAX_CELLS,
     TIMES,
     Hit,
+    WrappedLine,
     find_styled,
     is_underline,
     row_strips,
     stamp_text,
     with_marked_text,
 )
-from preflight_tui.console.panes.viewport import Viewport
-from preflight_tui.views.logs.log import Lines, LogReader
+from preflight_tui.console.panes.output_selection import (
+    Drag,
+    SelectedLines,
+    as_written,
+    with_overlay,
+)
+from preflight_tui.console.panes.viewport import Position, Viewport
+from preflight_tui.views.logs.log import Lines, LogReader, LogRow
 from preflight_tui.views.logs.search import Filter, Search
 from preflight_tui.views.run_screens.action_log import ActionLog
 from preflight_tui.views.text.parts import Part, Parts, clickable
@@ -45,6 +54,18 @@ class WiderSearch(Protocol):
     def step(self, direction: int) -> None: ...
 
 
+class SavedView(NamedTuple):
+    """What a search changes in the pane."""
+
+    reader: LogReader | None
+    viewport: Viewport
+    x_offset: int
+    find: Search | None
+    wider: WiderSearch | None
+    hit: int
+    selected: SelectedLines | None
+
+
 class OutputPane(Pane, can_focus=True):
     """Displays a reader's lines and follows the end until the operator scrolls up."""
 
@@ -52,9 +73,12 @@ class OutputPane(Pane, can_focus=True):
     BINDINGS = bindings("log")
     ALLOW_SELECT = True
 
+    class SelectionToggled(Message):
+        """A selection has begun or ended, so other keys apply."""
+
     def __init__(self, *, zone: tzinfo | None = UTC, id: str | None = None) -> None:
         super().__init__(id=id)
-        self.viewport = Viewport(lambda line: len(self._line(line)))
+        self.viewport = Viewport(lambda line: len(self._line(line).strips))
         self.wrap = True
         self._chosen_time = ""
         self.find: Search | None = None
@@ -65,13 +89,18 @@ class OutputPane(Pane, can_focus=True):
         self.start_at = 0.0
         self.reader: LogReader | None = None
         """The unfiltered source of lines."""
-        self.hit = -1
-        """The line of the current match, or -1."""
+        # These two have unfiltered numbers, since a rewritten line can renumber the filtered ones.
+        self._hit = -1
+        self._selected: SelectedLines | None = None
+        self.margin: Callable[[LogRow, int], str] = lambda _row, _width: ""
+        """Returns what stands between a line's time and its kind, in a pane of a given width."""
+        self._followed_at: list[Position] = []  # the view when a selection ended its following
+        self._had_selection = False
         self._zone = zone
         self._x_offset = 0
         self._mark = -1
         self._mark_jump_pending = False
-        self._strips: OrderedDict[tuple[int, int], list[Strip]] = OrderedDict()
+        self._strips: OrderedDict[tuple[int, int], WrappedLine] = OrderedDict()
         self._painted: dict[int, Strip] = {}
         self._length = 0
         self._revision: int = 0
@@ -80,6 +109,23 @@ class OutputPane(Pane, can_focus=True):
     def lines(self) -> Lines | None:
         """The lines to display, after any filter."""
         return self.filter if self.filter is not None else self.reader
+
+    @property
+    def hit(self) -> int:
+        """The line of the current match, or -1."""
+        return self.lines.nearest(self._hit) if self.lines and self._hit >= 0 else -1
+
+    @property
+    def selected(self) -> SelectedLines | None:
+        """The selected lines, if any."""
+        if self._selected is None or not self.lines:
+            return None
+        return SelectedLines(*map(self.lines.nearest, self._selected))
+
+    def unselect(self) -> None:
+        """End the selection, but not the search."""
+        self._selected = None
+        self.update_lines(force=True)
 
     @property
     def time(self) -> str:
@@ -92,9 +138,12 @@ class OutputPane(Pane, can_focus=True):
         self.subject = subject
         if reader is self.reader:
             return
+        if reader is not None and self.reader is not None and reader.has_lines_of(self.reader):
+            self.reader = reader  # the bridge has dropped the old one from its cache
+            return
         text = self.filter.text if self.filter is not None else ""
         self.reader, self.find, self.filter = reader, None, None
-        self.hit = self._mark = -1
+        self._mark = -1
         self.set_filter(text)
 
     def set_filter(self, text: str) -> None:
@@ -112,9 +161,49 @@ class OutputPane(Pane, can_focus=True):
 
     def search(self, needle: str, *, wider: WiderSearch | None = None) -> None:
         """Find ``needle``; an empty one ends the search."""
-        self.hit, self.wider = -1, wider
+        self._hit, self.wider, self._selected = -1, wider, None
         self.find = Search(self.lines, needle) if needle and self.lines is not None else None
         self.redraw()
+
+    def save(self) -> SavedView:
+        """Return what :meth:`restore` needs."""
+        search = self.find, self.wider, self._hit
+        return SavedView(self.reader, copy(self.viewport), self._x_offset, *search, self._selected)
+
+    def restore(self, view: SavedView) -> None:
+        """Put the view back as it was. The filter must not have changed."""
+        self.reader, viewport, self._x_offset, self.find, self.wider, self._hit, self._selected = (
+            view
+        )
+        self.viewport = copy(viewport)
+        self.redraw()
+
+    def select(self, line: int, *, extend: bool = False) -> None:
+        """Select a line, or all up to it, and bring it into view."""
+        if self.selected is None:
+            self._followed_at = self.viewport.shown if self.viewport.follow else []
+        line = max(0, min(line, self._length - 1))
+        self.viewport.reveal(line, self.size.height)
+        self._set_selection(line, extend=extend)
+        self.update_lines(force=True)
+
+    def _set_selection(self, line: int, *, extend: bool = False) -> None:
+        if not self.lines or line < 0:
+            return
+        before, cursor = self._selected, self.lines.origin(line)
+        self._selected = SelectedLines(before.anchor if before and extend else cursor, cursor)
+        if self.text_selection is not None:  # a drag, which the copy key would prefer
+            self.screen.clear_selection()
+
+    def end_selection(self) -> None:
+        """End the selection and the search. Follow again if only selecting had stopped that."""
+        if (
+            self.find is None
+            and self._followed_at
+            and self._followed_at[:1] == self.viewport.shown[:1]
+        ):
+            self.viewport.edge(at_end=True)
+        self.search("")
 
     @property
     def is_busy(self) -> bool:
@@ -126,8 +215,8 @@ class OutputPane(Pane, can_focus=True):
         if self.filter is not None and not self.filter.done:
             renumberings = self.filter.renumberings
             self.filter.step(more)
-            if self.filter.renumberings != renumberings:  # the matches have other numbers now
-                self.search(self.find.needle if self.find is not None else "", wider=self.wider)
+            if self.filter.renumberings != renumberings and self.find is not None:
+                self.find = Search(self.filter, self.find.needle)  # its matches have moved
             self.update_lines(force=not len(self.filter))  # refresh the placeholder
             if self._mark_jump_pending and self.filter.done:
                 self.next_mark()
@@ -153,6 +242,11 @@ class OutputPane(Pane, can_focus=True):
         if length != self._length or force:
             self._length = length
             self.viewport.fit(length, self.size.height)
+            if self.viewport.follow and not self._is_selection_visible:
+                self._selected = None  # new output has pushed it away
+            if self._had_selection != (self._selected is not None):
+                self._had_selection = not self._had_selection
+                self.post_message(self.SelectionToggled())
             width, painted = self.size.width, self._painted.items()
             self.repaint_rows([y for y, old in painted if self._visible(y, width) != old])
         self._update_border()
@@ -162,6 +256,8 @@ class OutputPane(Pane, can_focus=True):
         parts = _count_labels(self.reader, self.filter)
         if self.find is not None:
             parts.insert(0, self.wider.label if self.wider else match_label(self.find, self.hit))
+        if self.selected is not None and self.selected != (self.hit, self.hit):
+            parts.append(f"{len(self.selected.lines)} selected")
         follow = self.viewport.follow
         if (below := self._length - self.viewport.last - 1) > 0 and not follow:
             parts.append(f"{below} below")
@@ -170,8 +266,21 @@ class OutputPane(Pane, can_focus=True):
         self.frame(self.subject, " · ".join(parts), [*hints, ("FOLLOW", "") if follow else paused])
 
     def action_vertical(self, direction: int) -> None:
-        """Go a line up or down."""
-        self._scroll(direction)
+        """Move the selection, or else the view, a line up or down."""
+        if self.selected is None:
+            self._scroll(direction)
+        else:
+            self.select(self.selected.cursor + direction)
+
+    def action_extend(self, direction: int) -> None:
+        """Extend the selection by a line."""
+        if self.selected is not None:
+            self.select(self.selected.cursor + direction, extend=True)
+
+    def action_select_line(self) -> None:
+        """Select the last line if following, or else the top one, unless a selection is in view."""
+        if self.viewport.shown and not self._is_selection_visible:
+            self.select(self._current_line)
 
     def action_horizontal(self, direction: int) -> None:
         """Scroll sideways, unless the lines are wrapped."""
@@ -180,12 +289,22 @@ class OutputPane(Pane, can_focus=True):
             self.refresh()
 
     def action_page(self, direction: int) -> None:
-        """Go a page up or down."""
+        """Go a page up or down. A selection goes along."""
+        had_selection = self.selected is not None
         self._scroll(direction * max(1, self.size.height - 1))
+        if had_selection:
+            self._select_edge(direction)
 
     def action_edge(self, direction: int) -> None:
-        """Go to the first line, or to the last one and follow."""
+        """Go to the first line, or to the last one and follow. A selection goes along."""
+        had_selection = self.selected is not None
         self.viewport.edge(at_end=direction > 0)
+        self.update_lines(force=True)
+        if had_selection:
+            self._select_edge(direction)
+
+    def _select_edge(self, direction: int) -> None:
+        self._set_selection(self.viewport.last if direction > 0 else self.viewport.first)
         self.update_lines(force=True)
 
     def action_hit(self, direction: int) -> None:
@@ -205,19 +324,24 @@ class OutputPane(Pane, can_focus=True):
 
     def show_hit(self, line: int) -> None:
         """Make a line the current match."""
-        self.hit = line
+        self._hit = self.lines.origin(line) if self.lines else -1
+        self.show_selected(line)
+
+    def show_selected(self, line: int) -> None:
+        """Select a line and centre it."""
+        self._followed_at = []
+        self._set_selection(line)
         self.go_to(line)
 
     def toggle_mark(self) -> None:
-        """Toggle a mark on the current match, the last line if following, or the top line."""
+        """Mark the selected lines, or else the current one. If all are marked, unmark them."""
         if self.reader is None or self.lines is None or not self.viewport.shown:
             return
-        window = self.viewport
-        line = window.last if window.follow else window.first
-        if self._is_hit_visible:
-            line = self.hit
-        self._mark = self.lines.origin(line)
-        self.reader.mark(self._mark)
+        chosen = [self._current_line] if self.selected is None else self.selected.lines
+        origins = [self.lines.origin(line) for line in chosen]
+        for origin in set(origins).difference(self.reader.marks) or origins:
+            self.reader.mark(origin)
+        self._mark = origins[-1]
         self.redraw()
 
     def next_mark(self) -> None:
@@ -227,21 +351,23 @@ class OutputPane(Pane, can_focus=True):
         if self._mark_jump_pending or not self.lines or not marks:
             return
         self._mark = next((mark for mark in marks if mark > self._mark), marks[0])
-        self.go_to(self.lines.nearest(self._mark))
+        show = self.go_to if self.selected is None else self.show_selected
+        show(self.lines.nearest(self._mark))
 
     def go_to(self, line: int) -> None:
         """Centre a line, or the current match within it."""
         self._strips.clear()
-        piece, start, end = find_styled(self._line(line), self.named_style(HIT_NOW))
+        piece, start, end = find_styled(self._line(line).strips, self.named_style(HIT_NOW))
         if start < self._x_offset or end > self._x_offset + self.size.width:
             self._x_offset = max(0, start - self.size.width // 2)
         self.viewport.go_to(line, piece, above=self.size.height // 2)
         self.redraw()
 
     def rewrap(self) -> None:
-        """Wrap the lines again, keeping the current match visible."""
-        if self._is_hit_visible and not self.viewport.follow:
-            self.go_to(self.hit)
+        """Wrap the lines again, keeping the selected line visible."""
+        is_kept = self._is_selection_visible or not self.viewport.shown  # as before the layout
+        if self.selected is not None and is_kept and not self.viewport.follow:
+            self.go_to(self.selected.cursor)
         else:
             self.viewport.rewrap()
             self.redraw()
@@ -249,6 +375,8 @@ class OutputPane(Pane, can_focus=True):
     def toggle_follow(self) -> None:
         """Start or stop following the end of the output."""
         self.viewport.toggle_follow()
+        if self.viewport.follow:
+            self._selected = None
         self.update_lines(force=True)
 
     def toggle_wrap(self) -> None:
@@ -275,27 +403,41 @@ class OutputPane(Pane, can_focus=True):
             placeholder = wrap(_empty_message(self.filter, self.empty, clear), width)
             return self.strip(placeholder[y], width) if y < len(placeholder) else self.blank(width)
         line, piece = self.viewport.shown[y]
-        strips = self._line(line)
-        strip = strips[min(piece, len(strips) - 1)]
+        strip = self._line(line).strip(piece)
+        if (selection := self.text_selection) is not None:
+            strip = self._drag(selection).highlight(strip, y)
         start = 0 if self.wrap else self._x_offset
-        return self.selectable(strip.crop_extend(start, start + width, self.named_style("")), y)
+        strip = strip.crop_extend(start, start + width, self.named_style(""))
+        if self.selected is not None and line in self.selected.lines:
+            strip = with_overlay(strip, self.panel_style())
+        return strip.apply_offsets(0, y)
+
+    def _drag(self, selection: Selection) -> Drag:
+        return Drag(selection, self.viewport.shown, self._line, 0 if self.wrap else self._x_offset)
 
     def get_selection(self, selection: Selection) -> tuple[str, str] | None:
-        """Return the selected text within the visible lines."""
-        lines = [self.render_line(y).text.rstrip() for y in range(len(self.viewport.shown))]
-        text = "\n".join(lines)
-        if selection.start is not None and selection.start.y >= len(text.splitlines()):
-            return None  # the pane has shrunk since the drag
-        return selection.extract(text), "\n"
+        """Return the text under a drag."""
+        return self._drag(selection).text(), "\n"
 
     @property
     def text(self) -> str:
-        """The text of the visible lines."""
+        """The text of the selected lines, or else of the visible ones."""
         lines = self.lines
         if lines is None:
             return ""
+        if self.selected is not None:
+            return "\n".join(as_written(lines.row(line)) for line in self.selected.lines)
         visible = dict.fromkeys(line for line, _ in self.viewport.shown)
         return "\n".join(plain_output(lines.row(line).text) for line in visible)
+
+    def on_click(self, event: events.Click) -> None:
+        """Select the clicked line. Textual also sends a click at the end of a drag."""
+        offset = event.get_content_offset(self)
+        if self.text_selection is not None:
+            self.unselect()
+        elif offset is not None and offset.y < len(self.viewport.shown):
+            event.prevent_default()  # a double click would select the whole pane
+            self.select(self.viewport.shown[offset.y][0], extend=event.shift)
 
     def selection_updated(self, selection: Selection | None) -> None:
         self.refresh()
@@ -316,8 +458,14 @@ class OutputPane(Pane, can_focus=True):
         self._scroll(-3, event)
 
     @property
-    def _is_hit_visible(self) -> bool:
-        return self.viewport.first <= self.hit <= self.viewport.last
+    def _is_selection_visible(self) -> bool:
+        selected, view = self.selected, self.viewport
+        return selected is not None and view.first <= selected.cursor <= view.last
+
+    @property
+    def _current_line(self) -> int:
+        """The line that a key acts on if none is selected."""
+        return self.viewport.last if self.viewport.follow else self.viewport.first
 
     def _scroll(self, by: int, event: events.Event | None = None) -> None:
         if event is not None:
@@ -325,7 +473,7 @@ class OutputPane(Pane, can_focus=True):
         self.viewport.scroll(by, self._length)
         self.update_lines(force=True)
 
-    def _line(self, line: int) -> list[Strip]:
+    def _line(self, line: int) -> WrappedLine:
         width = self.size.width
         key = (line, width)
         strips = self._strips.get(key)
@@ -336,15 +484,16 @@ class OutputPane(Pane, can_focus=True):
         assert lines is not None and reader is not None  # noqa: PT018
         row = lines.row(line)
         first = line == 0 or lines.row(line - 1).ts != row.ts
-        spans = self.find.span(plain_output(row.text)) if self.find is not None else []
+        spans = self.find.span(row) if self.find is not None else []
         hit = Hit(spans, HIT_NOW if line == self.hit else "hit")
         time = self.time if width >= _MIN_WIDTH_FOR_TIME else "off"
         stamp = stamp_text(row.ts if first else "", time, self._zone, self.start_at)
+        stamp += self.displayable(self.margin(row, width))
         available = width if self.wrap else MAX_CELLS + 64
         marked = lines.origin(line) in reader.marks
         if line and is_underline(row.text):
             above = lines.row(line - 1)
-            if not is_underline(above.text) and len(self._line(line - 1)) > 1:
+            if not is_underline(above.text) and len(self._line(line - 1).strips) > 1:
                 row = with_marked_text(row, above)
         strips = row_strips(self, row, stamp, hit, available=available, marked=marked)
         if row.kind != "missing":
@@ -356,8 +505,10 @@ class OutputPane(Pane, can_focus=True):
 
 def match_label(find: Search, hit: int) -> str:
     """Return a search's text and its count. ``hit`` is the current match's line."""
-    count = f"{find.number(hit)} of {find.count}" if find.count else "not found"
-    return f"/{plain(find.needle)} {count}{'' if find.done else ' so far'}"
+    number = find.number(hit)  # 0 if the line was rewritten since, and matches no longer
+    count = f"{number} of {find.count}" if number else f"{find.count or 'not'} found"
+    note = " as typed: the pattern is too slow" if find.is_too_slow else ""
+    return f"/{plain(find.needle)} {count}{'' if find.done else ' so far'}{note}"
 
 
 def _count_labels(reader: LogReader | None, line_filter: Filter | None) -> list[str]:

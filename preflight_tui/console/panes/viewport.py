@@ -57,6 +57,14 @@ class Viewport:
         self.follow, self._pinned = False, True
         self._top = self._moved((max(0, line), row), -above, line + 1)
 
+    def reveal(self, line: int, height: int) -> None:
+        """Scroll no further than is needed to show a line, and stay there."""
+        rows = self._row_count(line)
+        if (line, 0) in self.shown and (line, rows - 1) in self.shown:
+            self.go_to(*self.shown[0])
+        else:
+            self.go_to(line, above=0 if line <= self.first else max(0, height - rows))
+
     def edge(self, *, at_end: bool) -> None:
         """Show the first lines, or the last ones and follow."""
         self.follow = at_end

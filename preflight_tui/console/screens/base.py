@@ -101,11 +101,11 @@ class ConsoleScreen(BaseScreen):
         """Open the next or the previous tab."""
         self.console_app.action_go(self.tab_beside(self.tabs(), direction))
 
-    def action_find(self) -> None:
-        """Search the run, on the tab that can show a match."""
+    def action_find(self, from_tab: str = "") -> None:
+        """Search the run, on the tab that can show a match. Escape returns to ``from_tab``."""
         app = self.console_app
         app.action_go("run")
-        app.call_later(app.run_action, "screen.find")
+        app.call_later(app.run_action, f"screen.find({self.TAB!r})")
 
     def action_zoom(self) -> None:
         """Maximize or restore the focused pane."""

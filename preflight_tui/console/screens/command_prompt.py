@@ -6,16 +6,11 @@ engine erases if they have a secret.
 
 from __future__ import annotations
 
-from functools import cached_property
+from collections.abc import Iterable
 from pathlib import Path
-from typing import ClassVar
-
-from textual.binding import BindingType
-from textual.widgets import Input
 
 from preflight_tui.console.feed.history import earlier_commands
-from preflight_tui.console.keys.table import Key, bindings, by_id
-from preflight_tui.console.screens.dialogs import Prompt
+from preflight_tui.console.screens.history_prompt import HistoryPrompt
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain
 
@@ -30,33 +25,18 @@ def script_lines(script: str) -> list[Parts]:
     return lines
 
 
-class CommandPrompt(Prompt):
+class CommandPrompt(HistoryPrompt):
     """Asks for a script to run on ``subject``."""
-
-    BINDINGS: ClassVar[list[BindingType]] = bindings("command")
 
     def __init__(self, subject: str, project: Path) -> None:
         super().__init__(
             f"run on {subject}", "sh, or PowerShell on Windows; up recalls; asks first"
         )
         self._project = project
-        self._position = 0
 
-    @cached_property
-    def _entries(self) -> list[str]:
-        return ["", *earlier_commands(self._project)]
-
-    def hints(self) -> list[Key]:
-        return [by_id("script.older"), by_id("script.newer"), *super().hints()]
+    def earlier(self) -> Iterable[str]:
+        return earlier_commands(self._project)
 
     def paste_lines(self, text: str) -> None:
         """Go on to the confirmation, which can show several lines."""
         self.dismiss(text.replace("\r\n", "\n").replace("\r", "\n"))
-
-    def action_recall(self, step: int) -> None:
-        """Move through the history, keeping what was typed."""
-        field = self.query_one(Input)
-        self._entries[self._position] = field.value
-        self._position = max(0, min(self._position + step, len(self._entries) - 1))
-        field.value = self._entries[self._position]
-        field.action_end()

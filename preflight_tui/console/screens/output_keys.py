@@ -9,11 +9,12 @@ from typing import ClassVar
 from textual.binding import BindingType
 
 from preflight_tui.console.interface import display_path
-from preflight_tui.console.keys.table import bindings
+from preflight_tui.console.keys.table import Key, bindings, keys_of
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens import exports
 from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.dialogs import Prompt
+from preflight_tui.console.screens.history_prompt import SearchPrompt
 from preflight_tui.console.screens.run_search import RunSearch
 from preflight_tui.views.logs.search import FILTER_HINT, Term
 from preflight_tui.views.run_screens.detail import cell_title, no_output_message, state_label
@@ -21,6 +22,7 @@ from preflight_tui.views.text.sanitize import plain
 
 MAX_COPY_LINES = 100_000
 _FIRST_SCAN_S = 0.03  # before the next key, which may be meant for the match
+_PREVIEW_SCAN_S = 0.005  # before the key that was typed is painted
 
 
 class ScreenWithOutput(ConsoleScreen):
@@ -32,6 +34,7 @@ class ScreenWithOutput(ConsoleScreen):
     def __init__(self) -> None:
         super().__init__()
         self.output = OutputPane(zone=self.console_app.options.zone, id="output")
+        self._is_typing = False
 
     @property
     def output_title(self) -> str:
@@ -55,7 +58,7 @@ class ScreenWithOutput(ConsoleScreen):
         search.advance(has_time)
         if search.has_match and not had_match:
             self.focus_output()
-        elif search.matches.done and not search.matches.count:
+        elif search.matches.done and not (search.matches.count or had_match or self._is_typing):
             self.output.search("")
             self._find_name(search.matches.needle)
 
@@ -64,22 +67,32 @@ class ScreenWithOutput(ConsoleScreen):
         self.set_focus(self.output)
         self.show_keys()
 
+    def hints(self) -> list[Key]:
+        """With a selection, even a narrow key bar keeps the key that copies it."""
+        urgent = "" if self.output.selected is None else "copy.line"
+        return [key._replace(rank=0) if key.id == urgent else key for key in super().hints()]
+
     def hint_labels(self) -> dict[str, str]:
         labels = super().hint_labels()
         if self.output.find is None:
             labels |= {"find.next": "", "find.previous": ""}
         if self.focused is not self.output:
             labels |= dict.fromkeys(("copy.line", "copy.all", "log.wrap", "log.time"), "")
+        is_bound = bool(keys_of("log.select", self.console_app.key_overrides))
+        if self.focused is not self.output or self.output.selected is not None or not is_bound:
+            labels["log.select"] = ""
+        if self.output.selected is None:
+            labels["nav.open_task"] = ""
         return labels
 
     @property
     def holds_cursor(self) -> bool:
         is_searching = self._search is not None and not self._search.has_match
-        return is_searching or not self.output.viewport.follow
+        return is_searching or self.output.selected is not None or not self.output.viewport.follow
 
     @property
     def text_to_copy(self) -> str:
-        """The visible lines of the output."""
+        """The selected lines of the output, or else the visible ones."""
         return self.output.text or super().text_to_copy
 
     def show_output(self) -> None:
@@ -112,37 +125,89 @@ class ScreenWithOutput(ConsoleScreen):
         view.update_lines()
 
     def undo_step(self) -> Callable[[], object] | None:
-        """Escape first ends the search, then removes the filter."""
-        if self.output.find is not None:
-            return lambda: self.output.search("")
+        """Escape first ends the selection and the search, then removes the filter."""
+        if self.output.find is not None or self.output.selected is not None:
+            return self.output.end_selection
         if self.output.filter is not None:
             return lambda: self.output.set_filter("")
         return super().undo_step()
 
-    def action_find(self) -> None:
-        """Prompt for text to find in the run, or in the lines that pass the filter."""
-        query = self.output.find.needle if self.output.find is not None else ""
-        scope = "the run" if self.output.filter is None else "the filtered lines"
-        prompt = Prompt(f"find in {scope}", "output, a machine or a task", query)
-        self.console_app.push_screen(prompt, lambda needle: self.find(needle or ""))
+    def on_output_pane_selection_toggled(self) -> None:
+        self.show_keys()
+
+    def action_select_line(self) -> None:
+        """Go to the output, and select a line there."""
+        self.focus_output()
+        if self.output.viewport.shown:
+            self.output.action_select_line()
+        else:  # the pane was hidden, and has no size yet
+            self.call_after_refresh(self.output.action_select_line)
+
+    def action_find(self, from_tab: str = "") -> None:
+        """Prompt for text to find in the run, or in the lines that pass the filter.
+
+        Each edit searches from the view as it is now, to which Escape returns.
+        """
+        app, pane, outline = self.console_app, self.output, self.store.outline
+        cursor, folds, view, focused = (
+            app.selection.save(),
+            outline.folded,
+            pane.save(),
+            self.focused,
+        )
+
+        def go_back() -> None:
+            outline.folded = folds
+            app.selection.restore(cursor)
+            pane.restore(view)
+
+        def preview(needle: str) -> None:
+            go_back()
+            self.search_output(needle, _PREVIEW_SCAN_S)
+            app.paint(app.collect())
+
+        def close(needle: str | None) -> None:
+            self._is_typing = False
+            is_shown = pane.find is not view.find and pane.find is not None and pane.hit >= 0
+            if not (is_shown and pane.find and pane.find.needle == needle) or self._is_name(needle):
+                go_back()
+                self.set_focus(focused)
+                if needle is not None:
+                    self.find(needle)
+                elif from_tab:
+                    app.action_go(from_tab)
+            app.paint(None)
+
+        self._is_typing = True
+        scope = "the run" if pane.filter is None else "the filtered lines"
+        query = pane.find.needle if pane.find is not None else ""
+        hint = "text or a pattern, a machine or a task; up recalls"
+        app.push_screen(SearchPrompt(f"find in {scope}", hint, query, preview), close)
 
     def find(self, needle: str) -> None:
         """Go to the target of that name, or else search the output. "" ends the search."""
-        if not needle or self.output.filter is not None:
-            self.find_in_pane(needle)
-        elif any(row.name == needle for row in self.store.grid.rows):
+        if self._is_name(needle):
             self.output.search("")
             self._find_name(needle)
         else:
-            self.output.search(needle, wider=RunSearch(self.console_app, self.output, needle))
-            deadline = self.console_app.monotonic() + _FIRST_SCAN_S
-            self.scan(lambda: self.console_app.monotonic() < deadline)
+            self.search_output(needle, _FIRST_SCAN_S)
 
-    def find_in_pane(self, needle: str) -> None:
-        """Search only the displayed lines."""
-        self.output.search(needle)
-        if needle:
+    @property
+    def searches_run(self) -> bool:
+        """Whether a search goes beyond the displayed lines."""
+        return self.output.filter is None
+
+    def _is_name(self, needle: str | None) -> bool:
+        return self.searches_run and any(row.name == needle for row in self.store.grid.rows)
+
+    def search_output(self, needle: str, scan_s: float) -> None:
+        """Start a search, and scan for ``scan_s`` seconds at once."""
+        app, is_wide = self.console_app, bool(needle) and self.searches_run
+        self.output.search(needle, wider=RunSearch(app, self.output, needle) if is_wide else None)
+        if needle and not is_wide:
             self.focus_output()
+        deadline = app.monotonic() + scan_s
+        self.scan(lambda: app.monotonic() < deadline)
 
     def _find_name(self, needle: str) -> None:
         """Go to the target or task with ``needle`` in its name, or say that nothing has it."""
@@ -164,7 +229,7 @@ class ScreenWithOutput(ConsoleScreen):
         self.console_app.push_screen(prompt, lambda text: self.output.set_filter(text or ""))
 
     def action_mark(self) -> None:
-        """Mark a line of the output."""
+        """Mark lines of the output."""
         self.output.toggle_mark()
 
     def action_go_mark(self) -> None:
@@ -178,7 +243,9 @@ class ScreenWithOutput(ConsoleScreen):
         if follow != viewport.follow:
             self.output.toggle_follow()
         app.selection.follow(follow)
-        app.paint(app.collect())
+        if follow:
+            self.output.unselect()
+        app.paint(None)
 
     def action_wrap(self) -> None:
         """Toggle line wrapping."""

@@ -13,6 +13,7 @@ from preflight_tui.console.interface import Console
 from preflight_tui.console.panes.output_pane import OutputPane, match_label
 from preflight_tui.views.logs.log import LogReader
 from preflight_tui.views.logs.search import Search
+from preflight_tui.views.run_screens.action_log import ActionLog
 
 
 class RunSearch:
@@ -47,7 +48,8 @@ class RunSearch:
                 self._line = pane.reader.line_in(self._stream, pane.hit)
             elif not pane.is_busy:
                 self.step(-1)
-        if self.has_match and self.matches.done and not self.matches.number(self._line):
+        is_folded = self.has_match and isinstance(pane.reader, ActionLog)
+        if is_folded and self.matches.done and not self.matches.number(self._line):
             # The one line of a folded step stands for several lines of the stream.
             self._line = self.matches.next_match(self._line, newer=True) or self._line
         pane.update_lines()

@@ -19,10 +19,10 @@ _TABS = (
     Tab("waves", "screen.waves", "Waves"),  # only an apply has it
 )
 
-# The screens without a tab of their own: the tab that each appears in, and its title there.
+# The screens without a tab of their own: the tab that each appears in, its key and its title there.
 _INSIDE = {
-    "runs": ("run", "Other runs"),
-    "stream": ("output", "All machines"),
+    "runs": ("run", "screen.runs", "Other runs"),
+    "stream": ("output", "screen.stream", "All machines"),
 }
 
 
@@ -41,11 +41,11 @@ def run_tabs(store: Store, current: str, badge: Parts | None) -> list[Tab]:
         "review": store.grid.counts[State.WOULD_CHANGE] > 0,
         "waves": store.waves.plan is not None,
     }
-    parent, inner_title = _INSIDE.get(current, (current, ""))
+    parent, inner_key, inner_title = _INSIDE.get(current, (current, "", ""))
     tabs: list[Tab] = []
     for tab in _TABS:
         if tab.name == parent and inner_title:
-            tabs.append(Tab(current, tab.key_id, f"{tab.title} ▸ {inner_title}", inner_title))
+            tabs.append(Tab(current, inner_key, f"{tab.title} ▸ {inner_title}", inner_title))
         elif tab.name == parent or has_content[tab.name]:
             tabs.append(tab._replace(badge=badge) if tab.name == "plugins" and badge else tab)
     return tabs

@@ -75,6 +75,10 @@ class LogRow(NamedTuple):
     ts: str
     kind: str
     text: str
+    key: tuple[str, str] = ("", "")
+    """In the output of all targets, the line's target and task."""
+    own_start: int = 0
+    """In the output of all targets, the length of the target's name that begins ``text``."""
 
 
 def count_rows(event: AnyEvent) -> int:
@@ -391,6 +395,10 @@ class LogReader:
         offset, _ = self._index.extent(event)
         return other.first(other._index.event_stored_at(offset)) + line - first
 
+    def has_lines_of(self, other: LogReader) -> bool:
+        """Return whether another reader reads the same lines."""
+        return self._index is other._index
+
     def event_of(self, line: int) -> int:
         """Return the number of the event that contains ``line``."""
         return self._index.locate(line)[0]
@@ -479,4 +487,6 @@ class StreamReader(LogReader):
             targets = ["", *(row.target for row in self._targets)]
             self._names = dict(zip(targets, names, strict=True))
         prefix = f"{_CYAN}{self._names.get(event.target) or plain(event.target)}{_DEFAULT_COLOUR}  "
-        return [row._replace(text=prefix + row.text) for row in super().rows_of(event)]
+        key, start = (event.target, event.task), len(prefix)
+        rows = super().rows_of(event)
+        return [LogRow(row.ts, row.kind, prefix + row.text, key, start) for row in rows]

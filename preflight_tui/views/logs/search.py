@@ -3,24 +3,37 @@
 from __future__ import annotations
 
 import re
+import time
 import warnings
 from array import array
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
+from preflight.parsing.regexes import compile_regex
 from preflight_tui.views.logs.log import CACHED_EVENTS, Lines, LogReader, LogRow
 from preflight_tui.views.text.sanitize import plain_output
 
-MAX_HITS = 100_000
+if TYPE_CHECKING:
+    from regex import Pattern
+
+MAX_HITS = 1_000_000
 """The number of match positions stored, at 4 bytes each. Further matches are only counted."""
+
+PATTERN_LIMIT_S = 0.1
+"""The CPU time that a search's pattern may take for the lines of one event."""
+
+_LINES_PER_CHECK = 8  # of that time, which is slow to read
 
 FILTER_HINT = "words or a regular expression; !word excludes"
 
 _SPECIAL = re.compile(r"[.^$*+?{\[\\|(]")
 _TAG = re.compile(r"\[\w+\]:?")
+_WORD = re.compile("[0-9A-Za-z]+")
+# What could make an expression miss a line, or take long, if other lines stand around it.
+_SEES_BEYOND_LINE = re.compile(r"\(\?|\\[ADZ]|\[\^|[*+?}]\+")
 _ESCAPE = re.compile(r"\\.")
 
 
@@ -89,14 +102,41 @@ class Query:
 
 def _pattern(text: str) -> re.Pattern[str] | None:
     """Compile text that is a useful expression. ``[error]`` and ``|`` would match any line."""
+    pattern = _expression(text)
+    return None if pattern is None or pattern.search("") else pattern
+
+
+def _expression(text: str) -> re.Pattern[str] | None:
     if not _SPECIAL.search(text) or _TAG.fullmatch(text):
         return None
     letters = _ESCAPE.sub("", text)
     with suppress(re.error, OverflowError, RecursionError), warnings.catch_warnings():
         warnings.simplefilter("ignore")  # Python warns of "[[", on the console's screen
-        pattern = re.compile(text, re.IGNORECASE if letters == letters.lower() else 0)
-        return None if pattern.search("") else pattern
+        return re.compile(text, re.IGNORECASE if letters == letters.lower() else 0)
     return None
+
+
+def _timed_pattern(text: str) -> Pattern[str] | None:
+    """Like :func:`_pattern`, but for the library whose matching takes a time limit."""
+    if (expression := _expression(text)) is not None:
+        with suppress(ValueError, RecursionError, TimeoutError):
+            pattern = compile_regex(text, expression.flags & re.IGNORECASE | re.MULTILINE)
+            return None if pattern.search("", timeout=PATTERN_LIMIT_S) else pattern
+    return None
+
+
+def _matching(pattern: Pattern[str], texts: list[str], first: int) -> Iterator[int]:
+    """Yield the numbers of the matching lines. Raises ``TimeoutError`` if that takes too long."""
+    # A call with a time limit costs ten times as much as matching a line, so first try all at once.
+    is_joinable = not _SEES_BEYOND_LINE.search(pattern.pattern)
+    if is_joinable and not pattern.search("\n".join(texts), timeout=PATTERN_LIMIT_S):
+        return
+    limit = time.process_time() + PATTERN_LIMIT_S  # CPU time, since the machine may be busy
+    for line, text in enumerate(texts, first):
+        if pattern.search(text, timeout=PATTERN_LIMIT_S):
+            yield line
+        if line % _LINES_PER_CHECK == 0 and time.process_time() > limit:
+            raise TimeoutError
 
 
 class Filter:
@@ -209,21 +249,32 @@ class Filter:
 
 
 class Search:
-    """A search for ``needle``, case-sensitive only if it contains capitals.
+    """A search for ``needle``, as typed or as one regular expression.
 
-    It scans from the newest event backwards, because errors tend to be at the end. Events that
-    arrive later are scanned too.
+    It is case-sensitive only if it contains capitals. It scans from the newest event backwards,
+    because errors tend to be at the end. Events that arrive later are scanned too. If the
+    expression runs out of time, the search begins again without it.
     """
 
     def __init__(self, reader: Lines, needle: str) -> None:
         self.needle = needle
-        self.count = 0
+        self.is_too_slow = False
         self._term = Term(needle)
+        self._word = Term(max(_WORD.findall(needle), key=len, default=""))
+        self._pattern = _timed_pattern(needle)
         self._reader = reader
-        self._older = self._newer = reader.events
+        self._begin()
+
+    def _begin(self) -> None:
+        self.count = 0
+        self._older = self._newer = self._reader.events
         self._older_hits = array("I")
         self._newer_hits = array("I")
-        self._revision = reader.revision
+        self._revision = self._reader.revision
+
+    def _drop_pattern(self) -> None:
+        self._pattern, self.is_too_slow = None, True
+        self._begin()
 
     @property
     def done(self) -> bool:
@@ -248,19 +299,38 @@ class Search:
 
     def step(self, has_time: Callable[[], bool]) -> None:
         """Scan events, newest first, while ``has_time()`` is true."""
-        self._rescan()
-        while not self.done and has_time():
-            if self._newer < self._reader.events:
-                self._newer_hits.extend(self._scan(self._newer))
-                self._newer += 1
-            else:
-                self._older -= 1
-                self._older_hits.extend(reversed(self._scan(self._older)))
+        try:
+            self._rescan()
+            while not self.done and has_time():
+                if self._newer < self._reader.events:
+                    self._newer_hits.extend(self._scan(self._newer))
+                    self._newer += 1
+                else:
+                    self._older -= 1
+                    self._older_hits.extend(reversed(self._scan(self._older)))
+        except TimeoutError:
+            self._drop_pattern()
 
-    def span(self, text: str) -> list[tuple[int, int]]:
-        """Return the start and end of each match in sanitized ``text``."""
-        haystack = text.lower() if self._term.ignores_case else text
-        return [match.span() for match in re.finditer(re.escape(self.needle), haystack)]
+    def span(self, row: LogRow) -> list[tuple[int, int]]:
+        """Return the start and end of each match in a line's sanitized text."""
+        text = plain_output(row.text)
+        flags = re.IGNORECASE if self._term.ignores_case else 0
+        spans = [match.span() for match in re.finditer(re.escape(self.needle), text, flags)]
+        if self._pattern is None:
+            return spans
+        try:
+            for start in self._starts(row):
+                found = self._pattern.finditer(text[start:], timeout=PATTERN_LIMIT_S)
+                spans += [(start + match.start(), start + match.end()) for match in found]
+        except TimeoutError:
+            self._drop_pattern()
+        return sorted(set(spans))
+
+    def _starts(self, row: LogRow) -> tuple[int, ...]:
+        """Return where ``^`` matches: also after the machine's name, if the line has one."""
+        if row.own_start and "^" in self.needle:
+            return 0, len(plain_output(row.text[: row.own_start]))
+        return (0,)
 
     def number(self, line: int) -> int:
         """Return the 1-based index of the match on ``line``, or 0 if there is none."""
@@ -282,13 +352,15 @@ class Search:
 
     def _scan(self, event: int) -> list[int]:
         """Return the numbers of an event's matching lines."""
-        if self._term.is_absent(self._reader, event):
+        if self._pattern is None and self._word.is_absent(self._reader, event):
             return []
         first, rows = self._reader.rows(event)
-        hits = [
-            line
-            for line, row in enumerate(rows, first)
-            if self._term.allows(plain_output(row.text))
-        ]
+        texts = [plain_output(row.text) for row in rows]
+        cased = map(str.lower, texts) if self._term.ignores_case else texts
+        hits = [line for line, text in enumerate(cased, first) if self.needle in text]
+        if rows and self._pattern is not None:
+            for start in self._starts(rows[0]):
+                parts = [text[start:] for text in texts] if start else texts
+                hits = sorted({*hits, *_matching(self._pattern, parts, first)})
         self.count += len(hits)
         return hits if len(self._older_hits) + len(self._newer_hits) < MAX_HITS else []

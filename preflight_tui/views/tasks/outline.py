@@ -112,6 +112,17 @@ class Outline:
         self._tree = self._tasks = _Tree([], (), frozenset())
 
     @property
+    def folded(self) -> frozenset[str]:
+        """The keys of the folded actions."""
+        self._update()
+        return self._folded
+
+    @folded.setter
+    def folded(self, keys: frozenset[str]) -> None:
+        self._grid.reshaped |= keys != self._folded
+        self._folded = keys
+
+    @property
     def is_plain(self) -> bool:
         """Whether nothing is folded: each column has a cell."""
         return len(self.cells) == len(self._grid.columns)

@@ -40,6 +40,7 @@ _CSI = r"(?:\x1b\[|\x9b)(?P<params>[0-?]*)[ -/]*(?P<final>[@-~])"
 _STRING = r"(?:\x1b[\]PX^_]|[\x90\x98\x9d\x9e\x9f])[^\x07\x1b\x9c]*(?:\x07|\x1b\\|\x9c)"
 _SHORT = r"\x1b[ -/]*[0-Z\\^-~]"
 _SEQUENCE = re.compile(f"{_CSI}|{_STRING}|{_SHORT}")
+_SGR = re.compile(r"\x1b\[[0-9;]*m")
 _VARIATION = re.compile("[︀-️]")  # terminals disagree on the width of variation selectors
 _LINE_END = re.compile(r"\r?\n")
 
@@ -86,8 +87,9 @@ def one_line(text: str) -> str:
 
 def plain_output(text: str) -> str:
     """Return a program's output as a single line, as a terminal without colours would show it."""
-    if text.isprintable() and not _VARIATION.search(text):
-        return text
+    bare = _SGR.sub("", text) if "\x1b" in text else text
+    if bare.isprintable() and (bare.isascii() or not _VARIATION.search(bare)):
+        return bare
     return "".join(part for part, _ in runs(_LINE_END.sub(" ", text)))
 
 

@@ -20,7 +20,14 @@ from preflight.events import (
 )
 from preflight_tui.console.feed.feeds import MemoryRecord
 from preflight_tui.demo.scenes import SCENES
-from preflight_tui.views.logs.log import CACHED_EVENTS, LineIndex, LogReader, count_rows, log_rows
+from preflight_tui.views.logs.log import (
+    CACHED_EVENTS,
+    LineIndex,
+    LogReader,
+    LogRow,
+    count_rows,
+    log_rows,
+)
 from preflight_tui.views.logs.search import Search
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
@@ -158,7 +165,7 @@ def test_search_scans_incrementally_including_new_lines() -> None:
     add("needle 3")
     search.step(lambda: True)
     assert (search.count, search.done) == (3, True)
-    assert search.span("a needle, a needle") == [(2, 8), (12, 18)]
+    assert search.span(LogRow("", "out", "a needle, a needle")) == [(2, 8), (12, 18)]
 
 
 def test_search_covers_non_output_events() -> None:

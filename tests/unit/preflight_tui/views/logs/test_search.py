@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from itertools import count
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -152,3 +155,59 @@ def test_marks_are_sorted_and_toggle() -> None:
 def test_a_filter_is_plain_text_and_a_regular_expression(query: str, expected: list[str]) -> None:
     log = Log(["ERROR disk", "WARN timed out"], ["no route"], ["[error] x", r"C:\logs\a"])
     assert texts(scanned_filter(log.reader, query)) == expected
+
+
+def found(reader: LogReader, needle: str) -> tuple[Search, list[str]]:
+    search = Search(reader, needle)
+    while not search.done:
+        search.step(lambda: True)
+    return search, [reader.row(line).text for line in range(len(reader)) if search.number(line)]
+
+
+@pytest.mark.parametrize(
+    ("needle", "expected"),
+    [
+        ("ERROR|W:", ["ERROR disk", "W: timed out"]),
+        ("error|no route", ["ERROR disk", "no route", "[error] x*"]),
+        ("out timed", []),  # not words, as in a filter
+        ("^w:.*t$", ["W: timed out"]),
+        (r"disk\sW", []),
+        (r"disk(?!\s)", ["ERROR disk"]),
+        (r"\AW", ["W: timed out"]),
+        ("[error]", ["[error] x*"]),
+        ("x*", ["[error] x*"]),
+        (r"C:\logs", [r"C:\logs\a"]),
+        ("(a{999}){999}", []),
+    ],
+)
+def test_a_search_is_plain_text_and_one_expression(needle: str, expected: list[str]) -> None:
+    log = Log(["ERROR disk", "W: timed out"], ["no route"], ["[error] x*", r"C:\logs\a"])
+    assert found(log.reader, needle)[1] == expected
+
+
+@given(
+    st.lists(st.lists(st.text("ab ", max_size=4), max_size=4), max_size=3),
+    st.lists(
+        st.sampled_from([*"ab .*+|^$", r"\s", r"\b", "[^a]", "(?!b)"]), min_size=1, max_size=4
+    ),
+)
+def test_a_search_agrees_with_pythons_expressions(batches: list[list[str]], parts: list[str]):
+    needle, lines = "".join(parts), [line for batch in batches for line in batch]
+    try:
+        pattern = None if re.search(needle, "") else re.compile(needle)
+    except re.error:
+        pattern = None
+    expected = [line for line in lines if needle in line or (pattern and pattern.search(line))]
+    assert found(Log(*batches).reader, needle)[1] == expected
+
+
+def test_many_slow_lines_share_one_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    reader = Log(["ab"] * 100).reader
+    monkeypatch.setattr("time.process_time", count(step=0.02).__next__)
+    assert found(reader, "a.")[0].is_too_slow
+
+
+def test_an_expression_that_is_too_slow_counts_only_as_typed() -> None:
+    needle = "(a|aa)+$"
+    search, lines = found(Log(["a" * 80 + "!"], ["a", f"see {needle}."]).reader, needle)
+    assert (lines, search.count, search.is_too_slow) == ([f"see {needle}."], 1, True)
