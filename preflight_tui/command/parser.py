@@ -162,7 +162,7 @@ def build_parser(command: Command, name: str) -> Parser:
     # The console passes these to the commands that it starts.
     parser.add_argument("--engine-logins", default="", help=SUPPRESS)  # a target on each line
     parser.add_argument("--engine-ready-fd", type=int, default=-1, help=SUPPRESS)
-    parser.add_argument("--executable-folder", type=Path, help=SUPPRESS)
+    parser.add_argument("--executable-location", type=Path, help=SUPPRESS)
     required = [action for action in parser.arguments if action.option_strings and action.required]
     arguments = [*required, *parser.positionals]
     parser.usage = " ".join([name, "[OPTIONS]", *map(_format_usage, arguments)])

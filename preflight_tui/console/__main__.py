@@ -79,7 +79,7 @@ def parse_arguments(argv: list[str] | None = None) -> argparse.Namespace:
     parser.add_argument("--review", action="store_true")
     parser.add_argument("--speed", type=float, default=0.0)
     parser.add_argument("--no-mouse", action="store_true")
-    parser.add_argument("--executable-folder", type=Path, default=Path())
+    parser.add_argument("--executable-location", type=Path, default=Path())
     args = parser.parse_args(argv)
     if args.no_color:
         os.environ["NO_COLOR"] = "1"
@@ -133,7 +133,7 @@ def _create_app(
         theme=args.theme,
         adapt_colours=True,
         report=user_folder("XDG_STATE_HOME", ".local", "state") / REPORT_NAME,
-        executable_folder=args.executable_folder,
+        executable_location=args.executable_location,
     )
     source = None
     if args.scene:

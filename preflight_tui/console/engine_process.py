@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from preflight.system.duplex import pair
+from preflight.system.executable import executable_location
 from preflight.system.spawn import interrupt, module_command, start_detached
 
 LOG_NAME = "engine.log"
@@ -42,7 +43,7 @@ def start(argv: list[str], answers: dict[str, str]) -> Path | ChildExit:
     pressed: list[int] = []
     previous = signal.signal(signal.SIGINT, lambda number, _frame: pressed.append(number))
     try:
-        child = Child(argv, executable_folder())
+        child = Child(argv, str(executable_location()))
         signal.signal(signal.SIGINT, lambda _number, _frame: child.interrupt())
         if pressed:
             child.interrupt()
@@ -56,11 +57,6 @@ def start(argv: list[str], answers: dict[str, str]) -> Path | ChildExit:
 def _print_notice(text: str) -> None:
     sys.stderr.write(text)
     sys.stderr.flush()
-
-
-def executable_folder() -> str:
-    """Return the directory of this process's executable, which is on the plugin search path."""
-    return os.path.dirname(os.path.realpath(sys.argv[0]))
 
 
 def _with_flags(argv: list[str], *flags: str) -> list[str]:
@@ -79,7 +75,7 @@ class Child:
     """
 
     def __init__(
-        self, argv: list[str], executable_folder: str, with_login: Collection[str] = ()
+        self, argv: list[str], executable_location: str, with_login: Collection[str] = ()
     ) -> None:
         self._log = Path(tempfile.mkdtemp(prefix="preflight-")) / LOG_NAME
         self._channel, child_end = pair()
@@ -89,7 +85,7 @@ class Child:
         self.new_keys: list[str] = []
         self._error_places: list[tuple[str, int]] = []
         self.on_sudo: Callable[[bytes], object] = lambda _message: None
-        argv = _with_flags(argv, "--executable-folder", executable_folder)
+        argv = _with_flags(argv, "--executable-location", executable_location)
         argv = _with_flags(argv, "--engine-ready-fd", str(child_end.fileno()))
         if with_login:  # the names of the targets whose login password a run can look up
             argv = _with_flags(argv, "--engine-logins=" + "\n".join(with_login))

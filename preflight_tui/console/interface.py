@@ -49,7 +49,7 @@ class Options(NamedTuple):
     """Whether to open the review screen when the check finishes."""
     target: str = ""
     """The target to select initially."""
-    executable_folder: Path = Path()
+    executable_location: Path = Path()
     """The folder of the program that the operator started, which is searched for plugins."""
 
     @property

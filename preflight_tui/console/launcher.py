@@ -18,6 +18,7 @@ from types import FrameType
 
 from preflight.errors import EXIT_BUG
 from preflight.system.duplex import pair
+from preflight.system.executable import executable_location
 from preflight.system.signals import HANG_UP, block_sigint
 from preflight.system.spawn import module_command, start_foreground
 from preflight_tui.console import engine_process
@@ -80,7 +81,7 @@ def _run_console(folder: Path | None, args: Sequence[str], answers: dict[str, st
         argv.append("--ascii")
     if folder:
         argv += ["--folder", str(folder)]
-    argv += ["--executable-folder", engine_process.executable_folder()]
+    argv += ["--executable-location", str(executable_location())]
     argv += ["--launcher", str(os.getpid()), "--result-fd", str(child_end.fileno())]
     reported: int | None = None
     with saved_terminal() as terminal, parent_end, parent_end.makefile("rb") as lines:

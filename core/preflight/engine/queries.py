@@ -75,7 +75,9 @@ def search_plugins(search: PluginSearch, project: Project) -> Discovery:
     )
     refs = {} if search.only_extra else project.plugins
     fetched, missing = locate_git_plugins(refs, project.folder)
-    discovery = discover([*fetched, *folders], builtins=RESERVED, missing=missing)
+    discovery = discover(
+        [*fetched, *folders], builtins=RESERVED, replaceable=BUILTINS, missing=missing
+    )
     return discovery.running_in(project.folder)
 
 

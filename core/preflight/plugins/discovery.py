@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import platform
 import stat
-import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 
@@ -21,6 +20,7 @@ from preflight.plugins.exec_errors import ON_WINDOWS, SUFFIXES, not_executable_r
 from preflight.project.actions.remote import NotFetchedError, locate
 from preflight.project.inventory.hosts import PROCESSORS
 from preflight.system.accounts import mode_allows
+from preflight.system.executable import executable_location, is_link_to_file
 
 PREFIX = "preflight-plugin-"
 FILES_SUFFIX = ".files"
@@ -36,7 +36,7 @@ PLATFORM_FOLDERS = [
 class PluginSearch(msgspec.Struct, frozen=True, kw_only=True):
     """The plugin search path: ``extra`` directories, then the defaults.
 
-    ``beside`` is the executable's directory, for an engine started by another process.
+    ``beside`` is the :func:`executable_location`, for an engine started by another process.
     """
 
     extra: Sequence[Path] = ()
@@ -84,12 +84,14 @@ class SearchDirectory(msgspec.Struct, frozen=True, kw_only=True):
     """A directory on the search path. ``source`` describes it for users.
 
     A plugin in a fallback directory yields to an earlier one of its name. ``only`` is the name of
-    the one plugin to take from a Git repository.
+    the one plugin to take from a Git repository. A last resort supplies only the names that
+    nothing else has, not even an unusable file.
     """
 
     folder: Path
     source: str
     is_fallback: bool = False
+    is_last_resort: bool = False
     only: str = ""
 
 
@@ -167,14 +169,17 @@ def search_path(
 ) -> list[SearchDirectory]:
     """Return the search path: ``extra``, the three default directories, then the project's.
 
-    ``beside`` overrides the executable's directory.
+    If the program was started through a link, that link's directory comes last. ``beside``
+    overrides the :func:`executable_location`.
     """
     # Use absolute paths, because a bare file name would be looked up in PATH.
     directories = [
         SearchDirectory(folder=folder.absolute(), source="--plugin-dir") for folder in extra
     ]
     if not only_extra:
-        beside = beside or Path(sys.argv[0]).resolve().parent
+        beside = beside or executable_location()
+        link = beside if is_link_to_file(beside) else None
+        beside = link.resolve().parent if link else beside
         directories += [
             SearchDirectory(folder=beside, source="beside the executable"),
             SearchDirectory(folder=Path.home() / ".preflight" / "plugins", source="user"),
@@ -183,6 +188,10 @@ def search_path(
         if project is not None and project != Path.cwd():
             folder = project / "plugins"
             directories.append(SearchDirectory(folder=folder, source="project", is_fallback=True))
+        if link and link.parent not in [directory.folder for directory in directories]:
+            directories.append(
+                SearchDirectory(folder=link.parent, source="beside the link", is_last_resort=True)
+            )
     return directories
 
 
@@ -215,18 +224,25 @@ def discover(
     directories: Sequence[SearchDirectory],
     *,
     builtins: Iterable[str],
+    replaceable: Iterable[str] = (),
     windows: bool = ON_WINDOWS,
     missing: Sequence[DiscoveredPlugin] = (),
 ) -> Discovery:
     """Search for plugins. A name conflict makes all files with that name unusable.
 
-    A file reached twice, through a link or a repeated directory, counts once.
+    A file reached twice, through a link or a repeated directory, counts once. No plugin may have
+    a name in ``builtins``. ``replaceable`` are the names of the other built-in modules.
     """
     plugins = list(missing)
     skipped: list[SkippedFile] = []
     seen: set[tuple[str, int, int]] = set()
-    for directory in directories:
-        shadowed = [plugin.name for plugin in plugins if directory.is_fallback]
+    reserved = set(builtins)
+    for index, directory in enumerate(directories):
+        shadowed: set[str] = set()
+        if directory.is_fallback or directory.is_last_resort:
+            shadowed.update(plugin.name for plugin in plugins)
+        if directory.is_last_resort:
+            shadowed.update(reserved, replaceable, *map(_claimed_names, directories[:index]))
         builds = _builds(directory)
         for path in _preferred_files(directory.folder, builds, windows):
             is_build = path.parent != directory.folder
@@ -255,9 +271,18 @@ def discover(
             )
     return Discovery(
         directories=list(directories),
-        plugins=_mark_conflicts(plugins, set(builtins)),
+        plugins=_mark_conflicts(plugins, reserved),
         skipped=skipped,
     )
+
+
+def _claimed_names(directory: SearchDirectory) -> set[str]:
+    """Return the names of the plugins that a directory is meant to supply, usable or not."""
+    if directory.only:
+        return {directory.only}
+    folders = [directory.folder, *(directory.folder / name for name in PLATFORM_FOLDERS)]
+    names = {path.name.removeprefix(PREFIX) for folder in folders for path in _candidates(folder)}
+    return {name.partition(".")[0] for name in names}
 
 
 def _builds(directory: SearchDirectory) -> list[DiscoveredPlugin]:

@@ -85,7 +85,7 @@ async def serve_console(args: Namespace) -> None:
         notify_launcher(fd, to_json(message).decode())
 
     threading.Thread(target=read, daemon=True).start()
-    plugins = PluginSearch(beside=args.executable_folder)
+    plugins = PluginSearch(beside=args.executable_location)
     visits = Visits(plugins, send, partial(_Operator, fd, needs))
     uncollected = 0
     try:

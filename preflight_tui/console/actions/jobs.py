@@ -128,7 +128,7 @@ class Jobs:
         """Run a command until it starts a run or exits. Cancelling interrupts it."""
         try:
             with_login = {target for target, _account in self.sudo.logins}
-            child = Child(argv, str(self._app.options.executable_folder), with_login)
+            child = Child(argv, str(self._app.options.executable_location), with_login)
         except (OSError, ValueError) as exc:
             return ChildExit(EXIT_USAGE, f"cannot start the command: {exc}")
         notify = partial(asyncio.get_running_loop().call_soon_threadsafe, on_notice)

@@ -81,7 +81,7 @@ def _plugins(home: Session) -> list[Command]:
     from preflight.plugins.discovery import PluginSearch
 
     try:
-        found = find_plugins(PluginSearch(beside=home.executable_folder), project=home.folder)
+        found = find_plugins(PluginSearch(beside=home.executable_location), project=home.folder)
     except ConfigError:  # the plugins tab shows it
         return []
     return [

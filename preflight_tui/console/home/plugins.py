@@ -43,7 +43,7 @@ class ProjectPluginsScreen(HomeScreen):
 
     def discover(self) -> Discovery:
         """Search for plugins. Raises :class:`ConfigError` if their pins cannot be read."""
-        search = PluginSearch(beside=self.home.executable_folder)
+        search = PluginSearch(beside=self.home.executable_location)
         return find_plugins(search, project=self.home.folder)
 
     def recall(self, plugin: DiscoveredPlugin) -> Descriptor:
@@ -202,7 +202,7 @@ class ProjectPluginsScreen(HomeScreen):
 async def report_start(app: Console, home: Session, name: str) -> None:
     """Start a plugin as its file is now, and show the result in a notification."""
     try:
-        discovery = find_plugins(PluginSearch(beside=home.executable_folder), project=home.folder)
+        discovery = find_plugins(PluginSearch(beside=home.executable_location), project=home.folder)
         only = structs.replace(discovery, plugins=discovery.named(name))
         result, *_ = await inspect_plugins(only, project=home.folder)
     except ConfigError as exc:

@@ -96,7 +96,7 @@ class Refresher:
     async def _run_child(self) -> None:
         home, loop = self._home, asyncio.get_running_loop()
         try:
-            child = self._child = Child(["facts", "--for-home"], str(home.executable_folder))
+            child = self._child = Child(["facts", "--for-home"], str(home.executable_location))
         except (OSError, ValueError) as exc:
             self._fail_all(f"cannot start the command: {exc}")
             return

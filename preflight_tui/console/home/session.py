@@ -128,7 +128,7 @@ class Session:
         self.overview = overview
         self.order = RowOrder()
         self.choices = Choices()
-        self.executable_folder = app.options.executable_folder
+        self.executable_location = app.options.executable_location
         self.now = now
         self.gallery_version = 0
         """A number that changes when screenshots were captured."""
@@ -406,7 +406,7 @@ class Session:
             while self._is_assessment_stale:
                 self._is_assessment_stale = False
                 self._outdated.clear()
-                plugins = PluginSearch(beside=self.executable_folder)
+                plugins = PluginSearch(beside=self.executable_location)
                 self._set_assessments(await assess_in_child(self.folder, plugins))
                 self.updating = set(self._outdated)
                 self.redraw()
@@ -446,7 +446,7 @@ class Session:
         variables = {path: self.choices.variables.get(path, []) for path in paths}
 
         async def update() -> None:
-            self.reports = await validate(variables, self.executable_folder)
+            self.reports = await validate(variables, self.executable_location)
             self._is_validated.set()
             self.redraw()
 

@@ -59,9 +59,9 @@ def findings(problems: Iterable[Problem]) -> list[Finding]:
     ]
 
 
-async def validate(variables: dict[str, list[str]], executable_folder: Path) -> dict[str, Report]:
+async def validate(variables: dict[str, list[str]], executable_location: Path) -> dict[str, Report]:
     """Validate the playbooks that are the keys of ``variables``, each with its variables."""
-    command = [*module_command(__name__), executable_folder]
+    command = [*module_command(__name__), executable_location]
     code, output = await run_child(command, json.dumps(variables).encode())
     if code:
         failure = Finding("validation stopped unexpectedly: run preflight validate to see why")
@@ -69,7 +69,7 @@ async def validate(variables: dict[str, list[str]], executable_folder: Path) -> 
     return msgspec.convert(json.loads(output), dict[str, Report], str_keys=True)
 
 
-def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Report:
+def _report(playbook: Path, variables: list[str], executable_location: Path) -> Report:
     # Only the child process needs these slow imports.
     from preflight.engine.preparation import try_prepare
     from preflight.engine.validation import all_errors, all_warnings
@@ -80,7 +80,7 @@ def _report(playbook: Path, variables: list[str], executable_folder: Path) -> Re
         playbook=playbook,
         overrides=[text for text in variables if "=" in text],
         secret_vars={name: "" for name in variables if "=" not in name},
-        plugins=PluginSearch(beside=executable_folder),
+        plugins=PluginSearch(beside=executable_location),
     )
     try:
         prepared, errors = try_prepare(request)

@@ -100,7 +100,7 @@ def _is_review(path: Path) -> bool:
 
 def _with_flags(request: Request, args: Namespace) -> Request:
     trace: Path | None = getattr(args, "trace_wire", None)
-    beside: Path | None = getattr(args, "executable_folder", None)
+    beside: Path | None = getattr(args, "executable_location", None)
     updated = structs.replace(
         request,
         plugins=structs.replace(request.plugins, beside=beside),

@@ -25,6 +25,7 @@ def test_search_order(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         real,
         tmp_path / "home" / ".preflight" / "plugins",
         tmp_path / "plugins",
+        tmp_path,
     ]
     only = search_path([tmp_path / "extra"], only_extra=True)
     assert [directory.folder for directory in only] == [tmp_path / "extra"]
