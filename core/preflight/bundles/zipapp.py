@@ -25,6 +25,7 @@ _PACKAGES = ("preflight", _CLI_PACKAGE, "preflight_sdk")
 _PLUGIN_PREFIX = "preflight-plugin-"
 _EXCLUDED = re.compile(
     r"(^|/)(__pycache__|\.\.|tests?)(/|$)|\.(pyi|pth|pyc)$|/(RECORD|direct_url\.json|INSTALLER)$"
+    r"|^preflight_sdk/offered/preflight_sdk/"  # a copy for editors
 )
 
 

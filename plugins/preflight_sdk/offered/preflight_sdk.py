@@ -2,6 +2,10 @@
 
 It removes itself from the path first, so that the plugin's own copy takes precedence. It exposes no
 other host package, because the plugin may run on a different Python.
+
+The folder ``preflight_sdk`` beside it is for editors and type checkers, which run nothing. It has
+the SDK's files: links in a checkout, and copies in a wheel (see ``hatch_build.py``). Its
+``__init__`` is a ``.pyi``, so those tools prefer the folder, while Python prefers this file.
 """
 
 from __future__ import annotations
