@@ -6,12 +6,15 @@ import os
 import sys
 from argparse import ArgumentParser, Namespace
 from importlib.resources import files
+from shlex import quote
 
+from preflight.errors import ConfigError
 from preflight.warnings import Warn
 from preflight_tui.command.parser import build_parser, top_parser
 from preflight_tui.command.registry import resolve_command
 from preflight_tui.command.shared.docs.manual import Section, best_sections, look_up, pages
 from preflight_tui.command.shared.terminal.printing import print_error, print_table
+from preflight_tui.views.text.sanitize import plain
 
 _TOPICS = "a command, a module, a key, a flag, an error code, or a warning"
 _PREPARATION = "prepare-windows.ps1"
@@ -41,19 +44,36 @@ def run(args: Namespace) -> int:
     query = " ".join(words)
     as_warning = query.replace("-", "_")
     query = as_warning if as_warning in set(Warn) else query
+    hint = _plugin_hint(words[0]) if len(words) == 1 else ""
     if sys.stdout.isatty() and not is_command and (answers := best_sections(query)):
-        _show_on_one_screen(answers)
+        _show_on_one_screen(answers, hint)
         return 0
     text = look_up(query)
-    if not text and not is_command:
+    if not text and not is_command and not hint:
         message = f"the manual has no entry for {query!r}"
         print_error(f"{message}; all pages: preflight-tui help")
         return 1
-    _show(text)
+    if text or not hint:
+        _show(text)
+    if hint:
+        print(hint)
     return 0
 
 
-def _show_on_one_screen(answers: list[tuple[Section, str]]) -> None:
+def _plugin_hint(name: str) -> str:
+    """Return the command that describes the plugin of this name, if any. It starts no plugin."""
+    from preflight.engine.queries import find_plugins
+    from preflight.plugins.discovery import PluginSearch
+
+    try:
+        is_plugin = name in find_plugins(PluginSearch()).names
+    except (ConfigError, OSError):  # the manual must open in any folder, even a deleted one
+        return ""
+    command = f"preflight plugin info {quote(name)}"
+    return plain(f"{name} is a plugin. See its params: {command}") if is_plugin else ""
+
+
+def _show_on_one_screen(answers: list[tuple[Section, str]], hint: str) -> None:
     from rich.console import Console
     from rich.markdown import Markdown
     from rich.segment import SegmentLines
@@ -65,6 +85,8 @@ def _show_on_one_screen(answers: list[tuple[Section, str]]) -> None:
     for section, _ in others:
         footer.append(f"\n{' › '.join(section.titles[-2:])}", "bold")
         footer.append(f"\n  preflight help {section.address}")
+    if hint:
+        footer.append(f"\n{hint}", "bold")
     room = max(console.height - len(console.render_lines(footer)) - 1, 3)  # 1 for the prompt
     lines = console.render_lines(Markdown(f"**{' › '.join(best.titles)}**\n\n{text}"), pad=False)
     lines = [line for line in lines if any(segment.text.strip() for segment in line)]

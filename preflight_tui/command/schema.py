@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import cast
 
 from preflight.engine.queries import read_action
+from preflight.errors import ConfigError
 from preflight.modules import BUILTINS
 from preflight.parsing.nested import as_dict, as_list
 from preflight.project.actions import BUILTIN_PREFIX, builtin_actions
@@ -43,12 +44,23 @@ _INPUT_FORMS: dict[str, list[_Schema]] = {  # all that a run converts to each ty
 def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     parser.add_argument("file", choices=_FILES, help="a playbook, an action.yml, or preflight.yml")
+    parser.add_argument(
+        "--plugins", action="store_true", help="start the project's plugins, and add their params"
+    )
 
 
 def run(args: Namespace) -> int:
-    """Print the JSON Schema for the requested kind of file."""
-    print_json(editor_schema(args.file))
-    return 0
+    """Print the JSON Schema for the requested kind of file. Return 1 if it lacks a plugin."""
+    if args.plugins and args.file == "config":
+        raise ConfigError("--plugins adds the params of tasks; use it with playbook or action")
+    schema = editor_schema(args.file)
+    is_complete = True
+    if args.plugins:
+        from preflight_tui.command.plugin.editor_params import add_plugins
+
+        is_complete = add_plugins(schema)
+    print_json(schema)
+    return 0 if is_complete else 1
 
 
 def editor_schema(file: str) -> _Schema:
