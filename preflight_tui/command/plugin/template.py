@@ -89,7 +89,7 @@ from preflight_sdk.testing import FakeTarget, Harness, load
 
 plugin = load(Path(__file__).with_name("$prefix$name"))
 
-ARGS = {"path": "/srv/file", "content": "new"}
+ARGS: dict[str, object] = {"path": "/srv/file", "content": "new"}
 
 
 def make_harness():
@@ -99,7 +99,9 @@ def make_harness():
 def test_apply_replaces_different_content():
     harness = make_harness()
     assert harness.check(ARGS).needs_change
-    assert harness.apply(ARGS).result.message == "wrote /srv/file"
+    result = harness.apply(ARGS).result
+    assert result is not None
+    assert result.message == "wrote /srv/file"
     assert harness.target.files == {"/srv/file": b"new"}
     assert not harness.check(ARGS).needs_change
 
