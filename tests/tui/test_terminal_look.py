@@ -73,7 +73,7 @@ def test_the_console_follows_the_locale_and_term(tmp_path, locale, is_ascii):
 @pytest.mark.parametrize("theme", [DARK.name, LIGHT.name])
 async def test_text_selected_with_the_mouse_stands_out(console, monkeypatch, theme, depth):
     def look(row):
-        style = next(iter(row)).style
+        style = list(row)[2].style  # the text, after its time and kind
         return style.bgcolor.downgrade(COLOR_SYSTEMS[depth]).get_truecolor(), style.reverse
 
     monkeypatch.setattr("textual.constants.COLOR_SYSTEM", depth)

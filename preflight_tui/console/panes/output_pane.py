@@ -222,7 +222,8 @@ class OutputPane(Pane, can_focus=True):
                 self.next_mark()
         if self.find is not None and not self.find.done:
             self.find.step(more)
-            self._update_border()
+            if self.find.done:  # painting each count on the way would take as long as the scan
+                self._update_border()
             if self.hit < 0 and self.find.count:
                 self._step(-1)
 

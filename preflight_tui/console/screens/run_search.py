@@ -42,7 +42,7 @@ class RunSearch:
     def advance(self, has_time: Callable[[], bool]) -> None:
         """Scan while ``has_time()`` is true, and show the first match."""
         self.matches.step(has_time)
-        pane = self._pane
+        pane, had_match = self._pane, self.has_match
         if not self.has_match:
             if pane.reader is not None and pane.hit >= 0:
                 self._line = pane.reader.line_in(self._stream, pane.hit)
@@ -52,7 +52,8 @@ class RunSearch:
         if is_folded and self.matches.done and not self.matches.number(self._line):
             # The one line of a folded step stands for several lines of the stream.
             self._line = self.matches.next_match(self._line, newer=True) or self._line
-        pane.update_lines()
+        if self.matches.done or self.has_match != had_match:
+            pane.update_lines()
 
     def step(self, direction: int) -> None:
         """Show the next or the previous match."""
