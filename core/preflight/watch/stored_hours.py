@@ -66,7 +66,8 @@ class HoursPacker:
             weekly = tuple(period for period in hours.open if not is_dated(period))
             lists = (weekly, tuple(filter(is_dated, hours.open)), tuple(hours.closed))
             positions = (self._positions.setdefault(each, len(self._positions)) for each in lists)
-            shared = SharedHours(hours.timezone, *positions)
+            weekly_at, dated_at, closed_at = positions
+            shared = SharedHours(hours.timezone, weekly_at, dated_at, closed_at)
             self._seen[id(hours)] = hours, hours.as_weekly(), shared
         return self._seen[id(hours)]
 
@@ -84,10 +85,11 @@ class HoursUnpacker:
 
     def _put_together(self, shared: SharedHours) -> Hours:
         if shared not in self._seen:
-            timezone, *positions = shared
+            positions = shared.weekly, shared.dated, shared.closed
             if max(positions) >= len(self._lists):
                 raise ValueError("a machine's hours refer to a list that is missing")
             weekly, dated, closed = (self._lists[position] for position in positions)
-            fields = {"timezone": timezone, "open": read_hours(weekly + dated), "closed": closed}
+            periods = read_hours(weekly + dated)
+            fields = {"timezone": shared.timezone, "open": periods, "closed": closed}
             self._seen[shared] = convert(fields, Hours)  # which checks the closed dates
         return self._seen[shared]
