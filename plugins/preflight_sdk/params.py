@@ -278,7 +278,10 @@ def _has_max_length(value: str, bound: int) -> bool:
 
 
 def _matches(value: str, pattern: str) -> bool:
-    return re.search(pattern, value) is not None
+    try:
+        return re.search(pattern, value) is not None
+    except re.error:  # such as \p{L}, which only the host can evaluate
+        return True
 
 
 _NUMBER = (int, float)

@@ -249,7 +249,7 @@ class CachedSchemas:
             if (plugin, kind) not in self._schemas:
                 self._schemas[plugin, kind] = self._schema(plugin, kind)
             schema = self._schemas[plugin, kind]
-            return schema.violations(schema.fit(values), templates=True) if schema else []
+            return schema.early_violations(values) if schema else []
         except InvalidSchemaError:  # reported as a warning during the run
             self._schemas[plugin, kind] = None
             return []

@@ -141,7 +141,9 @@ class PluginPool:
         key = (plugin, kind)
         try:
             if key not in self._schemas:
-                self._schemas[key] = Schema(raw)
+                self._schemas[key] = compiled = Schema(raw)
+                for problem in compiled.ignored_patterns:
+                    self._warn_of_schema(plugin, f"a rule of its {kind} is ignored: {problem}")
             schema = self._schemas[key]
             if schema is None or not schema.violations(args):
                 return args, []
@@ -149,16 +151,19 @@ class PluginPool:
             return fitted, schema.violations(fitted)
         except InvalidSchemaError as exc:
             self._schemas[key] = None
-            self._emit(
-                PluginWarning(
-                    target=self._target,
-                    plugin=plugin,
-                    kind="bad_schema",
-                    code=Warn.PLUGIN_BAD_SCHEMA.value,
-                    detail=f"its {kind} is ignored: {exc}",
-                )
-            )
+            self._warn_of_schema(plugin, f"its {kind} is ignored: {exc}")
             return args, []
+
+    def _warn_of_schema(self, plugin: str, detail: str) -> None:
+        self._emit(
+            PluginWarning(
+                target=self._target,
+                plugin=plugin,
+                kind="bad_schema",
+                code=Warn.PLUGIN_BAD_SCHEMA.value,
+                detail=detail,
+            )
+        )
 
     def _on_handshake(
         self, plugin: DiscoveredPlugin, ctx: TaskContext, handshake: Handshake, config: Args

@@ -13,9 +13,7 @@ from typing import TYPE_CHECKING, Protocol, cast
 
 import msgspec
 
-from preflight.events.masking.excerpts import excerpt
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
-from preflight.parsing.regexes import compile_regex
 from preflight.parsing.suggest import did_you_mean
 from preflight.project.schema import SAFEGUARDS, is_lone_template
 from preflight.templating.scope import REFERENCE
@@ -24,7 +22,6 @@ from preflight.templating.template import has_template
 if TYPE_CHECKING:
     from jsonschema.exceptions import ValidationError
 
-_PATTERN_S = 0.5  # per match; a reasonable pattern takes microseconds
 _MAX_SHOWN = 50
 # Keywords that can be checked before the templates in a value are rendered.
 _STRUCTURAL_KEYWORDS = frozenset(
@@ -46,11 +43,14 @@ class InvalidSchemaError(Exception):
 
 
 class Schema:
-    """A compiled schema. Raises :class:`InvalidSchemaError`."""
+    """A compiled schema. Raises :class:`InvalidSchemaError`.
+
+    ``ignored_patterns`` describes each pattern that cannot be evaluated.
+    """
 
     def __init__(self, schema: Mapping[str, object]) -> None:
         self._is_enforced = schema.get("additionalProperties") is not True
-        self._validator = _validator(dict(schema))
+        self._validator, self.ignored_patterns = _validator(dict(schema))
 
     def violations(self, args: Mapping[str, object], *, templates: bool = False) -> list[str]:
         """Return a message, with its JSON Pointer, for each violation.
@@ -61,6 +61,10 @@ class Schema:
         lines = [line for error in errors for line in _explain(error, templates=templates)]
         hidden = len(lines) - _MAX_SHOWN
         return lines if hidden <= 0 else [*lines[:_MAX_SHOWN], f"and {hidden} more"]
+
+    def early_violations(self, args: Mapping[str, object]) -> list[str]:
+        """Return the violations that are certain before a run renders the templates."""
+        return self.violations(self.fit(args), templates=True)
 
     def fit(self, args: Mapping[str, object]) -> Mapping[str, object]:
         """Convert the values that the schema rejects, as for a built-in module.
@@ -152,40 +156,33 @@ def _replace(tree: object, path: Sequence[str | int], value: object) -> object:
     return items
 
 
-def _validator(schema: dict[str, object]) -> _Validator:
-    """Return a validator with time-limited patterns. Raises :class:`InvalidSchemaError`."""
+def _validator(schema: dict[str, object]) -> tuple[_Validator, list[str]]:
+    """Return a validator, and the patterns that it ignores. Raises :class:`InvalidSchemaError`."""
     # Imported here because it takes 0.1 s, and most runs have no plugins.
     from jsonschema import Draft202012Validator
     from jsonschema.exceptions import SchemaError
     from jsonschema.validators import extend  # pyright: ignore[reportUnknownVariableType]  # half typed
 
+    from preflight.plugins.schema_patterns import SchemaPatterns
+
+    patterns = SchemaPatterns()
     try:
         for ref in _references(schema):
             if not ref.startswith("#"):
                 raise InvalidSchemaError(f"it contains the external reference {ref!r}")
-        Draft202012Validator.check_schema(schema)
+        Draft202012Validator.check_schema(schema, format_checker=patterns.format_checker())
     except RecursionError:
         raise InvalidSchemaError("it is nested too deeply") from None
     except SchemaError as exc:
         raise InvalidSchemaError(f"at {_pointer(exc.absolute_path)}: {exc.message}") from exc
-    extended = extend(Draft202012Validator, {"pattern": _pattern})  # pyright: ignore[reportUnknownVariableType]
-    return cast("_Validator", extended(schema))
-
-
-def _pattern(
-    validator: object, pattern: str, instance: object, schema: object
-) -> Iterator[ValidationError]:
-    from jsonschema.exceptions import ValidationError
-
-    if not isinstance(instance, str):
-        return
-    try:
-        if compile_regex(pattern).search(instance, timeout=_PATTERN_S) is None:
-            yield ValidationError(f"{excerpt(repr(instance))} does not match {pattern!r}")
-    except TimeoutError:
-        yield ValidationError(f"the pattern {pattern!r} takes more than {_PATTERN_S} s to match")
-    except ValueError as exc:
-        yield ValidationError(f"the pattern {pattern!r} is invalid: {exc}")
+    extended = extend(Draft202012Validator, patterns.keywords())  # pyright: ignore[reportUnknownVariableType]
+    # Otherwise a reference to the root would switch to jsonschema's own keywords.
+    schema.pop("$schema", None)
+    ignored = [
+        _shortened(f"the pattern {pattern!r} cannot be evaluated: {reason}")
+        for pattern, reason in patterns.unreadable.items()
+    ]
+    return cast("_Validator", extended(schema)), ignored
 
 
 def _explain(error: ValidationError, *, templates: bool) -> list[str]:

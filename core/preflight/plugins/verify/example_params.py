@@ -6,12 +6,12 @@ uses these values, so host names end in .invalid (RFC 6761) and never resolve.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from functools import partial
 from typing import cast
 
 from preflight.parsing.nested import as_list
+from preflight.plugins.schema import Schema
 
 _MAX_DEPTH = 20
 _TEXTS = (  # candidates for a pattern or format; the first match wins
@@ -37,15 +37,13 @@ Node = Mapping[str, object]
 
 def example_params(schema: Node) -> dict[str, object] | None:
     """Return minimal params that satisfy the schema, or None if none can be generated."""
-    from jsonschema import Draft202012Validator  # slow to import
-    from referencing import Registry
-
     try:
         generated = _generate(schema, schema, 0)
         params = cast("dict[str, str]", generated) if isinstance(generated, dict) else None
-        # an empty registry prevents remote fetches
-        validator = Draft202012Validator(schema, registry=Registry())
-        if params is not None and validator.is_valid(params):  # pyright: ignore[reportUnknownMemberType]  # half typed
+        if schema.get("additionalProperties") is True:  # which would switch off all the rules
+            schema = {**schema, "additionalProperties": {}}
+        rules = Schema(schema)
+        if params is not None and not (rules.ignored_patterns or rules.violations(params)):
             return {**params}
     except Exception:  # an invalid schema is reported by its own requirement
         return None
@@ -103,9 +101,9 @@ def _number(node: Node) -> object:
 
 
 def _text(node: Node) -> str:
-    pattern = str(node.get("pattern", ""))
+    rule = Schema({"properties": {"text": {"pattern": str(node.get("pattern", ""))}}})
     texts = (_FORMATS.get(str(node.get("format")), _TEXTS[0]), *_TEXTS)
-    text = next((candidate for candidate in texts if re.search(pattern, candidate)), "")
+    text = next((candidate for candidate in texts if not rule.violations({"text": candidate})), "")
     minimum, maximum = node.get("minLength", 0), node.get("maxLength", len(text))
     if isinstance(minimum, int) and isinstance(maximum, int):
         text = text.ljust(minimum, "x")[: max(maximum, minimum)]

@@ -174,3 +174,64 @@ def test_secret_is_validated_only_once_it_is_resolved() -> None:
     schema = Schema({"properties": {"pin": {"type": "integer"}}})
     assert not schema.violations({"pin": "secret:pin"}, templates=True)
     assert schema.violations({"pin": "secret:pin"})
+
+
+_LETTERS = r"^\p{L}+$"
+_UNREADABLE = r"^\u{1F600}[^]$"  # valid in JavaScript
+
+
+@pytest.mark.parametrize("closing", ["additionalProperties", "unevaluatedProperties"])
+def test_unicode_classes_work_in_values_and_names(closing: str) -> None:
+    schema = Schema(
+        {
+            "$schema": _SCHEMA["$schema"],
+            "properties": {"_name": {"pattern": _LETTERS}, "_child": {"$ref": "#"}},
+            "patternProperties": {_LETTERS: {"type": "integer"}},
+            closing: False,
+        }
+    )
+    assert not schema.ignored_patterns
+    assert not schema.violations({"_name": "Zoë", "größe": 1, "_child": {"_name": "Ж"}})
+    for bad in ({"_name": "R2"}, {"größe": "x"}, {"_nmae": "a"}, {"_child": {"_name": "1"}}):
+        assert len(schema.violations(bad)) == 1, bad
+
+
+@pytest.mark.parametrize(
+    ("rule", "value"),
+    [
+        ({"pattern": _UNREADABLE}, "a"),
+        ({"not": {"pattern": _UNREADABLE}}, "a"),
+        ({"oneOf": [{"pattern": _UNREADABLE}, {"type": "string"}]}, "a"),
+        ({"if": {"pattern": _UNREADABLE}, "then": False, "else": False}, "a"),
+        ({"contains": {"pattern": _UNREADABLE}, "maxContains": 1}, ["a", "b"]),
+        ({"propertyNames": {"pattern": _UNREADABLE}}, {"a": 1}),
+        ({"patternProperties": {_UNREADABLE: False}, "additionalProperties": False}, {"a": 1}),
+        ({"patternProperties": {_UNREADABLE: False}, "unevaluatedProperties": False}, {"a": 1}),
+        ({"not": {"patternProperties": {_UNREADABLE: False}}}, {"a": 1}),
+        (
+            {"allOf": [{"patternProperties": {_UNREADABLE: {}}}], "unevaluatedProperties": False},
+            {"a": 1},
+        ),
+    ],
+)
+def test_unreadable_pattern_drops_only_itself(rule: dict[str, object], value: object) -> None:
+    schema = Schema({"properties": {"p": rule}, "additionalProperties": False})
+    assert len(schema.ignored_patterns) == 1
+    assert schema.violations({"p": value}) == []
+    assert schema.violations({"p": value, "zzz": 1}) == ["at /zzz: unknown; expected one of: p"]
+
+
+def test_keywords_around_readable_patterns_still_refuse() -> None:
+    rules = {
+        "not": {"not": {"pattern": _LETTERS}},
+        "one": {"oneOf": [{"pattern": _LETTERS}, {"type": "string"}]},
+        "if": {"if": {"pattern": _LETTERS}, "then": {"maxLength": 0}},
+        "else": {"if": {"pattern": "^1"}, "else": {"maxLength": 0}},
+        "beside": {"pattern": _UNREADABLE, "maxLength": 0},
+    }
+    assert len(Schema({"properties": rules}).violations(dict.fromkeys(rules, "é"))) == len(rules)
+
+
+def test_slow_pattern_for_names_times_out_and_refuses_nothing() -> None:
+    schema = Schema({"patternProperties": {"^(a|aa)+$": False}, "additionalProperties": False})
+    assert schema.violations({"a" * 5000 + "b": 1}) == []

@@ -66,9 +66,11 @@ def schemas(kit: Kit) -> None:
     """Check that the schemas are valid and have no external references."""
     for name, schema in kit.schemas().items():
         try:
-            Schema(schema)
+            ignored = Schema(schema).ignored_patterns
         except InvalidSchemaError as exc:
             raise ConformanceError(f"{name} is invalid: {excerpt(str(exc), 300)}") from exc
+        if ignored:
+            raise ConformanceError(f"in {name}, {ignored[0]}")
 
 
 def params(kit: Kit) -> None:

@@ -82,3 +82,11 @@ def test_does_not_fetch_external_references(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setattr("urllib.request.urlopen", lambda *_: pytest.fail("it was fetched"))
     schema = {**requiring(type="string"), "not": {"$ref": "https://example.invalid/schema"}}
     assert example_params(schema) is None
+
+
+def test_unicode_class_gets_an_example():
+    schema = {
+        "required": ["code"],
+        "properties": {"code": {"type": "string", "pattern": r"^\p{Lu}+$"}},
+    }
+    assert example_params(schema) == {"code": "EXAMPLE"}
