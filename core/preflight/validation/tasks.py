@@ -80,7 +80,7 @@ def known_param_problems(
         validated = not has_template(task.params)  # by the loader
         written, earlier_problems = task, len(problems)
         try:
-            if runs or (task.key in selected and _is_certain_to_run(task, renderer)):
+            if runs or (task.key in selected and is_certain_to_run(task, renderer)):
                 task = prerender(task, renderer)
         except PreflightError as exc:
             problems.append(task.problem(exc.message))
@@ -295,7 +295,7 @@ def _always_runs(task: TaskSpec, selected: set[str]) -> bool:
     return task.key in selected and all(when in (None, True) for when in conditions)
 
 
-def _is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
+def is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
     """Return whether the variables make a task's conditions true, and a failure would count."""
     return failure_counts(task) and _decided(task, renderer) is True
 
@@ -318,7 +318,7 @@ def conditional_param_problems(
             continue
         if not (has_template(task.params) and is_builtin(task.module, discovery.names)):
             continue
-        if _is_certain_to_run(task, renderer) or _may_exclude_bad_values(task, renderer):
+        if is_certain_to_run(task, renderer) or _may_exclude_bad_values(task, renderer):
             continue
         with suppress(PreflightError):  # the condition may guard against a template's error
             rendered = prerender(task, renderer)

@@ -140,7 +140,8 @@ def test_validate_checks_plugin_config(project: Path) -> None:
     plugin.write_text(CONFIGURED)
     plugin.chmod(0o755)
     plugins: dict[str, object] = {"demo": {"config": {"url": [5]}}}
-    site = {"plugins": plugins, "tasks": [{"name": "One", "module": "demo"}]}
+    task = {"name": "One", "module": "demo", "when": "{{ facts.os.family != '' }}"}  # starts late
+    site = {"plugins": plugins, "tasks": [task]}
     (project / "site.yml").write_text(json.dumps(site))
     failed = preflight(project, "apply", "site.yml")  # and from now on the schema is known
     assert (failed.code, "at /url: [5] is not of type 'string'" in failed.out) == (1, True)

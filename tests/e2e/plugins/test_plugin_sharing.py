@@ -51,6 +51,10 @@ def test_dependencies_are_installed_once_for_all_targets(tmp_path: Path) -> None
     with_dependency(tmp_path)
     uv = fake_uv(tmp_path, f'echo "$1" >> {tmp_path}/calls; exec {shutil.which("uv")} "$@"')
     assert messages(tmp_path, UV=uv) == ["one", "one"]
+    # The first run also asks uv before it starts the plugin to learn its schema.
+    assert (tmp_path / "calls").read_text().split() == ["sync", "python"] * 2
+    (tmp_path / "calls").unlink()
+    assert messages(tmp_path, UV=uv) == ["one", "one"]
     assert (tmp_path / "calls").read_text().split() == ["sync", "python"]
     assert preflight(tmp_path, "plugin", "lock").code == 0
     assert messages(tmp_path, "site.yml", "--processes", "2") == ["one", "one"]

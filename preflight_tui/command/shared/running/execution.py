@@ -9,11 +9,13 @@ import os
 import sys
 from argparse import Namespace
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from preflight.engine import Engine
+from preflight.engine.first_schemas import refuse_bad_params, tasks_without_schema
 from preflight.engine.preparation import Prepared
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
 from preflight.events import Event, TaskOutput
@@ -32,8 +34,9 @@ from preflight_tui.command.shared.credentials.secret_vars import (
 from preflight_tui.command.shared.credentials.sudo_prompt import TerminalPrompt, has_terminal
 from preflight_tui.command.shared.formats.event_output import sink_for
 from preflight_tui.command.shared.formats.terminal_text import TerminalView
+from preflight_tui.command.shared.running.fetching import show_notice
 from preflight_tui.command.shared.running.preparation import prepare_request
-from preflight_tui.command.shared.signals import abort, counted_signals
+from preflight_tui.command.shared.signals import abort, counted_signals, run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_error, print_warning
 from preflight_tui.command.shared.terminal.stdout import NonBlockingWriter
 from preflight_tui.command.shared.terminal.streams import silence
@@ -81,6 +84,8 @@ def run_request(
             print_error(f"nothing is left to retry in {scope}")
             _name_unfinished_run(original_cwd)
             return 0
+        if tasks := tasks_without_schema(prepared):
+            run_until_signal(refuse_bad_params(prepared, tasks, partial(show_notice, args)))
         return asyncio.run(_run(prepared, args, original_cwd, on_start, observer))
     finally:
         if request.bundle:

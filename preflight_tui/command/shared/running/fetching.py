@@ -33,6 +33,11 @@ def make_fetcher(args: Namespace, *, update: bool = False, kind: Kind = "action"
     return fetch
 
 
+def show_notice(args: Namespace, message: str) -> None:
+    """Print a line about a step before the run."""
+    _show_progress(args.engine_ready_fd, message, True, in_place=False)
+
+
 def _can_overwrite_lines() -> bool:
     return sys.stderr.isatty() and os.environ.get("TERM", "dumb") != "dumb"
 

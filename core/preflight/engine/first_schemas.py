@@ -1,0 +1,139 @@
+"""Learn the schemas that are not cached, so that a first run refuses what the second would.
+
+A plugin normally starts at its first task, when earlier tasks have already made their changes. Here
+it is started once beforehand, without a target. This must refuse no run that could have succeeded.
+So only tasks that are certain to run are judged, and a failed start is left to the task, since an
+earlier task may repair the plugin.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
+
+from preflight.engine.preparation import Prepared
+from preflight.errors import PreflightError, Problem, sort_problems
+from preflight.interfaces.effects import on_path, overlaps
+from preflight.modules import BUILTINS, is_builtin
+from preflight.plan.offline import OfflineRenderer
+from preflight.plugins import timeouts
+from preflight.plugins.descriptors import DescriptorCache
+from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.plugins.inspection import inspect
+from preflight.plugins.own_files import own_files
+from preflight.plugins.schema import InvalidSchemaError, Schema
+from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.plugin_sources import is_command_line
+from preflight.templating.template import has_template
+from preflight.validation.prerender import later_items, prerender, prerender_item
+from preflight.validation.tasks import is_certain_to_run
+
+
+def tasks_without_schema(prepared: Prepared) -> list[TaskSpec]:
+    """Return the tasks of uncached plugins that are certain to run, and whose failure counts."""
+    request, discovery = prepared.request, prepared.discovery
+    if request.health == "only" or is_command_line(prepared.playbook.path.parent):
+        return []  # nothing changes before these tasks
+    cache, used = DescriptorCache(), {task.module for task in prepared.playbook.tasks}
+    uncached = {
+        plugin.name: plugin
+        for plugin in filter(None, map(discovery.get, used))
+        if not plugin.problem and (request.bundle or cache.get(plugin) is None)
+    }
+    if not uncached:
+        return []
+    rewritten = set(_rewritten_plugins(prepared, uncached))
+    found: dict[str, TaskSpec] = {}
+    for plan in prepared.plans:
+        renderer = OfflineRenderer(plan.vars)
+        for task in plan.all_tasks:
+            is_open = task.module in uncached and task.module not in rewritten
+            is_new = task.key not in found and task.key not in plan.skipped_by_tag
+            if is_open and is_new and is_certain_to_run(task, renderer):
+                found[task.key] = task
+    return list(found.values())
+
+
+def _rewritten_plugins(
+    prepared: Prepared, plugins: Mapping[str, DiscoveredPlugin]
+) -> Iterator[str]:
+    """Yield the plugins that a task on the controller may rebuild before their first task."""
+    if prepared.request.bundle:  # its plugins are in a temporary folder
+        return
+    for plan in prepared.plans:
+        if plan.host.transport != "local":
+            continue
+        renderer, waiting = OfflineRenderer(plan.vars), dict(plugins)
+        for task in plan.tasks:
+            if task.key in plan.skipped_by_tag or renderer.is_disabled(task):
+                continue
+            waiting.pop(task.module, None)
+            if is_builtin(task.module, prepared.discovery.names):
+                for name in [n for n, each in waiting.items() if _may_write(task, each, renderer)]:
+                    yield waiting.pop(name).name
+
+
+def _may_write(task: TaskSpec, plugin: DiscoveredPlugin, renderer: OfflineRenderer) -> bool:
+    builtin = BUILTINS[task.module]
+    if builtin.is_command:
+        return not task.read_only
+    if not builtin.creates_files:
+        return False
+    paths = (plugin.path, *own_files(plugin.path).paths)
+    files = [touch for path in paths for touch in on_path("reads", os.path.realpath(path))]
+    files += on_path("reads", os.path.abspath(plugin.path))
+    try:
+        items = [prerender(task, renderer)]
+        items += [prerender_item(task, renderer, scope) for _, scope in later_items(task, renderer)]
+    except PreflightError:
+        return False
+    for change in (change for item in items for change in builtin.effects(item.params).changes):
+        if has_template(change.path):
+            return True
+        path = change.path and os.path.realpath(os.path.expanduser(change.path))
+        touches = (change, *on_path(change.verb, path))
+        if any(overlaps(touch, file) for touch in touches for file in files):
+            return True
+    return False
+
+
+async def refuse_bad_params(
+    prepared: Prepared, tasks: Sequence[TaskSpec], notify: Callable[[str], None]
+) -> None:
+    """Start the plugins of ``tasks``. Raises :class:`ConfigError` if their schemas reject any.
+
+    ``notify`` is told of a slow start, as when dependencies are installed.
+    """
+    names = dict.fromkeys(task.module for task in tasks)
+    waiting = f"waiting for plugins to start, to validate their params: {', '.join(names)}"
+    notice = asyncio.get_running_loop().call_later(timeouts.SLOW_START_S, notify, waiting)
+    try:
+        inspections = await inspect(
+            list(filter(None, map(prepared.discovery.get, names))),
+            emit=lambda _: None,
+            settings=prepared.settings,
+            descriptors=None if prepared.request.bundle else DescriptorCache(),
+        )
+    finally:
+        notice.cancel()
+    playbook, renderer = prepared.playbook, OfflineRenderer.shared_by(prepared.plans)
+    problems: list[Problem] = []
+    # The handshakes are used directly, since the cache may not be writable.
+    for name, handshake in ((each.plugin.name, each.handshake) for each in inspections):
+        if handshake is None:
+            continue
+        with suppress(InvalidSchemaError):  # the run warns of it
+            schema = Schema(handshake.config_schema or {})
+            for message in schema.early_violations(playbook.plugins.get(name, {})):
+                text = f"plugins.{name}.config: {message}"
+                problems.append(Problem(text, file=str(playbook.path)))
+        with suppress(InvalidSchemaError):
+            schema = Schema(handshake.params_schema or {})
+            for task in (task for task in tasks if task.module == name):
+                with suppress(PreflightError):  # a template's error is not about the schema
+                    errors = schema.early_violations(prerender(task, renderer).params)
+                    problems += [task.problem(f"{name}: {message}") for message in errors]
+    if problems:
+        raise prepared.warning_policy.refusal(sort_problems(problems), prepared.project.warnings)

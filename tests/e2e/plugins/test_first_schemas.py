@@ -1,0 +1,158 @@
+"""A first run refuses bad params before any change, but no run that could succeed."""
+
+import os
+import signal
+
+import pytest
+
+from tests.support.command import RunningCommand, gone, preflight
+from tests.support.probe_plugin import PLUGIN, events, run, write
+
+SCHEMA = "params_schema = dict(properties=dict(text={}), additionalProperties=False)"
+GOOD = {"module": "probe", "params": {"text": "a"}}
+BAD = {"module": "probe", "params": {"txet": "a"}}
+
+
+@pytest.fixture
+def folder(tmp_path):
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    return tmp_path
+
+
+def project(folder, *tasks, declarations=SCHEMA, **keys):
+    """Write a playbook that makes a change before ``tasks``, and a plugin that counts starts."""
+    change = {"file": {"dest": str(folder / "changed"), "content": "yes"}}
+    counting = f"open('{folder}/starts', 'a').write('.'); {declarations}"
+    write(folder, change, *tasks, declarations=counting, **keys)
+
+
+def starts(folder):
+    return len((folder / "starts").read_text()) if (folder / "starts").exists() else 0
+
+
+@pytest.mark.parametrize("command", ["apply", "check"])
+@pytest.mark.parametrize("keys", [{}, {"when": "{{ vars.on }}", "for_each": [1, 2]}])
+def test_first_run_is_refused_like_the_second(folder, command, keys):
+    project(folder, BAD | keys, vars={"on": True})
+    first, second = (preflight(folder, command, "site.yml") for _ in range(2))
+    assert (first.code, first.err) == (2, second.err)
+    assert "/txet: unknown" in first.err
+    assert not (folder / "changed").exists()
+
+
+def test_bad_config_is_refused(folder):
+    plugins = {"probe": {"config": {"txet": 1}}}
+    project(folder, GOOD, declarations=SCHEMA.replace("params", "config"), plugins=plugins)
+    outcome = preflight(folder, "apply", "site.yml")
+    assert (outcome.code, "plugins.probe.config: at /txet" in outcome.err) == (2, True)
+
+
+def test_only_the_first_run_has_one_more_start(folder):
+    project(folder, GOOD, GOOD | {"name": "again"})
+    assert (run(folder).code, starts(folder)) == (0, 2)
+    assert (run(folder).code, starts(folder)) == (0, 3)
+
+
+@pytest.mark.parametrize(
+    ("keys", "at_task"),
+    [
+        ({"when": False}, 0),
+        ({"when": "{{ facts.os.family == 'none' }}"}, 0),
+        ({"tags": ["extra"]}, 0),
+        ({"for_each": []}, 0),
+        ({"ignore_errors": True}, 1),
+    ],
+)
+def test_plugin_without_a_certain_task_stays_lazy(folder, keys, at_task):
+    project(folder, BAD | keys)
+    flags = ["--skip-tags", "extra"] if "tags" in keys else []
+    assert (run(folder, "apply", *flags).code, starts(folder)) == (0, at_task)
+
+
+def test_uncertain_task_beside_a_certain_one_refuses_nothing(folder):
+    project(folder, GOOD, BAD | {"ignore_errors": True})
+    assert run(folder).code == 0
+
+
+def test_other_commands_start_no_more_than_before(folder):
+    project(folder, BAD, health=[GOOD])
+    for command in ("validate", "plan", "status"):
+        preflight(folder, command, "site.yml")
+    assert starts(folder) == 0
+    preflight(folder, "health", "site.yml")
+    assert starts(folder) == 1
+
+
+def test_failed_start_is_left_to_the_task(folder):
+    project(folder, GOOD, declarations="raise SystemExit(3)")
+    outcome = run(folder)
+    assert [end["status"] for end in events(outcome, "task_finished")] == ["changed", "failed"]
+
+
+def test_earlier_task_may_repair_the_start(folder):
+    project(folder, GOOD, declarations=f"open('{folder}/changed')")
+    assert run(folder).code == 0
+
+
+@pytest.mark.parametrize("module", ["file", "shell"])
+def test_earlier_task_may_rebuild_the_plugin(folder, module):
+    (folder / "new").write_text(PLUGIN)
+    plugin = str(folder / "plugins/preflight-plugin-probe")
+    params = {
+        "file": {"dest": plugin, "src": "new", "mode": "0755"},
+        "shell": {"cmd": "cp", "args": [str(folder / "new"), plugin]},
+    }
+    project(folder, {module: params[module]}, BAD)
+    outcome = run(folder)
+    assert (outcome.code, starts(folder)) == (0, 0), outcome
+
+
+def test_bundle_is_refused_before_any_change(folder):
+    project(folder, BAD)
+    assert preflight(folder, "stage", "site.yml").code == 0
+    (bundle,) = folder.rglob("*.zip")
+    outcome = preflight(folder, "apply", "--bundle", str(bundle), "-t", "a")
+    assert (outcome.code, "/txet: unknown" in outcome.err) == (2, True), outcome
+    assert not (folder / "changed").exists()
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_cancel_ends_the_start(folder, number):
+    pipe = folder / "pid"
+    os.mkfifo(pipe)
+    hang = f"import os, pathlib, signal; pathlib.Path('{pipe}').write_text(str(os.getpid()))"
+    project(folder, GOOD, declarations=f"{hang}; signal.pause()")
+    with RunningCommand(folder, ["apply", "site.yml"]) as command:
+        pid = int(pipe.read_text())
+        command.send(number)
+        assert command.finish() == 130
+    assert gone([pid])
+    assert not (folder / "changed").exists()
+
+
+def test_unicode_pattern_is_enforced(folder):
+    rule = r"dict(type='string', pattern=r'^\p{L}+$')"
+    schema = f"params_schema = dict(required=['text'], properties=dict(text={rule}))"
+    project(folder, {"module": "probe", "params": {"text": "R2"}}, declarations=schema)
+    assert "does not match" in preflight(folder, "apply", "site.yml").err
+
+
+def test_unreadable_pattern_is_a_warning(folder):
+    schema = "params_schema = dict(properties=dict(text=dict(pattern='(')))"
+    project(folder, GOOD, declarations=schema)
+    outcome = run(folder)
+    (warning,) = events(outcome, "plugin_warning")
+    assert (outcome.code, warning["code"]) == (0, "plugin_bad_schema")
+
+
+def test_unicode_pattern_works_in_the_sdk_and_passes_verify(folder):
+    declarations = r"""
+    import dataclasses as d
+    params = d.make_dataclass("P", [("text", str, d.field(metadata={"pattern": r"^\p{L}+$"}))])"""
+    loading = "__import__('preflight_sdk.params').params.load(self.params, args) and "
+    write(folder, {"module": "probe", "params": {"text": "Zoë"}}, declarations=declarations)
+    plugin = folder / "plugins/preflight-plugin-probe"
+    plugin.write_text(plugin.read_text().replace("return eval", f"return {loading}eval"))
+    assert run(folder).code == 0
+    outcome = preflight(folder, "plugin", "verify", "probe")
+    assert outcome.code == 0, outcome
