@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from os import environ
 from os.path import isabs
 from queue import Empty, SimpleQueue
 from threading import Lock, Thread
@@ -127,6 +128,13 @@ def describe(exc: BaseException) -> str:
         return str(exc)
     if isinstance(exc, SystemExit):
         return f"the handler called sys.exit({exc.code!r})"
+    if type(exc).__module__ == "bdb":  # BdbQuit; importing bdb would slow every start
+        if "PREFLIGHT_DEBUGGER_IN" in environ:
+            return f"the debugger was quit{_source_location(exc)}"
+        return (
+            f"breakpoint() has no terminal here{_source_location(exc)}: "
+            "remove it, or debug with preflight plugin run NAME"
+        )
     text = f"{type(exc).__name__}: {exc}{_source_location(exc)}"
     if isinstance(exc, FileNotFoundError) and "." in str(exc.filename) and not isabs(exc.filename):
         return (

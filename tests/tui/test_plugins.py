@@ -30,15 +30,15 @@ async def test_empty_plugin_list_shows_the_search_path(
         await ui.sees("preflight-plugin-<name>")
 
 
-async def test_error_shows_hint_stderr_and_history(console: Opener) -> None:
+async def test_error_shows_stderr_and_history(console: Opener) -> None:
     async with console(scene_lines("plugins"), keys=("3",)) as ui:
         await ui.sees("Search path")
         await ui.press("down", "down")
         await ui.sees(
             "no common protocol: preflight 2 to 2, plugin",
             "1 to 1",
-            "hint       rebuild it with an SDK",
         )
+        assert "hint " not in ui.text  # the message of a mismatch names the fix
         await ui.sees("stderr, last 2 of 2 lines", "panic: handshake refused", "history")
 
 

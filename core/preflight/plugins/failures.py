@@ -9,10 +9,17 @@ from pathlib import Path
 from preflight.errors import ErrorParts, PluginError, Reason
 from preflight.plugins.crash_cause import find_cause, quote_stderr
 from preflight.plugins.exec_errors import env_failure_reason, is_python
+from preflight.plugins.protocol import HOST_VERSIONS, version_advice
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, PARSE_ERROR, TOO_LARGE, RpcError
 from preflight.plugins.rpc.state import MessageTooLargeError
 from preflight.system.processes import describe_exit, signal_name
 
+_HOW_TO_DEBUG = (
+    "breakpoint() has no terminal here: remove it, or debug with preflight plugin run NAME"
+)
+# What pdb prints first: an event, or a path, whose end may have been cut off.
+_PDB_STOP = re.compile(r"starting with '(--(Call|Return)--|> (/|[A-Za-z]:))")
+_OWN_VERSIONS = re.compile(r"plugin speaks (\d{1,9})")  # as the SDK words its refusal
 _HINTS = (  # matched against the cause of a crash; the first match wins
     (
         re.compile("No module named 'preflight_sdk'$"),
@@ -72,6 +79,9 @@ def start_error(
     if isinstance(exc, MessageTooLargeError):
         message = f"cannot send the config to {path}: {exc}; reduce plugins.NAME.config"
         return PluginError(Reason.PLUGIN_MESSAGE_TOO_LARGE, message)
+    if isinstance(exc, TimeoutError) and _PDB_STOP.search(noise):  # pdb has read the request
+        message = f"{path} stopped in the debugger before responding to {method}; {_HOW_TO_DEBUG}"
+        return _with_stderr(Reason.PLUGIN_INIT_TIMEOUT, message, stderr)
     if isinstance(exc, TimeoutError):
         message = (
             f"{path} did not respond to {method} in {timeout_s:.1f} s; its process {pid} was "
@@ -82,6 +92,8 @@ def start_error(
     if isinstance(exc, RpcError):
         reason = _START_REASONS.get(exc.code, Reason.PLUGIN_START)
         message = f"{path} rejected {method}: {exc.message} ({exc.code})"
+        if exc.code == NO_COMMON_VERSION:
+            message += _suffix(_refusal_advice(exc.message))
         return _with_stderr(reason, message, stderr)
     status = "closed its stdout" if returncode is None else describe_exit(returncode)
     hint = env_failure_reason(path) if returncode == _NOT_FOUND else ""
@@ -117,6 +129,14 @@ def response_error(name: str, method: str, exc: RpcError) -> PluginError:
     """Return the error for a call that received a JSON-RPC error response."""
     reason = Reason.PLUGIN_MESSAGE_TOO_LARGE if exc.code == TOO_LARGE else Reason.PLUGIN_PROTOCOL
     return PluginError(reason, f"plugin {name}: {method} failed: {exc.message} ({exc.code})")
+
+
+def _refusal_advice(refusal: str) -> str:
+    """Return the fix for a plugin that refuses our protocol versions."""
+    low, high = HOST_VERSIONS
+    if own := _OWN_VERSIONS.search(refusal):
+        return version_advice(plugin_is_newer=int(own[1]) > high)
+    return f"preflight supports {low} to {high}: update the side with the lower version"
 
 
 def _suffix(detail: str) -> str:

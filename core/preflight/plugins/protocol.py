@@ -66,6 +66,7 @@ HOST_CAPABILITIES: tuple[str, ...] = (
 
 _Bytes = Annotated[int, Meta(ge=0, le=2**53)]  # the integer range that all JSON parsers support
 _MENTIONS_LATER_VERSION = re.compile(rf"\bv?{LATER_VERSIONS[0]}\b")
+_CORRECT_IT = "correct its response to initialize"
 _ABOUT_VERSIONS = re.compile("protocol|version", re.IGNORECASE)
 _MAX_CAPABILITIES = 1000  # per plugin, since the list is displayed and recorded
 _MAX_TEXT_CHARS = 200  # for a name, version or capability
@@ -302,6 +303,13 @@ def _schema(response: dict[str, object], name: str, offered: set[str]) -> dict[s
     return cast("dict[str, object]", schema)
 
 
+def version_advice(*, plugin_is_newer: bool) -> str:
+    """Say which side of a protocol mismatch is older, and so has to change."""
+    if plugin_is_newer:
+        return "preflight is older than the plugin: upgrade preflight"
+    return "the plugin is older than preflight: rebuild it with a newer SDK"
+
+
 def _negotiate_version(response: dict[str, object], path: str, versions: tuple[int, int]) -> int:
     low, high = versions
     highest = response.get("protocol_version")
@@ -309,17 +317,20 @@ def _negotiate_version(response: dict[str, object], path: str, versions: tuple[i
     if highest is None:
         raise _protocol_error(
             f"{path} reported no protocol version (preflight supports {low} to {high}); "
-            "rebuild the plugin with an SDK for protocol 2"
+            + version_advice(plugin_is_newer=False)
         )
     if not is_int(highest) or not is_int(lowest):
         invalid = lowest if is_int(highest) else highest
-        raise _protocol_error(f"{path} reported a non-integer protocol version: {invalid!r}")
+        raise _protocol_error(
+            f"{path} reported a non-integer protocol version: {invalid!r}; {_CORRECT_IT}"
+        )
     if lowest > highest:
         raise _protocol_error(
-            f"{path} reported a malformed range: protocol versions {lowest} to {highest}"
+            f"{path} reported a malformed range: protocol versions {lowest} to {highest}; "
+            + _CORRECT_IT
         )
     if lowest > high or highest < low:
-        hint = "upgrade preflight" if lowest > high else "rebuild the plugin with a newer SDK"
+        hint = version_advice(plugin_is_newer=lowest > high)
         message = (
             f"{path} supports protocol {lowest} to {highest}, preflight {low} to {high}: "
             f"no common version; {hint}"

@@ -16,15 +16,11 @@ from preflight_tui.views.text.wording import first_few, from_here, pluralize
 
 HINTS = {
     "plugin_start": "after a fix, try it with preflight plugin info <name>",
-    "plugin_init_timeout": "check its stderr; increase init_timeout if it starts slowly",
-    "plugin_protocol": "rebuild it with an SDK that supports preflight's protocol version",
-    "plugin_name_mismatch": "make the file name match the name in the plugin's code",
-    "plugin_become": "declare become in the plugin, or connect as the required user",
     "plugin_crashed": "check its stderr; the next task gets a new process",
-    "plugin_message_too_large": "send less, or raise max_message_bytes on both sides",
-    "plugin_configure": "see plugins.<name>.config in the playbook",
     "unknown_module": "install preflight-plugin-<name> on the plugin search path",
 }
+"""Advice by reason. The other reasons get none, because their messages name the fix."""
+
 SHOWN_STDERR = 12  # lines; the record has the rest
 _SHOWN_HISTORY = 14
 _SHOWN_TARGETS = 6

@@ -31,7 +31,7 @@ _SENTENCES: dict[str, str] = {
     Reason.SUDO_AUTH_FAILED: "sudo refused the password",
     Reason.PLUGIN_START: "the plugin could not start",
     Reason.PLUGIN_INIT_TIMEOUT: "the plugin took too long to start",
-    Reason.PLUGIN_PROTOCOL: "the plugin sent an invalid answer",
+    Reason.PLUGIN_PROTOCOL: "the plugin does not speak preflight's protocol",
     Reason.PLUGIN_NAME_MISMATCH: "the plugin's name differs from its file's",
     Reason.PLUGIN_BECOME: "the plugin does not support 'become'",
     Reason.PLUGIN_CRASHED: "the plugin crashed",

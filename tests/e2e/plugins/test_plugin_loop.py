@@ -98,6 +98,8 @@ def test_run_takes_one_target(note: Path, tmp_path: Path) -> None:
 def test_breakpoint_opens_the_debugger(note: Path, tmp_path: Path) -> None:
     piped = preflight(tmp_path, *DEBUG, stdin="p answer + 1000\nc\n")
     assert (piped.code, "(Pdb) 1042" in piped.err) == (0, True), piped
+    left = preflight(tmp_path, *DEBUG, stdin="q\n")
+    assert "has no terminal" not in left.out + left.err
     terminal = PtyCommand(tmp_path, [HEADLESS, *DEBUG], environment(tmp_path))
     try:
         terminal.until("(Pdb)")

@@ -139,7 +139,10 @@ async def test_keeps_a_line_sent_with_the_handshake(tmp_path: Path) -> None:
             {"protocol_version": 9, "min_protocol_version": 8},
             ("8 to 9", "2 to 2", "upgrade preflight"),
         ),
-        ({"protocol_version": 1, "min_protocol_version": 1}, ("1 to 1", "2 to 2", "rebuild")),
+        (
+            {"protocol_version": 1, "min_protocol_version": 1},
+            ("1 to 1", "2 to 2", "the plugin is older"),
+        ),
         (
             {"protocol_version": None, "min_protocol_version": None},
             ("reported no protocol version", "2 to 2"),
