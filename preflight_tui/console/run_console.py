@@ -23,6 +23,7 @@ from preflight_tui.console.actions import (
     targets,
     task_source,
 )
+from preflight_tui.console.actions.plugin_script import edit_in_run
 from preflight_tui.console.base_app import BaseApp
 from preflight_tui.console.cursor import Cursor, Position
 from preflight_tui.console.feed.bridge import DRAIN_S, SLICE_S, Bridge
@@ -511,3 +512,7 @@ class RunConsole(BaseApp, Console):
     def action_edit(self) -> None:
         """Edit the task under the cursor, and offer to continue the run."""
         fix.edit(self)
+
+    def action_edit_plugin(self, name: str) -> None:
+        """Open a plugin's script."""
+        edit_in_run(self, name)

@@ -47,7 +47,8 @@ async def test_the_last_start_of_a_plugin_is_remembered_with_its_age(tmp_path):
         await ui.press("ctrl+r")
         await ui.sees("not started", "its file has changed since")
         await ui.press("i")
-        await ui.sees("✗ failed", "error      exited", "agreed     batch")
+        await ui.sees("✗ failed", "error      exited")
+        assert "agreed" not in ui.text
         assert ui.text.index("before responding") < ui.text.index(plugin.name)
 
 

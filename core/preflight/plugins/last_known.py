@@ -35,48 +35,56 @@ def last_failure(path: Path) -> str:
 class LastKnownRecorder:
     """An event sink that stores each plugin's first start and first failure in a run.
 
+    A failure on a target outlasts good starts, unless the file has changed since. One without a
+    target lasts only until the next start.
+
     Events are masked, so no secret that a plugin prints reaches the cache.
     """
 
     def __init__(self) -> None:
         self._paths: dict[str, Path] = {}
         self._ready: set[str] = set()
-        self._failures: dict[str, tuple[str, str, ErrorParts | None, list[str]]] = {}
+        self._failed: set[str] = set()
+        self._failed_on_target: set[str] = set()
 
     def __call__(self, event: Event) -> None:
         match event:
             case PluginSpawned():
                 self._paths[event.plugin] = Path(event.path)
-            case PluginReady(plugin=name) if name in self._paths and name not in self._ready:
-                self._ready.add(name)
-                DescriptorCache().put_start(self._paths[name])
-                if name in self._failures:  # success on one target does not hide it
-                    self._store_failure(name)
+            case PluginReady(plugin=name) if name in self._paths:
+                self._started(name)
             case PluginFailed() if event.path:
                 self._paths[event.plugin] = Path(event.path)
-                self._fail(
-                    event.plugin, event.reason, event.error, event.error_parts, event.stderr_tail
-                )
+                self._fail(event, event.reason, event.error, event.error_parts)
             case PluginStopped(how="crashed", plugin=name) if name in self._ready:
                 error = f"crashed during a run ({event.signal or f'exit {event.exit_code}'})"
                 parts = ErrorParts(exit_code=event.exit_code, signal=event.signal)
-                self._fail(name, "plugin_crashed", error, parts, event.stderr_tail)
+                self._fail(event, "plugin_crashed", error, parts)
             case _:
                 pass
 
-    def _fail(
-        self, name: str, reason: str, error: str, parts: ErrorParts | None, stderr_tail: list[str]
-    ) -> None:
-        if name not in self._failures:
-            self._failures[name] = reason, error, parts, stderr_tail
-            self._store_failure(name)
+    def _started(self, name: str) -> None:
+        is_first = name not in self._ready
+        self._ready.add(name)
+        if name in self._failed_on_target and last_failure(self._paths[name]):
+            return
+        if is_first or name in self._failed:
+            DescriptorCache().put_start(self._paths[name])
+            self._failed.discard(name)
+            self._failed_on_target.discard(name)
 
-    def _store_failure(self, name: str) -> None:
-        reason, error, parts, stderr_tail = self._failures[name]
+    def _fail(
+        self, event: PluginFailed | PluginStopped, reason: str, error: str, parts: ErrorParts | None
+    ) -> None:
+        if event.plugin in self._failed_on_target:
+            return
+        self._failed.add(event.plugin)
+        if event.target:
+            self._failed_on_target.add(event.plugin)
         DescriptorCache().put_start(
-            self._paths[name],
+            self._paths[event.plugin],
             reason=reason,
             error=error,
             error_parts=parts,
-            stderr_tail=stderr_tail,
+            stderr_tail=event.stderr_tail,
         )

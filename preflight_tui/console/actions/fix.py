@@ -42,7 +42,7 @@ def edit(app: Console) -> None:
         known = 0 <= app.subject[1] < len(app.store.grid.columns)
         problem = "The task's source location was not recorded for this run."
         app.notify(problem if known else "No task is under the cursor.")
-    elif _is_bundle(app):
+    elif is_bundle(app):
         app.notify("This run used a bundle. Edit its project, and stage the bundle again.")
     elif not Path(source.file).exists():
         app.notify(f"{source.file} {source_warning(app, source)}", severity="error")
@@ -50,7 +50,8 @@ def edit(app: Console) -> None:
         _Fix(app, source).edit()
 
 
-def _is_bundle(app: Console) -> bool:
+def is_bundle(app: Console) -> bool:
+    """Return whether the open run came from a bundle, whose files are only copies."""
     with suppress(ConfigError):
         return load_request(app.options.run_folder).bundle
     return False

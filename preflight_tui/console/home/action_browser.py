@@ -82,7 +82,7 @@ class ActionsScreen(HomeScreen):
         """Move to the details, so that they can be scrolled."""
         self.detail.focus()
 
-    def action_copy_task(self) -> None:
+    def action_copy(self) -> None:
         """Copy a task that uses the selected action."""
         action = self.actions.get(self.selected)
         lines = snippet(self.selected, action) if isinstance(action, RawAction) else []

@@ -11,15 +11,17 @@ from preflight.errors import ConfigError
 from preflight.plugins.crash_cause import crash_cause, first_line
 from preflight.plugins.descriptors import Descriptor, DescriptorCache
 from preflight.plugins.discovery import PREFIX, DiscoveredPlugin, Discovery, PluginSearch
+from preflight_tui.console.actions.plugin_script import edit_script
+from preflight_tui.console.external import copy
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.interface import Console, display_path
-from preflight_tui.console.keys.table import bindings
+from preflight_tui.console.keys.table import Key, bindings, first_key, keys_in
 from preflight_tui.views.plugins.plugin_text import HINTS, capability_lines, hint_for
 from preflight_tui.views.plugins.processes import STATE_LABELS, SYMBOLS, PluginState, cause
 from preflight_tui.views.plugins.schema_fields import fields_of
 from preflight_tui.views.status.fleet import format_age
 from preflight_tui.views.text.cells import aligned, fit_width
-from preflight_tui.views.text.parts import Parts, clickable, label
+from preflight_tui.views.text.parts import Parts, clickable, label, text_of
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
 if TYPE_CHECKING:
@@ -31,7 +33,13 @@ class ProjectPluginsScreen(HomeScreen):
 
     TAB = "plugins"
     BINDINGS = bindings("installed")
-    HINTS: ClassVar = {"plugin.inspect": "initialize", "nav.next": "pane", "home.reload": "reload"}
+    HINTS: ClassVar = {
+        "plugin.inspect": "initialize",
+        "home.edit": "edit",
+        "nav.next": "pane",
+        "home.reload": "reload",
+        "home.copy": "copy failure",
+    }
 
     def __init__(self) -> None:
         super().__init__()
@@ -40,6 +48,16 @@ class ProjectPluginsScreen(HomeScreen):
         self._plugins: dict[str, DiscoveredPlugin] = {}
         self._discovered_for: object = None
         self._error = ""
+
+    def hints(self) -> list[Key]:
+        """Leave out an action whose key does something else on this tab."""
+        overrides = self.console_app.key_overrides
+        return [
+            key
+            for key in super().hints()
+            if key.id not in ("home.edit", "home.copy")
+            or first_key(key.id, overrides) in keys_in("installed", key.id, overrides)
+        ]
 
     def discover(self) -> Discovery:
         """Search for plugins. Raises :class:`ConfigError` if their pins cannot be read."""
@@ -130,11 +148,14 @@ class ProjectPluginsScreen(HomeScreen):
             ]
             lines += [[], [("preflight plugin new NAME", "in"), (" creates one.", "")]]
             self.detail.show([[(one_line(self._error), "error")]] if self._error else lines)
-            return
+        else:
+            self.detail.show(self._detail_lines(plugin))
+
+    def _detail_lines(self, plugin: DiscoveredPlugin) -> list[Parts]:
         state, note = self._state(plugin)
-        known = self._known[self.selected]
+        known = self._known[str(plugin.path)]
         start = known.last_start
-        lines = []
+        lines: list[Parts] = []
         if state == "failed":
             if crash := one_line(self._crash_cause(plugin)):
                 lines.append(label("cause", [(crash, "error")]))
@@ -146,14 +167,15 @@ class ProjectPluginsScreen(HomeScreen):
         lines.append(label("path", [(plain(display_path(plugin.path)), ""), pinned]))
         tail = start.stderr_tail if start else []
         stderr = _section("stderr", [[(plain_output(line), "")] for line in tail])
-        handshake = self._handshake_lines(plugin, known) if known.ready_at else []
-        lines += stderr + handshake if state == "failed" else handshake + stderr
+        if known.ready_at and state != "failed":  # an earlier handshake no longer holds
+            lines += self._handshake_lines(plugin, known)
+        lines += stderr
         if plugin.is_unfetched:
             lines += [[], [(one_line(plugin.problem), "")]]
         elif state == "discovered":
             hint = f"Press {self.key('plugin.inspect')} to start it and read its handshake."
             lines += [[], [clickable(hint, "muted", "plugin.inspect")]]
-        self.detail.show(lines)
+        return lines
 
     def _handshake_lines(self, plugin: DiscoveredPlugin, known: Descriptor) -> list[Parts]:
         age = (f"  as of {self._age(known.ready_at)}", "muted")
@@ -187,6 +209,23 @@ class ProjectPluginsScreen(HomeScreen):
         else:
             self._start(plugin)
 
+    async def action_edit(self) -> None:
+        """Open the selected plugin's script."""
+        plugin = self._plugins.get(self.selected)
+        if plugin and edit_script(self.home.app, plugin.path, is_from_git=bool(plugin.ref)):
+            await self.home.reload()
+
+    def action_copy(self) -> None:
+        """Copy the selection, or else the selected plugin's failure."""
+        text = self.get_selected_text() or ""
+        if not text and (plugin := self._plugins.get(self.selected)):
+            name = plain(plugin.name)
+            if self._state(plugin)[0] != "failed":
+                self.notify(f"{name} has no failure to copy.")
+                return
+            text = "\n".join([f"plugin {name}", *map(text_of, self._detail_lines(plugin))])
+        copy(self.home.app, text, self.home.folder / ".preflight")
+
     def _start(self, plugin: DiscoveredPlugin) -> None:
         async def inspect() -> None:
             only = structs.replace(self._discovery, plugins=[plugin])
@@ -201,6 +240,7 @@ class ProjectPluginsScreen(HomeScreen):
 
 async def report_start(app: Console, home: Session, name: str) -> None:
     """Start a plugin as its file is now, and show the result in a notification."""
+    plugins = app.store.plugins  # another run may be open by the time it has started
     try:
         discovery = find_plugins(PluginSearch(beside=home.executable_location), project=home.folder)
         only = structs.replace(discovery, plugins=discovery.named(name))
@@ -215,6 +255,8 @@ async def report_start(app: Console, home: Session, name: str) -> None:
         )
         app.notify(f"{name} does not start: {reason}", severity="error")
     else:
+        plugins.clear_earlier_failure(name)
+        app.redraw()
         version = plain(result.handshake.version)
         app.notify(f"{name} {version} starts fine. Details: preflight plugin info {name}")
 

@@ -107,7 +107,7 @@ TABLE: tuple[Key, ...] = (
     Key("find.open", "slash", "screen.find", "find in the run", "app", "find", 3),
     Key(
         "plugin.inspect",
-        "i",
+        "i,space",
         "inspect",
         "start and inspect the selected plugin",
         "plugins installed",
@@ -130,7 +130,15 @@ TABLE: tuple[Key, ...] = (
     Key("log.time", "t", "time", "timestamps: clock, elapsed, off", "output", "time", 7),
     Key("run.diff", "d", "diff", "show the task's diff", "app", "diff", 6),
     Key("task.given", "p", "params", "show the task's params and source", "app"),
-    Key("task.edit", "E", "edit", "edit the task, then continue the run", "app", "edit", 0),
+    Key(
+        "task.edit",
+        "E",
+        "screen.edit",
+        "edit the task and continue, or the plugin",
+        "app",
+        "edit",
+        0,
+    ),
     Key("task.edit_here", "E,e", "app.edit", "edit the task", "params"),
     Key(
         "run.filter",
@@ -287,7 +295,13 @@ TABLE: tuple[Key, ...] = (
     Key("home.add", "n", "add_machine", "add a machine", "targets"),
     Key("home.find", "slash", "filter_targets", "filter by name or state", "targets runs"),
     Key("home.sort", "s", "sort", "sort: worst first, inventory order", "targets"),
-    Key("home.edit", "E,e", "edit", "open the file in $EDITOR", "targets playbooks broken wall"),
+    Key(
+        "home.edit",
+        "E,e",
+        "edit",
+        "open the file in $EDITOR",
+        "targets playbooks installed broken wall",
+    ),
     Key("home.check", "c", "check", "check: show what would change", "playbooks targets"),
     Key("home.review", "V,r", "review", "check, then pick the changes to apply", "playbooks"),
     Key("home.apply", "A,a", "apply", "apply the playbook (asks)", "playbooks"),
@@ -315,7 +329,9 @@ TABLE: tuple[Key, ...] = (
         "set variables and secret variables",
         "playbooks",
     ),
-    Key("home.copy", "y", "copy_task", "copy a task that uses the action", "actions"),
+    Key(
+        "home.copy", "y", "copy", "copy an action's task or a plugin's failure", "actions installed"
+    ),
     Key("home.demo", "d", "demo", "open the demo fleet", "welcome"),
     Key("home.init", "i", "init", "create a project", "welcome"),
     Key(
@@ -396,6 +412,12 @@ TABLE: tuple[Key, ...] = (
 )
 
 _BY_ID = {key.id: key for key in TABLE}
+
+# These are newer than users' keys.toml files, which must neither begin to warn nor lose a key.
+YIELDING_KEYS = {("plugin.inspect", "space")}
+"""The default keys, by action ID, that give way to an override without a warning."""
+YIELDING_CONTEXTS = {("home.edit", "installed"), ("home.copy", "installed")}
+"""The contexts in which an action has only those of its keys that nothing else there has."""
 
 PRIORITY = (
     Binding(
@@ -622,8 +644,23 @@ def bound_actions(focused: DOMNode) -> dict[str, tuple[str, DOMNode]]:
 def keymap(overrides: Mapping[str, str]) -> dict[str, str]:
     """Build Textual's keymap from overrides by ID, ignoring unknown IDs."""
     return {
-        f"{where}.{name}": keys or "no-key"  # an empty value would keep the default
-        for name, keys in overrides.items()
+        # An empty value would keep the default.
+        f"{where}.{name}": ",".join(keys_in(where, name, overrides)) or "no-key"
+        for name in overrides
         if name in _BY_ID
         for where in bound(_BY_ID[name])
     }
+
+
+def keys_in(where: str, name: str, overrides: Mapping[str, str]) -> list[str]:
+    """Return the keys that run an action in one of its contexts."""
+    if (name, where) not in YIELDING_CONTEXTS:
+        return keys_of(name, overrides)
+    taken = {
+        key
+        for other in TABLE
+        if {where, "home"} & {*bound(other)} and (other.id, where) not in YIELDING_CONTEXTS
+        for key in keys_of(other.id, overrides)
+        if other.id in overrides or (other.id, key) not in YIELDING_KEYS
+    }
+    return [key for key in keys_of(name, overrides) if key not in taken]

@@ -22,6 +22,8 @@ from preflight_tui.console.keys.table import (
     DIALOG_CONTEXTS,
     HOME_CONTEXTS,
     TABLE,
+    YIELDING_CONTEXTS,
+    YIELDING_KEYS,
     Key,
     bound,
     keys_of,
@@ -132,7 +134,8 @@ def _conflicts(overrides: Mapping[str, str]) -> Iterator[tuple[str, str, str, bo
 
 def _contexts(key: Key) -> set[str]:
     """Return where a key works. Those of the output work in all panes beside it, too."""
-    return {"app" if context == "output" else context for context in bound(key)}
+    contexts = (context for context in bound(key) if (key.id, context) not in YIELDING_CONTEXTS)
+    return {"app" if context == "output" else context for context in contexts}
 
 
 def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
@@ -145,6 +148,6 @@ def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
         else:
             problem = f"{shown} now runs {name} instead of {old}"
             resolved[old] = ",".join(other for other in keys_of(old, resolved) if other != key)
-        if old not in _YIELDING:
+        if old not in _YIELDING and (old, key) not in YIELDING_KEYS:
             problems.append(f"keys.toml: {problem}")
     return UserKeys(resolved, problems)

@@ -116,6 +116,10 @@ class ConsoleScreen(BaseScreen):
         self.show()
         self.call_after_refresh(self.console_app.paint, None)
 
+    async def action_edit(self) -> None:
+        """Edit the task under the cursor."""
+        await self.console_app.run_action("edit")
+
     def action_copy(self) -> None:
         """Copy the selection, or else the screen's text."""
         copy_text(self.console_app, self.get_selected_text() or self.text_to_copy)
@@ -180,7 +184,7 @@ class ConsoleScreen(BaseScreen):
     def _has_task_to_fix(self) -> bool:
         store = self.store
         has_failed = store.grid.counts[State.FAILED] > 0 or store.waves.is_halted
-        return has_failed and store.script is None and "plugins" not in self.KEY_CONTEXTS
+        return has_failed and store.script is None
 
     def pane_contexts(self) -> set[str]:
         """Return the key table's contexts of this screen and its focused pane."""

@@ -6,11 +6,9 @@ from collections.abc import Iterable
 
 from textual.widget import Widget
 
-from preflight_tui.console.engine_requests import start_plugin
-from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.plugins import PluginList
-from preflight_tui.console.screens.base import ConsoleScreen
+from preflight_tui.console.screens.plugin_keys import PluginKeysScreen
 from preflight_tui.views.plugins import capabilities
 from preflight_tui.views.store import Changes
 
@@ -18,12 +16,10 @@ _MARGINS = 4  # the border, and the padding or the selection's marker
 _NO_HANDSHAKES = "No plugin has completed a handshake yet, so no capabilities are known."
 
 
-class CapabilitiesScreen(ConsoleScreen):
+class CapabilitiesScreen(PluginKeysScreen):
     """What the selected plugin can do, below a table of all plugins if there are several."""
 
     TAB = "capabilities"
-    KEY_CONTEXTS = ("plugins",)
-    BINDINGS = bindings("plugins")
 
     DEFAULT_CSS = """
     CapabilitiesScreen #body { layout: vertical; }
@@ -52,11 +48,6 @@ class CapabilitiesScreen(ConsoleScreen):
     def on_list_pane_selected(self) -> None:
         """Show the plugin that was selected."""
         self._show_details()
-
-    def action_inspect(self) -> None:
-        """Ask the engine to start the selected plugin."""
-        if name := self.query_one(PluginList).plugin:
-            start_plugin(self.console_app, name)
 
     def _show_details(self) -> None:
         details = self.query_one("#details", ListPane)

@@ -18,6 +18,7 @@ from preflight_tui.console.keys.table import (
     PRIORITY,
     SECTIONS,
     TABLE,
+    YIELDING_CONTEXTS,
     Key,
     bindings,
     bound,
@@ -190,6 +191,8 @@ class HelpDialog(TextDialog):
         ids = [name for name in ids if name not in _ON_THE_FIRST_PAGE]
         if "matrix" in contexts:
             ids += _ABOUT_THE_MATRIX
+        if "plugins" in contexts:
+            ids.append("task.edit")
         conditions = screen.run_conditions()
         of_run = [
             *map(by_id, _ON_THE_FIRST_PAGE),
@@ -241,10 +244,14 @@ class HelpDialog(TextDialog):
     def _home_sections(self) -> list[Section]:
         shared = [by_id(name) for name in _SHARED_AT_HOME]
         others = [key for key in TABLE if key not in shared]
+
+        def is_listed(key: Key, context: str) -> bool:
+            return context in bound(key) and (key.id, context) not in YIELDING_CONTEXTS
+
         return [
             self._section("machines and playbooks", shared),
             *(
-                self._section(title, (key for key in others if context in bound(key)))
+                self._section(title, (key for key in others if is_listed(key, context)))
                 for context, title in _HOME_SECTIONS.items()
             ),
         ]

@@ -7,11 +7,9 @@ from collections.abc import Iterable
 from textual.containers import Vertical
 from textual.widget import Widget
 
-from preflight_tui.console.engine_requests import start_plugin
-from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.plugins import PluginList
-from preflight_tui.console.screens.base import ConsoleScreen
+from preflight_tui.console.screens.plugin_keys import PluginKeysScreen
 from preflight_tui.views.plugins.plugin_text import (
     detail_lines,
     failures_first,
@@ -28,12 +26,10 @@ from preflight_tui.views.text.parts import Parts, text_of
 _MAX_PATH_HEIGHT = 8  # including the border
 
 
-class PluginsScreen(ConsoleScreen):
+class PluginsScreen(PluginKeysScreen):
     """Shows each plugin's state, errors, stderr and history."""
 
     TAB = "plugins"
-    KEY_CONTEXTS = ("plugins",)
-    BINDINGS = bindings("plugins")
 
     DEFAULT_CSS = """
     PluginsScreen #body { layout: vertical; }
@@ -82,11 +78,6 @@ class PluginsScreen(ConsoleScreen):
     def on_list_pane_selected(self) -> None:
         """Show the plugin that was selected."""
         self._show_details()
-
-    def action_inspect(self) -> None:
-        """Ask the engine to start the selected plugin."""
-        if name := self.query_one(PluginList).plugin:
-            start_plugin(self.console_app, name)
 
     def _show_details(self) -> None:
         details = self.query_one("#details", ListPane)

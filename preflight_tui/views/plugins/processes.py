@@ -51,6 +51,7 @@ STATE_LABELS: dict[PluginState, str] = {
 """The display label of each state."""
 
 _WORST_FIRST: list[PluginState] = ["failed", "initializing", "ready", "stopped", "discovered"]
+_NOT_USABLE = "not usable"  # said of a file, which may only share its name with the plugin
 
 
 def cause(error: str, path: str) -> str:
@@ -94,6 +95,11 @@ class Instance(msgspec.Struct):
     def is_idle(self) -> bool:
         """Whether the plugin was discovered but neither planned nor started."""
         return not self.target and self.state == "discovered"
+
+    @property
+    def has_failed_alone(self) -> bool:
+        """Whether a start without a target, as the operator can ask for, has failed."""
+        return not self.target and self.state == "failed" and self.reason != _NOT_USABLE
 
     @property
     def usable(self) -> list[str]:
@@ -153,15 +159,27 @@ class Plugins:
         """Return a plugin's instances, worst state first. The idle one appears only if alone."""
         instances = self._by_name.get(plugin, [])
         active = [instance for instance in instances if not instance.is_idle] or instances[:1]
-        return sorted(
-            active,
-            key=lambda instance: (not instance.target, _WORST_FIRST.index(instance.worst_state)),
-        )
+
+        def rank(instance: Instance) -> tuple[bool, int, bool]:
+            is_aside = not (instance.target or instance.has_failed_alone)
+            return is_aside, _WORST_FIRST.index(instance.worst_state), not instance.target
+
+        return sorted(active, key=rank)
 
     def handshakes(self, plugin: str) -> list[Instance]:
         """Return the instances that completed a handshake, preferring those with a target."""
         ready = [instance for instance in self.of(plugin) if instance.protocol_version]
         return [instance for instance in ready if instance.target] or ready
+
+    def path_of(self, plugin: str) -> str:
+        """Return a plugin's file, or "" if none was found."""
+        instances = [*self.of(plugin), *self._by_name.get(plugin, [])]
+        return next((instance.path for instance in instances if instance.path), "")
+
+    def is_from_git(self, path: str) -> bool:
+        """Return whether a file was fetched, so that its source is ``REPOSITORY@REVISION``."""
+        fetched = (place for place in self.search_path if "@" in place.source)
+        return any(plain(file.path) == path for place in fetched for file in place.files)
 
     def grouped(self, plugin: str) -> list[list[Instance]]:
         """Return a plugin's instances, with those together that have the same state and cause."""
@@ -200,7 +218,7 @@ class Plugins:
                 instance.path = instance.path or plain(file.path)
                 instance.last_failure = plain(cause(file.last_failure, file.path))
                 if file.problem:
-                    instance.state, instance.reason = "failed", "not usable"
+                    instance.state, instance.reason = "failed", _NOT_USABLE
                     instance.error = plain(cause(file.problem, file.path))
 
     def planned(self, event: TargetStarted, builtins: frozenset[str]) -> None:
@@ -223,7 +241,9 @@ class Plugins:
     def spawned(self, event: PluginSpawned) -> None:
         """Record a new process and clear the previous one's outcome."""
         instance = self.get(event.plugin, event.target)
-        if instance.reason == "plugin_crashed":
+        if not event.target:
+            self._forget_stderr(instance)
+        elif instance.reason == "plugin_crashed":
             instance.earlier_crash = instance.headline
         instance.state, instance.pid, instance.path = "initializing", event.pid, plain(event.path)
         instance.processes += 1
@@ -240,6 +260,19 @@ class Plugins:
         instance.pid = event.pid or instance.pid
         text = f"ready in {event.elapsed_ms:.0f} ms"
         instance.history.append(HistoryEntry(event.ts, text))
+        self.clear_earlier_failure(instance.plugin)
+
+    def clear_earlier_failure(self, plugin: str) -> None:
+        """After a good start, forget each failure that no target of this run has had."""
+        alone = self.instances.get((plugin, ""))
+        if alone is None or not (alone.last_failure or alone.has_failed_alone):
+            return  # the usual case, which must not cost a pass over all targets
+        if alone.has_failed_alone:
+            alone.state, alone.reason, alone.error, alone.ended = "discovered", "", "", ""
+            self._forget_stderr(alone)
+        for instance in self._by_name[plugin]:
+            instance.last_failure = ""
+        self.changed = True
 
     def count_usage(self, event: PluginUsage) -> None:
         """Add the further uses of capabilities that a process reports."""
@@ -263,6 +296,9 @@ class Plugins:
         """Record that a plugin failed to initialize."""
         instance = self.get(event.plugin, event.target)
         instance.state = "failed"
+        instance.protocol_version, instance.capabilities = 0, Capabilities()
+        if not event.target:
+            self._forget_stderr(instance)
         parts = event.error_parts or ErrorParts()
         instance.error_parts = ErrorParts(
             signal=parts.signal,
@@ -296,6 +332,11 @@ class Plugins:
             if instance.state in ("initializing", "ready"):
                 instance.state = "stopped"
                 self.changed = True
+
+    def _forget_stderr(self, instance: Instance) -> None:
+        """Drop what an earlier attempt printed, which would pass for the cause of the next one."""
+        instance.stderr.clear()
+        instance.stderr_count = 0
 
     def _add_stderr_tail(self, instance: Instance, lines: list[str]) -> None:
         if not instance.stderr:
