@@ -6,7 +6,7 @@ from preflight.events import Event, Stream, TaskOutput, encode
 from preflight.events.bus import Bus
 from preflight.run.task.output import TaskOutputBuffer
 from preflight_tui.console.feed.feeds import MemoryRecord
-from preflight_tui.views.logs.log import LogReader
+from preflight_tui.views.logs.log import LogReader, StreamReader
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
 from preflight_tui.views.text.sanitize import plain_output
@@ -31,6 +31,11 @@ class ShownLines:
     @property
     def lines(self) -> list[str]:
         reader = self._reader
+        return [plain_output(reader.row(line).text) for line in range(len(reader))]
+
+    @property
+    def lines_of_all_machines(self) -> list[str]:
+        reader = StreamReader(self._record, self._store.stream, [])
         return [plain_output(reader.row(line).text) for line in range(len(reader))]
 
     def _record_event(self, event: Event) -> None:

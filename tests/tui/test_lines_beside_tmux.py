@@ -44,6 +44,7 @@ def in_log(data: bytes, chance: random.Random) -> list[str]:
         start += size
         chance.choice((reader.flush_partial, reader.flush_progress, lambda: None))()
     reader.close()
+    assert shown.lines_of_all_machines == [f"one  {line}" for line in shown.lines]
     return trimmed(shown.lines)
 
 

@@ -187,7 +187,7 @@ TABLE: tuple[Key, ...] = (
         "copy all",
         4,
     ),
-    Key("out.export", "O,e", "export", "write the output of the task to a file", "output"),
+    Key("out.export", "O,e", "export", "write the unfiltered output to a file", "output"),
     Key("out.pager", "o", "pager", "open the output of the task in $PAGER", "output"),
     Key("palette", "colon,ctrl+p", "command_palette", "command palette", "app home", "commands", 5),
     Key("run.task", "left_square_bracket", "task(-1)", "previous task", "app"),

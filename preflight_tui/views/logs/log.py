@@ -52,7 +52,13 @@ from preflight_tui.views.text.cells import aligned
 from preflight_tui.views.text.clock import format_duration
 from preflight_tui.views.text.console_advice import event_for_console
 from preflight_tui.views.text.reasons import explain
-from preflight_tui.views.text.sanitize import count_lines, one_line, plain, plain_lines
+from preflight_tui.views.text.sanitize import (
+    count_lines,
+    one_line,
+    plain,
+    plain_lines,
+    without_overwrites,
+)
 from preflight_tui.views.text.wording import from_here
 
 CACHED_EVENTS = 128
@@ -489,4 +495,7 @@ class StreamReader(LogReader):
         prefix = f"{_CYAN}{self._names.get(event.target) or plain(event.target)}{_DEFAULT_COLOUR}  "
         key, start = (event.target, event.task), len(prefix)
         rows = super().rows_of(event)
-        return [LogRow(row.ts, row.kind, prefix + row.text, key, start) for row in rows]
+        return [
+            LogRow(row.ts, row.kind, prefix + without_overwrites(row.text), key, start)
+            for row in rows
+        ]

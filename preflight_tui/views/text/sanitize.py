@@ -103,6 +103,21 @@ def runs(text: str) -> list[Run]:
     ]
 
 
+def without_overwrites(text: str) -> str:
+    """Return output that looks the same, but cannot overwrite what is put before it."""
+    if "\r" not in text and "\b" not in text:
+        return text
+    return "".join(_sequence(style) + part for part, style in runs(text))
+
+
+def _sequence(style: Sgr) -> str:
+    codes = [0, *(code for code, name in _FLAGS.items() if getattr(style, name))]
+    for code, colour in ((38, style.fore), (48, style.back)):
+        if colour is not None:
+            codes += (code, 5, colour) if isinstance(colour, int) else (code, 2, *colour)
+    return f"\x1b[{';'.join(map(str, codes))}m"
+
+
 def _cells(text: str) -> list[Run]:
     cells: list[Run] = []
     column = 0

@@ -16,6 +16,7 @@ from preflight_tui.views.text.sanitize import (
     plain_lines,
     plain_output,
     runs,
+    without_overwrites,
 )
 
 
@@ -114,3 +115,9 @@ def test_no_control_character_ever_gets_through(text: str) -> None:
 
 def test_colour_code_with_thousands_of_digits_is_dropped() -> None:
     assert plain_output(f"a\x1b[{'9' * 5000}mb") == "ab"
+
+
+def test_resolved_overwrites_keep_their_colours_and_spare_a_prefix() -> None:
+    text = "\x1b[1;31mbar 10%\r\x1b[0;48;2;1;2;3mBA\x1b[0m\b\b\b\b_"
+    assert runs(without_overwrites(text)) == runs(text)
+    assert plain_output("pc  " + without_overwrites(text)) == "pc  _Ar 10%"
