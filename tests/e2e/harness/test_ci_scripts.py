@@ -75,3 +75,15 @@ def test_shellcheck_finds_new_scripts_by_name_or_first_line(run, tmp_path):
     done = run(".ci/lint-shell")
     assert done.returncode != 0
     assert set(re.findall(r"(?m)^In (.+) line", done.stdout)) == set(scripts)
+
+
+@pytest.mark.skipif(not shutil.which("luacheck"), reason="luacheck is not installed")
+def test_luacheck_finds_new_files_and_knows_mpv(run, tmp_path):
+    old, typo = "core/preflight/builtin_actions/linux-kiosk/player.lua", b"mp.command(comand)\n"
+    write_tree(tmp_path, {old: typo, "good.lua": b'mp.command("stop")\n'})
+    run("git", "init")
+    assert run(".ci/lint-lua").returncode == 0
+    write_tree(tmp_path, {"a b/new.lua": typo})
+    done = run(".ci/lint-lua")
+    assert done.returncode != 0
+    assert "a b/new.lua:1:12" in done.stdout
