@@ -12,6 +12,7 @@ from jsonschema import Draft7Validator
 
 from preflight.modules import BUILTINS
 from preflight.project.actions import builtin_actions, find_action
+from preflight.project.playbook.inlined_scripts import read_action_source
 from tests.support.command import preflight
 from tests.support.pages import PAGES, blocks
 
@@ -101,6 +102,8 @@ def test_correct_calls_of_actions_are_valid(schemas: dict[str, Any]) -> None:
     files = [*example.rglob("*.yml"), *(find_action(name, example) for name in builtin_actions())]
     for file in files:
         document = yaml.safe_load(file.read_text(encoding="utf-8"))
+        if file.name == "action.yml":
+            document = read_action_source(file).data
         if kind := "action" if file.name == "action.yml" else kind_of(document):
             assert not [entry.message for entry in schemas[kind].iter_errors(document)], file
     tasks = [

@@ -14,11 +14,13 @@ import signal
 import socket
 import subprocess
 from pathlib import Path
+from typing import Any
 
 import pytest
 import yaml
 
 from preflight.project.actions import find_action
+from preflight.project.playbook.inlined_scripts import read_action_source
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.git_server import git
 from tests.support.kiosk import MOUNTS, Kiosk, needs_namespaces
@@ -381,7 +383,7 @@ OWN_SWAY_CONFIG = {"home/.config/sway/config": "# include /etc/sway/config.d/*\n
     ],
 )
 def test_desktop_is_detected(tmp_path, manager, files, inputs, expected):
-    action = yaml.safe_load(find_action("preflight/linux-desktop", tmp_path).read_text())
+    action: Any = read_action_source(find_action("preflight/linux-desktop", tmp_path)).data
     script = action["tasks"][0]["shell"]["args"][1]
     script = re.sub(r"(?<=[ =])/(?:usr/)?(?=share|etc)", f"{tmp_path}/", script)
     for name, text in files.items():

@@ -115,57 +115,7 @@ tasks:
     shell:
       cmd: sh
       env: {BROWSER: "{{ browser }}"}
-      unless:
-        - sh
-        - -c
-        - &restart |
-          command -v pgrep >/dev/null || { echo "restart needs pgrep: install procps" >&2; exit 2; }
-          script=/etc/preflight/browser.sh
-          # A launcher in a container has a script of its own.
-          launchers() {
-            for pid in $(pgrep -xf "(/bin/)?sh $script( .*)?"); do
-              [ ! "/proc/$pid/root$script" -ef $script ] || echo "$pid"
-            done
-          }
-          # An outdated launcher still has the replaced script open.
-          outdated() {
-            for pid in $(launchers); do
-              ! ls -l "/proc/$pid/fd" 2>/dev/null | grep -qF "$script (deleted)" || echo "$pid"
-            done
-          }
-          # Whether a launcher, which has the account's PATH, can start the new browser.
-          installed() (
-            PATH=$(tr '\0' '\n' <"/proc/$1/environ" | sed -n 's/^PATH=//p'):$PATH:/snap/bin
-            for name in "$BROWSER" "$BROWSER-browser" "$BROWSER-esr" "${BROWSER%-browser}" "${BROWSER%-esr}"; do
-              command -v "$name" >/dev/null && exit
-            done
-          )
-          if [ "$1" = guard ]; then
-            [ -n "$(outdated)" ] || ! grep -qsxF "browser='$BROWSER'" $script || exit 0
-            for pid in $(launchers); do
-              installed "$pid" && continue
-              echo "$BROWSER is not installed, so the old browser keeps running: check browser and package" >&2
-              exit 1
-            done
-            exit 0
-          fi
-          if [ "$1" = check ]; then
-            [ "$CHANGED" = true ] && running=$(launchers) || running=$(outdated)
-            [ -z "$running" ] || { echo "the browser runs with the old settings"; exit 1; }
-            exit 0
-          fi
-          # Tell the launcher that this end is no crash.
-          [ -z "$(outdated)" ] || (umask 022 && cat /proc/sys/kernel/random/uuid >/etc/preflight/apps/browser/request)
-          for second in $(seq 0 90); do
-            running=$(outdated)
-            [ -n "$running" ] || exit 0
-            case $second in 0) signal=TERM ;; 30 | 60) signal=KILL ;; *) signal=0 ;; esac
-            pkill -$signal -P "$(echo $running | tr ' ' ,)"
-            sleep 1
-          done
-          echo "preflight-missing: browser_not_closed: the browser did not exit: restart the machine" >&2
-        - sh
-        - guard
+      unless: [sh, -c, &restart {_inline: steps/replace-running.sh}, sh, guard]
       # Only an apply fails, because a check has not installed the package.
       args: [-c, *restart, sh, guard]
 
@@ -174,46 +124,7 @@ tasks:
     shell:
       cmd: sh
       env: {BROWSER: "{{ browser }}"}
-      # The same script checks and applies; its argument selects which.
-      unless:
-        - sh
-        - -c
-        - &welcome |
-          mode=$1
-          missing() {
-            [ ! -e "$1" ] && [ ! -L "$1" ] || return 1
-            [ "$mode" = apply ] || { echo "$1 would be created"; exit 1; }
-            mkdir -p "${1%/*}" || exit 2
-          }
-          write() { printf '%s\n' "$2" >"$1.new" && mv "$1.new" "$1" || exit 2; }
-          umask 022
-
-          policies=/etc/firefox/policies/policies.json
-          start='{"policies": {
-            "OverrideFirstRunPage": "", "OverridePostUpdatePage": "", "DontCheckDefaultBrowser": true,
-            "DisableTelemetry": true, "SkipTermsOfUse": true, "UserMessaging": {"SkipOnboarding": true}'
-          with_autoplay=$(printf '%s,\n  %s' "$start" '"Permissions": {"Autoplay": {"Default": "allow-audio-video"}}')
-          # Earlier releases wrote the file with fewer policies. Any other content is the user's.
-          outdated() {
-            [ ! -L $policies ] || return 1
-            case $(cat $policies) in "$(printf '%s\n}}' "$start")" | "$(printf '%s\n}}' "$with_autoplay")") ;; *) return 1 ;; esac
-            [ "$mode" = apply ] || { echo "$policies would get the newer policies"; exit 1; }
-          }
-          case $BROWSER in
-            *firefox*)
-              folders=
-              if missing $policies || outdated; then write $policies "$(printf '%s,\n  "TranslateEnabled": false\n}}' "$with_autoplay")"; fi ;;
-            *edge*) folders=/etc/opt/edge ;;
-            *chrome*) folders=/etc/opt/chrome ;;
-            *) folders='/etc/chromium /etc/chromium-browser' ;; # Ubuntu's snap reads the second
-          esac
-          [ ! -e /etc/preflight/kiosk/settings ] || folders= # linux-kiosk has a policy for its account alone
-          for folder in $folders; do
-            file=$folder/policies/managed/preflight.json
-            if missing $file; then write $file '{"TranslateEnabled": false}'; fi
-          done
-        - sh
-        - check
+      unless: [sh, -c, &welcome {_inline: steps/browser-welcome.sh}, sh, check]
       args: [-c, *welcome, sh, apply]
 
   # Chromium skips a policy that it cannot read, so the file's group limits it to the account.
@@ -228,24 +139,7 @@ tasks:
         POLICY: >-
           {"AutofillAddressEnabled": false, "AutofillCreditCardEnabled": false,
           "PasswordManagerEnabled": false, "PasswordManagerBlocklist": ["*"]}
-      unless:
-        - sh
-        - -c
-        - &typing |
-          file=/etc/chromium/policies/managed/preflight-idle.json
-          if [ "$IDLE_MINUTES" = 0 ]; then
-            if [ "$1" = apply ]; then rm -f $file; elif [ -e $file ]; then echo "$file would be removed"; exit 1; fi
-            exit
-          fi
-          group=0 mode=644
-          [ -z "$ACCOUNT" ] || group=$(id -g -- "$ACCOUNT" 2>/dev/null) mode=640
-          if [ "$1" = check ]; then
-            [ "$(stat -c '%g %a' $file 2>&1) $(cat $file 2>&1)" = "$group $mode $POLICY" ] || { echo "$file would be written"; exit 1; }
-          elif [ -n "$group" ]; then # otherwise a later task creates the account, and the next apply does this
-            install -D -g "$group" -m $mode /dev/null $file && printf '%s\n' "$POLICY" >$file
-          fi
-        - sh
-        - check
+      unless: [sh, -c, &typing {_inline: steps/typing-policy.sh}, sh, check]
       args: [-c, *typing, sh, apply]
 
   # With its file as an argument, the browser restarts when that file's build is swapped.

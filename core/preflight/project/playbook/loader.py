@@ -20,6 +20,7 @@ from preflight.project.playbook.config_namesakes import with_config_files
 from preflight.project.playbook.expansion import MAX_TASKS, Expansion
 from preflight.project.playbook.graph import TaskIndex, toposort
 from preflight.project.playbook.health import health_error, with_health_defaults
+from preflight.project.playbook.inlined_scripts import read_action_source
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
     Builtins,
@@ -169,7 +170,7 @@ class _Loader:
 
     def action(self, ref: str) -> object:
         """Load an action and its dependencies, and return its raw document."""
-        source = read_source(self._find_action(ref))
+        source = read_action_source(self._find_action(ref))
         self._action_stack.append(ref)
         self._actions[ref] = self._action(source)
         return source.data
@@ -307,7 +308,7 @@ class _Loader:
             try:
                 if len(self._action_stack) > _MAX_DEPTH:
                     raise ConfigError(f"actions are nested more than {_MAX_DEPTH} levels deep")
-                self._actions[ref] = self._action(read_source(self._find_action(ref)))
+                self._actions[ref] = self._action(read_action_source(self._find_action(ref)))
             except ConfigError as exc:
                 self._actions[ref] = ActionFile(steps=[], inputs={})
                 self._broken.add(ref)
