@@ -24,7 +24,7 @@ from preflight_sdk.errors import (
     OpTimeout,
     too_large,
 )
-from preflight_sdk.protocol import COPY, FILE_ERRORS, FILES, FOLDERS, RESULTS, STREAM
+from preflight_sdk.protocol import COPY, FILE_ERRORS, FILES, FOLDERS, MASKING, RESULTS, STREAM
 from preflight_sdk.results import Change, RunResult
 
 TYPE_CHECKING = False
@@ -293,6 +293,19 @@ class Handle:
             params["index"] = self._index
         changes: list[dict[str, str]] = self._request(method, params, timeout).get("changes") or []  # type: ignore[assignment]
         return [Change(entry["path"], entry.get("before"), entry.get("after")) for entry in changes]
+
+    def mask(self, text: str) -> None:
+        """Mask a secret that the plugin has obtained by itself, from now until the run ends.
+
+        Later tasks still get the real value. Raises HandleError on a host without
+        ``preflight-tui/mask``.
+        """
+        self._require_open()
+        _require_text("mask", text)
+        if not self._ctx.has_capability(MASKING):
+            raise HandleError(f"mask needs a host with {MASKING}: upgrade preflight-tui")
+        # A cancel must not stop it, since the clean-up may use the secret.
+        self._port.request("mask", {"text": text}, self._cleanup_ctx, None)
 
     def progress(self, done: float, total: float | None = 0, unit: str = "") -> None:
         """Show how far the work has come, in a ``unit`` such as ``bytes`` or ``films``.

@@ -23,6 +23,7 @@ FILES = "preflight-tui/files"
 RUN_TOKEN = "preflight-tui/run-token"
 STREAM = "preflight-tui/stream"
 RECHECK = "preflight-tui/recheck"
+MASKING = "preflight-tui/mask"
 
 EXTENSIONS = (
     PARAMS_SCHEMA,
@@ -40,6 +41,7 @@ EXTENSIONS = (
     RUN_TOKEN,
     STREAM,
     RECHECK,
+    MASKING,
 )
 """The extensions that the SDK always offers. Each is active if the host lists it too."""
 

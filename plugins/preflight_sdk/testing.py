@@ -22,7 +22,7 @@ from preflight_sdk.context import Context
 from preflight_sdk.errors import NO_TARGET, Cancelled, Denied, HandleError, NotFound
 from preflight_sdk.handle import Handle, list_files
 from preflight_sdk.handlers import Batch, BatchRun
-from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, FILES, RESULTS
+from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, FILES, MASKING, RESULTS
 from preflight_sdk.results import ApplyResult, CheckResult, RunInfo, RunResult, TargetInfo
 
 if TYPE_CHECKING:
@@ -60,6 +60,7 @@ class Outcome:
         self.killed = False
         self.ops: list[Op] = []
         self.lines: list[str] = []
+        self.masked: list[str] = []  # the texts given to handle.mask
         self.progress: list[tuple[int, int, str]] = []  # done, total and unit
 
     @property
@@ -105,6 +106,9 @@ class _Port:
 
     def request(self, method: str, params: Params, ctx: Context, timeout: float | None) -> Params:
         self._stop_if_killed()
+        if method == "mask":  # no operation: it has no number, and nothing refuses it
+            self._outcome.masked.append(str(params["text"]))
+            return {}
         ctx.raise_if_cancelled()
         if self._ctx.is_set and not self._plan.allow_cleanup:
             raise HandleError("refused: the call was cancelled")
@@ -189,6 +193,7 @@ class Harness:
             FILE_ERRORS,
             COPY,
             FILES,
+            MASKING,
             *([BECOME] if become else []),
         )
         self._config = config or {}

@@ -12,7 +12,16 @@ FAULT = ""
 SCHEMA = {"type": "object", "required": ["folder"]}  # None for a plugin without one
 LIMIT = 100_000
 DENIED = object()
-EXTENSIONS = ("params-schema", "become", "results", "file-errors", "copy", "run-data", "run-token")
+EXTENSIONS = (
+    "params-schema",
+    "become",
+    "results",
+    "file-errors",
+    "copy",
+    "run-data",
+    "run-token",
+    "mask",
+)
 BATCH = "preflight-tui/batch"
 RECHECK = "preflight-tui/recheck"
 TEXTS = {"a": b"first", "b": "second, with \u00e4".encode()}

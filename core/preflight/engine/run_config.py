@@ -164,6 +164,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             descriptors=DescriptorCache(),
             trace=trace,
             prestarter=prestarter,
+            hide=scope.add_secret,
         )
         return ModuleSet(self.discovery, pool, self.reboot_journal)
 

@@ -22,10 +22,12 @@ from preflight.interfaces.module import TaskContext
 from preflight.plugins.activity import OUTPUT, Activity
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import PluginProcess
+from preflight.plugins.mask_request import serve_mask
 from preflight.plugins.operations import OperationServer
 from preflight.plugins.pins import unpinned_files
 from preflight.plugins.protocol import (
     DIFF,
+    MASKING,
     RESULTS,
     BatchResult,
     CancelParams,
@@ -64,8 +66,13 @@ class PluginConnection:
         group: asyncio.TaskGroup,
         trace: WireTrace | None = None,
         started: PluginProcess | None = None,
+        hide: Callable[[str], None] | None = None,
     ) -> None:
-        """Start the process, or adopt ``started``. Raises :class:`PluginError`."""
+        """Start the process, or adopt ``started``. Raises :class:`PluginError`.
+
+        ``hide`` masks a secret for the whole run. Without it, ``mask`` is refused.
+        """
+        self._hide = hide
         self.plugin = plugin
         self.target = target
         self.emit = emit
@@ -187,8 +194,11 @@ class PluginConnection:
             self._on_results(results)
 
     def on_request(self, request: Request) -> None:
-        """Serve a handle operation."""
-        if self.target:
+        """Serve a handle operation, or ``mask``."""
+        if request.method == "mask" and self._hide and MASKING in self.ops.capabilities:
+            self.activity.count(MASKING)
+            serve_mask(request, self.peer, self._hide)
+        elif self.target:
             if self._call_answered:
                 self.ops.bind(None)
             self.ops.start(request)

@@ -49,6 +49,7 @@ class PluginPool:
         descriptors: DescriptorCache | None = None,
         trace: WireTrace | None = None,
         prestarter: Prestarter | None = None,
+        hide: Callable[[str], None] | None = None,
     ) -> None:
         self._target = target
         self._emit = emit
@@ -58,6 +59,7 @@ class PluginPool:
         self._config_folders = config_folders  # searched for the sources that a config names
         self._descriptors = descriptors
         self._trace = trace
+        self._hide = hide
         self._prestarter = prestarter or Prestarter(settings)
         self._schemas: dict[tuple[str, str], Schema | None] = {}
         self._locks = defaultdict[str, asyncio.Lock](asyncio.Lock)
@@ -231,6 +233,7 @@ class PluginPool:
                     settings=self._settings,
                     group=self._group,
                     trace=self._trace,
+                    hide=self._hide,
                     started=self._prestarter.claim(self._target, plugin),
                 ),
                 info,

@@ -44,6 +44,7 @@ RUN_TOKEN = "preflight-tui/run-token"
 STREAM = "preflight-tui/stream"
 FILES = "preflight-tui/files"
 RECHECK = "preflight-tui/recheck"
+MASKING = "preflight-tui/mask"
 
 HOST_CAPABILITIES: tuple[str, ...] = (
     PARAMS_SCHEMA,
@@ -61,6 +62,7 @@ HOST_CAPABILITIES: tuple[str, ...] = (
     RUN_TOKEN,
     STREAM,
     RECHECK,
+    MASKING,
 )
 """The extensions that the host always offers. :data:`FOLDERS` depends on the target."""
 

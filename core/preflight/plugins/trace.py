@@ -4,14 +4,17 @@ Until tracing is requested, each process has only a backlog. That is emitted whe
 after a task's first failure, and when the process ends. It reaches every run's record, so it leaves
 out files, output and the config. Even while tracing, only the trace file has files and diffs.
 
-Secrets are masked, including inside base64. A plugin that has been given a secret may find an
-earlier one on the target, which masking does not know. So from then on, the files that it reads and
-the old values in its diffs are masked whole. A write error ends the file but not the run.
+Secrets are masked, including inside base64. A plugin that has been given a secret, or names one,
+may find an earlier one on the target, which masking does not know. So from then on, the files that
+it reads and the old values in its diffs are masked whole.
+
+A write error ends the file but not the run.
 """
 
 from __future__ import annotations
 
 import os
+import re
 import time
 from base64 import b64decode
 from collections import OrderedDict
@@ -27,6 +30,7 @@ from preflight.events import Event, WireFrame
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.events.warning_gate import warning_event
+from preflight.parsing.nested import as_dict
 from preflight.plugins.backlog import LAST_FRAMES, Backlog, RawFrame
 from preflight.system.atomic import BINARY
 from preflight.warnings import Warn
@@ -47,6 +51,7 @@ _FREE_FORM = frozenset({"data", "args", "common", "config"})
 _ONLY_IN_TRACE_FILE = _BASE64 | {"stdout", "stderr", "before", "after"}
 _NOT_KEPT = _ONLY_IN_TRACE_FILE | {"line", "config"}
 _FRAMES_AFTER_CLEAN_EXIT = 4
+_MASK_METHOD = re.compile(rb'"method"\s*:\s*"mask"')
 
 
 class Mask(Protocol):
@@ -177,6 +182,15 @@ class Tap:
 
     def _read(self, frame: RawFrame) -> tuple[str, dict[str, object] | None]:
         text, value = _masked(frame.data, partial(self._mask, frame.direction))
+        if frame.direction == "in" and _is_mask_request(frame, value):
+            # The frame is traced before it is served, so masking does not know its secret yet.
+            self._has_secret = True
+            if value is None:
+                return MASK, None
+            params = as_dict(value.get("params"))
+            tags = {name: params[name] for name in ("parent", "cleanup") if name in params}
+            value["params"] = {"text": MASK, **tags}
+            return msgspec.json.encode(value).decode(), value
         if frame.direction == "out" and "method" in (value or {}) and MASK in text:
             self._has_secret = True
         return text, value
@@ -214,6 +228,11 @@ class Tap:
                 skipped=skipped,
             )
         )
+
+
+def _is_mask_request(frame: RawFrame, value: dict[str, object] | None) -> bool:
+    """Return whether a frame names a secret, even if it is malformed or follows stray output."""
+    return bool(_MASK_METHOD.search(frame.data)) if value is None else value.get("method") == "mask"
 
 
 def _without_files(value: object, name: str = "") -> object:

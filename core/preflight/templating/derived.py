@@ -31,6 +31,12 @@ class DerivedSecrets:
             self._values.add(value.strip())
         return value
 
+    def add(self, secret: str) -> None:
+        """Mask a secret that is not the project's, and remember it."""
+        if secret.strip():  # an empty one would be found in every filter's input
+            self._values.add(secret.strip())
+            self._hide(secret)
+
     def mask_derived(self, source: object, result: object) -> None:
         """Mask every string in ``result`` if ``source`` is a secret."""
         if self._is_secret(source):

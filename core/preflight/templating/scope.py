@@ -60,6 +60,7 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
     With ``in_roles``, template files render as in Ansible, and a template also finds the
     ``shared`` names in ``vars``, which only other roles define.
     ``on_derived`` receives the input and output of filters that could disguise a secret.
+    ``add_secret`` masks a value that a plugin has obtained, and what such filters make of it.
     """
 
     vars: dict[str, object] = {}
@@ -71,6 +72,7 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
     results: dict[str, object] = {}
     secret: FindSecret = refuse_secret
     on_derived: Callable[[object, object], None] = lambda _source, _result: None
+    add_secret: Callable[[str], None] | None = None
     inputs: Inputs = Inputs()
     outer: Scope | None = None
     role: RoleNames | None = None

@@ -12,8 +12,8 @@ from typing import cast
 
 import msgspec
 
+from preflight import debug_log
 from preflight.errors import ConfigError, PreflightError
-from preflight.events.masking import Secrets
 from preflight.parsing.nested import texts_in
 from preflight.plugins.discovery import PREFIX
 from preflight.plugins.exec_errors import needs_chmod, not_executable_reason
@@ -124,7 +124,7 @@ def run(args: Namespace) -> int:
     finally:
         kill_all()
         progress.end()
-    verdicts = [secrets.mask(verdict) for verdict in verdicts]
+    verdicts = [_masked(verdict) for verdict in verdicts]
     match args.output:
         case "json":
             print_json(as_data(verdicts))
@@ -142,7 +142,6 @@ class _ProjectSecrets:
 
     def __init__(self, args: Namespace) -> None:
         self._args = args
-        self._decrypted = Secrets()
 
     @cached_property
     def project(self) -> Project:
@@ -152,7 +151,7 @@ class _ProjectSecrets:
     def vault(self) -> Vault:
         ask, identity = make_prompter(self._args), pop_identity_variable()
         vault = Vault(self.project.secrets, self.project.folder, ask=ask, identity=identity)
-        vault.mask_with(self._decrypted.add)
+        vault.mask_with(debug_log.hide)
         return vault
 
     def resolve(self, values: Mapping[str, object]) -> dict[str, object]:
@@ -171,11 +170,11 @@ class _ProjectSecrets:
             case _:
                 return value
 
-    def mask(self, verdict: Verdict) -> Verdict:
-        frames = [self._decrypted.mask(frame) for frame in verdict.frames]
-        return msgspec.structs.replace(
-            verdict, seen=self._decrypted.mask(verdict.seen), frames=frames
-        )
+
+def _masked(verdict: Verdict) -> Verdict:
+    """Mask the project's secrets, and those that the plugin has named."""
+    frames = [debug_log.mask(frame) for frame in verdict.frames]
+    return msgspec.structs.replace(verdict, seen=debug_log.mask(verdict.seen), frames=frames)
 
 
 class _Progress:

@@ -44,6 +44,7 @@ _BY_SHORT_NAME = {
         "receive its config and the run's name", "the config comes with the params"
     ),
     "run-token": Meaning("do shared work once for all targets", "each target may repeat the work"),
+    "mask": Meaning("hide a secret that it obtains", "only known secrets are hidden", "secret"),
     "file-errors": Meaning("tell missing from forbidden files", "both look like any other error"),
     "bytes": Meaning(
         "read a command's binary output", "bytes that are not text are lost", "command"

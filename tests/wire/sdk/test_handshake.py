@@ -37,6 +37,7 @@ EXTENSIONS = [
         "run-token",
         "stream",
         "recheck",
+        "mask",
     )
 ]
 MARKER = Path(__file__).resolve().parents[3] / "plugins" / "preflight-plugin-marker_file"

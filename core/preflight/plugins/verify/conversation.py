@@ -10,13 +10,25 @@ import json
 import time
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from typing import cast
 
 import msgspec
 
 from preflight.events.masking.excerpts import excerpt
+from preflight.events.masking.forms import MIN_SECRET_CHARS
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
-from preflight.plugins.protocol import COPY, DEVICE, FILE_ERRORS, FILES, RESULTS, DeviceInfo, is_int
+from preflight.plugins.protocol import (
+    COPY,
+    DEVICE,
+    FILE_ERRORS,
+    FILES,
+    MASKING,
+    RESULTS,
+    DeviceInfo,
+    is_int,
+)
 from preflight.plugins.rpc.messages import escape_line_ends
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.targets import LINUX, KitTarget, OperationError
@@ -25,12 +37,13 @@ Frame = dict[str, object]
 
 _KEPT_FRAMES = 30  # per conversation, as context for a failure
 _SHOWN_BYTES = 400  # per frame
+_KEPT_LINES = 1000  # of output, to be searched for a secret that is masked later
 
 RESPONSE_TIMEOUT_S = 10.0
 """The response timeout in seconds, equal to the default ``init_timeout``."""
 
 OPS = ("run_command", "put_file", "get_file", "compare", "copy")
-ALWAYS_OFFERED = (RESULTS, FILE_ERRORS, COPY, FILES)
+ALWAYS_OFFERED = (RESULTS, FILE_ERRORS, COPY, FILES, MASKING)
 """The extensions that every test offers, since a plugin may depend on them."""
 _CALLS = ("check", "apply", "check_batch", "apply_batch")
 TARGET = msgspec.to_builtins(LINUX)
@@ -161,6 +174,10 @@ class Conversation:
         self.abandoned: set[object] = set()  # operations that the plugin has cancelled
         self.progress: list[Frame] = []
         self.task_progress: list[Frame] = []
+        self._may_mask = False
+        self.mask_mistake = ""
+        self._masked: set[str] = set()
+        self._output: deque[str] = deque(maxlen=_KEPT_LINES)
         self.rejects_operations = False  # while the plugin ignores a cancel
         self.served: list[int] = []  # the signature of each operation
         self.has_timed_out = False  # in the latest wait for a frame
@@ -312,6 +329,7 @@ class Conversation:
         """Parse and check a line. Return None if it is not a usable frame."""
         if not raw.strip():
             return None
+        hide_named_secret(raw)
         self.log.add("<", raw)
         if self._limit and len(raw) > self._limit:
             message = f"a frame of {len(raw)} bytes exceeds the agreed limit of {self._limit}"
@@ -341,6 +359,7 @@ class Conversation:
         match frame["method"]:
             case "output":
                 self._monitor.output_count += 1
+                self._output.append(str(params.get("line")))
                 if not {"initialize", *_CALLS} & set(self._pending.values()):
                     self._record_violation("V2-OR-04", "output arrived while no call was in flight")
             case "progress":
@@ -350,10 +369,26 @@ class Conversation:
             case "cancel":
                 self.rejects_operations = False
                 self.abandoned.add(id_key(params.get("id")))
+            case "mask" if self._may_mask:
+                self._on_mask(frame, params.get("text"))
             case _ if "id" in frame and frame["method"] not in OPS:
                 self.send_error(frame, -32601, "unknown method")
             case _:
                 pass
+
+    def _on_mask(self, frame: Frame, text: object) -> None:
+        """Answer ``mask`` as the host does. It is no operation, so no scenario holds it back."""
+        if "id" not in frame:
+            self.mask_mistake = "mask has no id: send it as a request, and wait for its result"
+        elif not isinstance(text, str):
+            self.mask_mistake = "mask needs the string text"
+            self.send_error(frame, -32602, self.mask_mistake)
+        else:
+            is_new = len(text) >= MIN_SECRET_CHARS and text not in self._masked
+            if is_new and any(text in line for line in self._output):
+                self.mask_mistake = "its output showed a secret before it was masked: mask it first"
+            self._masked.add(text)
+            self.send({"id": frame["id"], "result": {}})
 
     def _on_response(self, frame: Frame) -> Frame | None:
         """Match a response to its request. Return None if it is unsolicited."""
@@ -376,11 +411,22 @@ class Conversation:
             return None
         if method == "initialize" and error_code(frame) is None:
             self._initialized = True
+            self._may_mask = MASKING in as_list(as_dict(frame.get("result")).get("capabilities"))
         return frame
 
     def _record_violation(self, id: str, message: str) -> None:
         """Record a violation unless the requirement already has one."""
         self._monitor.violations.setdefault(id, Violation(message, self.log.frames))
+
+
+def hide_named_secret(line: bytes) -> None:
+    """If the line is a ``mask`` request, hide its text before any excerpt can cut it."""
+    if b'"mask"' not in line:
+        return
+    with suppress(ValueError, RecursionError):
+        frame = as_dict(json.loads(line))
+        if frame.get("method") == "mask" and (text := as_dict(frame.get("params")).get("text")):
+            PROCESS_SECRETS.hide(str(text))
 
 
 def encode_frame(frame: Mapping[str, object]) -> bytes:

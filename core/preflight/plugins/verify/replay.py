@@ -21,10 +21,11 @@ import msgspec
 
 from preflight.errors import ConfigError, PluginError
 from preflight.events.masking import MASK
+from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import PARAMS_SCHEMA, read_handshake
 from preflight.plugins.trace import TRACE_FORMAT
-from preflight.plugins.verify.conversation import Frame, id_key, serialize
+from preflight.plugins.verify.conversation import Frame, hide_named_secret, id_key, serialize
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.sdk_messages import with_current_wording
 
@@ -119,6 +120,7 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
 class _MismatchError(Exception):
     def __init__(self, line: int, summary: str, then: str, now: str) -> None:
         super().__init__(summary)
+        then, now = PROCESS_SECRETS.mask(then), PROCESS_SECRETS.mask(now)
         self.difference = Difference(
             line=line, summary=summary, then=then[:_SHOWN_CHARS], now=now[:_SHOWN_CHARS]
         )
@@ -252,12 +254,14 @@ class _Player:
         except ProcessEndedError:
             return
         if raw is not None:
+            hide_named_secret(raw)
             text = _display(self._received[0]) if self._received else raw.decode("utf-8", "replace")
             raise _MismatchError(line, "an extra frame arrived after the last one", "", text)
 
 
 def _parse_line(raw: bytes) -> Iterator[_Message]:
     """Yield the messages in a line, or none if it is blank."""
+    hide_named_secret(raw)
     if text := raw.decode("utf-8", "replace").strip():
         frame = _object(raw)
         for item in [None] if frame is None else _split_results(frame):

@@ -408,6 +408,7 @@ class TargetRun:
             target=host.names(),
             secret=secrets.find,
             on_derived=secrets.mask_derived,
+            add_secret=secrets.add,
         )
 
 

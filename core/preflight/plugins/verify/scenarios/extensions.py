@@ -1,4 +1,4 @@
-"""Scenarios for become, results, file errors, copies and shared work."""
+"""Scenarios for become, results, file errors, copies, shared work and masking."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from preflight.plugins.protocol import (
     COPY,
     FILE_ERRORS,
     FILES,
+    MASKING,
     RESULTS,
     RUN_DATA,
     RUN_TOKEN,
@@ -99,6 +100,16 @@ def run_token(kit: Kit) -> None:
         )
 
 
+def masks(kit: Kit) -> None:
+    """Look at each ``mask`` of a check and an apply."""
+    _require(kit, MASKING)
+    with kit.ready() as conversation:
+        for method in ("check", "apply"):
+            conversation.call(method, kit.params)
+        if conversation.mask_mistake:
+            raise ConformanceError(conversation.mask_mistake)
+
+
 def _validate_copy(op: Frame, *, has_files: bool) -> None:
     try:
         params = msgspec.convert(_without_nulls(as_dict(op.get("params"))), CopyParams)
@@ -163,4 +174,5 @@ SCENARIOS: dict[str, Scenario] = {
     "V2-EX-03": denied_file,
     "V2-EX-04": copies,
     "V2-EX-05": run_token,
+    "V2-EX-06": masks,
 }
