@@ -19,6 +19,7 @@ from preflight.project.inventory.hosts import Host
 from tests.support.command import RunningCommand
 from tests.support.dask_cluster import Cluster, cluster, cluster_skip_reason, tls_settings
 from tests.support.fleet import by_target, ends, inventory, shell, write_project
+from tests.support.probe_plugin import probe, write
 from tests.support.ssh_fixtures import Servers
 from tests.support.waiting import TIMEOUT_S, default_timeout, wait_until
 from tests.support.wsman.tls import Authority
@@ -69,6 +70,27 @@ def test_record_matches_a_single_process_run(
             assert command.finish(within_s=TIMEOUT_S) == 1, command.stderr()
         records.append(by_target(command.events))
     assert records[0] == records[1]
+
+
+@pytest.mark.tier("full")
+def test_every_worker_masks_what_one_plugin_names(
+    dask: Cluster, servers: Servers, folder: Path, tmp_path: Path
+) -> None:
+    token, file = "tok-9f3Kq7ZpW2xv", folder / "token"
+    file.write_text(token)
+    masks = probe(f"handle.mask(open('{file}').read()) or CheckResult(False)")
+    tasks = {**masks, "when": "target.name == 'a'"}, shell("Read", f"cat {file}", barrier=True)
+    project = tmp_path / "project"
+    project.mkdir()
+    write(project)
+    args = write_project(project, inventory(servers.get(), NAMES), *tasks)
+    flags = "--debug", "--plugin-dir", str(project / "plugins"), "--cluster", dask.address
+    with start(project, [*args, *flags]) as command:
+        assert command.finish(within_s=TIMEOUT_S) == 0, command.stderr()
+        assert token not in command.stderr()
+    written = b"".join(path.read_bytes() for path in project.rglob("*") if path.is_file())
+    assert written.count(b"******") >= len(NAMES)
+    assert token.encode() not in written
 
 
 def test_a_rollout_halts_on_what_a_worker_finds_in_the_soak(
