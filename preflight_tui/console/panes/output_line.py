@@ -70,7 +70,8 @@ class WrappedLine(NamedTuple):
 
     def margin(self, piece: int) -> int:
         """Return the number of characters before the text in a strip."""
-        return self.margins[piece > 0]
+        first, others = self.margins
+        return others if piece else first
 
     def text_index(self, piece: int, column: int) -> int:
         """Map a character of a strip to its index in ``text``."""

@@ -120,7 +120,8 @@ class OutputPane(Pane, can_focus=True):
         """The selected lines, if any."""
         if self._selected is None or not self.lines:
             return None
-        return SelectedLines(*map(self.lines.nearest, self._selected))
+        nearest = self.lines.nearest
+        return SelectedLines(nearest(self._selected.anchor), nearest(self._selected.cursor))
 
     def unselect(self) -> None:
         """End the selection, but not the search."""
@@ -167,15 +168,21 @@ class OutputPane(Pane, can_focus=True):
 
     def save(self) -> SavedView:
         """Return what :meth:`restore` needs."""
-        search = self.find, self.wider, self._hit
-        return SavedView(self.reader, copy(self.viewport), self._x_offset, *search, self._selected)
+        return SavedView(
+            reader=self.reader,
+            viewport=copy(self.viewport),
+            x_offset=self._x_offset,
+            find=self.find,
+            wider=self.wider,
+            hit=self._hit,
+            selected=self._selected,
+        )
 
     def restore(self, view: SavedView) -> None:
         """Put the view back as it was. The filter must not have changed."""
-        self.reader, viewport, self._x_offset, self.find, self.wider, self._hit, self._selected = (
-            view
-        )
-        self.viewport = copy(viewport)
+        self.reader, self.viewport, self._x_offset = view.reader, copy(view.viewport), view.x_offset
+        self.find, self.wider = view.find, view.wider
+        self._hit, self._selected = view.hit, view.selected
         self.redraw()
 
     def select(self, line: int, *, extend: bool = False) -> None:
