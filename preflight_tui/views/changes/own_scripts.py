@@ -109,6 +109,8 @@ def _split(text: str, prefixes: tuple[str, ...]) -> tuple[list[str], list[str]]:
 def _setting_prefixes(name: str) -> tuple[str, ...] | None:
     """Return how the templated lines of our script ``name`` begin, or None if there is none."""
     for path in (path for folder in BUILTIN_FOLDERS for path in folder.rglob("*")):
+        if path.name == name and any(path.glob("*.sh")):  # its parts, which have no templates
+            return ()
         if path.suffix in (".sh", ".ps1", ".js") and path.name in (name, f"{name}.sh"):
             lines = path.read_text(encoding="utf-8").splitlines()
             if len(lines) >= _MIN_SCRIPT_LINES:

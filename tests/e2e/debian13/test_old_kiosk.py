@@ -3,7 +3,9 @@
 import json
 
 import pytest
+from PIL import Image
 
+from preflight.builtin_actions import BUILTIN_FOLDERS
 from tests.support.debian13 import TIMEOUT_S, Debian13, write_inventory
 from tests.support.kiosk_site import Site
 from tests.support.readme import run
@@ -49,3 +51,38 @@ def test_it_is_removed_without_an_upgrade(tmp_path, old_kiosk):
     machine.run("test ! -e /etc/preflight/kiosk && ! pgrep -x labwc")
     folders = "/etc/systemd/s* /etc/xdg /etc/X11 /etc/sysctl.d /etc/chromium/policies"
     assert machine.run(f"find {folders} -newer /run/before ! -type d") == ""
+
+
+def test_launcher_alone_and_then_the_player_take_the_upgrade(tmp_path, tmp_path_factory):
+    """An app's own playbook brings today's launcher to a kiosk whose files are still 0.14.0's."""
+    kiosk = {"uses": "preflight/linux-kiosk", "with": {"media_folder": "media"}}
+    inputs = {"name": "clock", "username": "kiosk", "command": "sleep", "args": ["86400"]}
+    app = {"uses": "preflight/linux-app", "with": inputs}
+    for name, tasks in (("site.yml", [kiosk, app]), ("app.yml", [app])):
+        (tmp_path / name).write_text(json.dumps({"become": True, "tasks": tasks}))
+    (tmp_path / "media").mkdir()
+    Image.new("RGB", (64, 36), "green").save(tmp_path / "media/a.png")
+    part = (BUILTIN_FOLDERS[1] / "linux-desktop/preflight-app/10-kiosk.sh").read_text()
+
+    with Debian13(tmp_path / "first") as machine:
+        machine.stand_in_for_systemd()
+        write_inventory(tmp_path, first=machine)
+        old = Release("0.14.0", tmp_path_factory.mktemp("release"))
+        outcome = old.preflight(tmp_path, "apply", "site.yml")
+        assert outcome.code == 0, outcome
+        machine.run("preflight-app health")
+        running = machine.run("pgrep -x mpv; pgrep -xf 'sleep 86400'")
+
+        run(tmp_path, "preflight apply app.yml")
+        run(tmp_path, "preflight check app.yml --exit-code")
+        machine.run("grep -q is_kiosk_app /usr/local/bin/preflight-app")
+        assert machine.run("pgrep -x mpv; pgrep -xf 'sleep 86400'") == running
+        assert "resolution: 1280x720" in machine.run("preflight-app status")
+        assert "gnome-control-center" in machine.run(f"{part}kiosk_hides_paths; echo $hidden")
+        for name, code in (("player", 0), ("clock", 1)):
+            script = f"{part}app=/etc/preflight/apps/{name}; is_kiosk_app"
+            assert machine.try_run(script).returncode == code
+
+        run(tmp_path, "preflight apply site.yml")
+        machine.run("preflight-app health")
+        run(tmp_path, "preflight check site.yml --exit-code")

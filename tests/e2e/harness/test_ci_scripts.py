@@ -77,6 +77,18 @@ def test_shellcheck_finds_new_scripts_by_name_or_first_line(run, tmp_path):
     assert set(re.findall(r"(?m)^In (.+) line", done.stdout)) == set(scripts)
 
 
+@pytest.mark.skipif(not shutil.which("shellcheck"), reason="shellcheck is not installed")
+def test_shellcheck_sees_the_launcher_as_a_whole(run, tmp_path):
+    parts = "core/preflight/launchers/linux-desktop/preflight-app"
+    write_tree(tmp_path, {f"{parts}/1.sh": b"name=a\n", f"{parts}/2.sh": b'echo "$name"\n'})
+    run("git", "init")
+    assert run(".ci/lint-shell").returncode == 0
+    write_tree(tmp_path, {f"{parts}/3.sh": b'echo "$typo"\n'})
+    done = run(".ci/lint-shell")
+    assert done.returncode != 0
+    assert "line 3" in done.stdout
+
+
 @pytest.mark.skipif(not shutil.which("luacheck"), reason="luacheck is not installed")
 def test_luacheck_finds_new_files_and_knows_mpv(run, tmp_path):
     old, typo = "core/preflight/builtin_actions/linux-kiosk/player.lua", b"mp.command(comand)\n"

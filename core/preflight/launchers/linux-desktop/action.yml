@@ -109,7 +109,7 @@ tasks:
     file: {dest: /etc/preflight/session.sh, src: session.sh}
 
   - name: Write the launcher
-    file: {dest: /usr/local/bin/preflight-app, src: preflight-app.sh, mode: "0755"}
+    file: {dest: /usr/local/bin/preflight-app, content: {_inline: preflight-app/*.sh}, mode: "0755"}
 
   - name: Start it with the compositor
     _check_ahead: true

@@ -47,6 +47,14 @@ def test_only_the_header_is_left_out(tmp_path: Path, newline: bytes) -> None:
     assert read_action_source(tmp_path / "action.yml").data == expected
 
 
+def test_parts_are_joined_in_order(tmp_path: Path) -> None:
+    action = b"tasks: [{file: {content: {_inline: tool/*.sh}}}]"
+    parts = {"tool/2.sh": b"# B\n\nb\n", "tool/1.sh": b"# A\n\n#!/bin/sh\n", "tool/._1.sh": b"x"}
+    write_tree(tmp_path, {"action.yml": action, **parts})
+    expected = {"tasks": [{"file": {"content": "#!/bin/sh\n\nb\n"}}]}
+    assert read_action_source(tmp_path / "action.yml").data == expected
+
+
 def test_a_users_copy_needs_the_whole_folder(tmp_path: Path) -> None:
     copy = shutil.copytree(BUILTIN_FOLDERS[0] / "linux-autologin", tmp_path / "actions/own")
     project(tmp_path, {"uses": "own", "with": {"username": "kiosk"}})

@@ -86,6 +86,11 @@ def test_an_installed_script_shows_only_the_users_values():
     assert describe_file(settings) == settings
 
 
+def test_a_script_that_is_joined_from_parts_is_not_printed():
+    change = Change(path="/usr/local/bin/preflight-app", after="true\n" * 30)
+    assert describe_file(change).after == "(a built-in script of 30 lines)"
+
+
 def test_the_browsers_extension_is_not_printed():
     source = Path(builtin_actions.__file__).with_name("linux-browser") / "page-keeper/keeper.js"
     change = Change(path="/etc/preflight/page-keeper/keeper.js", after=source.read_text())
