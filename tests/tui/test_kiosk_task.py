@@ -1,6 +1,7 @@
 """The README's playbook is one task in each view. The records are real runs of 0.12.0."""
 
 import io
+import json
 
 import pytest
 from msgspec.structs import replace
@@ -208,6 +209,25 @@ def test_a_removed_input_is_named_with_what_follows(name, setting, warning):
     text = report(record_lines(f"signs-{name}"))
     assert f"    {setting}\n    {warning}" in text
     assert "Nothing restarts" not in text
+
+
+@pytest.mark.parametrize(
+    ("noted", "folder"),
+    [
+        (["films/spring"], "films/spring"),
+        (["films/hall"], "films/hall"),
+        *((unknown, "/var/lib/preflight-kiosk/media") for unknown in ([], ["(hidden)"], None)),
+    ],
+)
+def test_a_removed_file_is_listed_under_the_folder_that_it_came_from(noted, folder):
+    note = Change(
+        path="/etc/preflight/kiosk/inputs.json",
+        before=None if noted is None else json.dumps({"media_folder": noted}),
+        after=json.dumps({"media_folder": ["films/hall"]}),
+    )
+    lines = record_lines("signs-check")
+    text = report(with_result(lines, "note-the-inputs", ["hall"], status="changed", changes=[note]))
+    assert f"    - {folder}/summer.png  (backup kept)\n    + films/hall/concert.png\n" in text
 
 
 def many_signs(count):

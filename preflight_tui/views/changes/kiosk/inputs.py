@@ -52,6 +52,12 @@ _HIDDEN_NAMES = {
     _LOGINS: "an address with a login",
 }
 _ALWAYS_ON = "always on"
+# What follows once one of these is removed. "none" would read as no sound, or no picture.
+_WITHOUT = {
+    "volume": "the earlier volume returns",
+    "sound_output": "the machine chooses",
+    "resolution": "the monitor chooses",
+}
 # Their sites are in the browser's policy too.
 _PAGES = {"url", "next_urls", _HIDDEN_NAMES[_BROWSER]}
 _ASSIGNMENT = re.compile(r"^(\w+)=(.*)", re.MULTILINE)
@@ -84,6 +90,18 @@ def changed_inputs(changes: Sequence[Change], *, are_noted: bool) -> list[Settin
     elif _POLICY in edited and not (are_noted and any(name in _PAGES for name, _ in settings)):
         settings.append(Setting("allowed_urls or another lock of the browser", _CHANGED))
     return list(dict.fromkeys(settings))
+
+
+def former_folder(changes: Sequence[Change], name: str) -> str | None:
+    """Return the folder from which the machine got its files for the input ``name``.
+
+    That is ``None`` if the input is unchanged, and "" if the machine's note does not tell.
+    """
+    noted = next((change for change in changes if change.path == _NOTED), Change(path=_NOTED))
+    old, new = (_noted(text).get(name, "") for text in (noted.before, noted.after))
+    if old == new:
+        return None
+    return "" if old == HIDDEN else old
 
 
 def _noted(text: str | None) -> dict[str, str]:
@@ -124,13 +142,19 @@ def _settings_in(change: Change) -> list[Setting]:
     if change.path == _SETTINGS:  # it may leave out the line of a default
         new = {name: _defaults()[name] for name in old} | new
     settings = [
-        Setting(name, _transition(old.get(name), new[name]))
+        Setting(name, _edit(name, old.get(name), new[name]))
         for name in names
         if name in new and new[name] != old.get(name, _defaults()[name])
     ]
     if change.path == _TIMETABLE:
         settings += changed_dates(change.before or "", change.after)
     return settings
+
+
+def _edit(name: str, old: str | None, new: str) -> str:
+    if name in _WITHOUT and not new:
+        return f"{_transition(old, 'not set')}, so {_WITHOUT[name]}"
+    return _transition("not set" if name in _WITHOUT and old == "" else old, new)
 
 
 def _transition(old: str | None, new: str) -> str:

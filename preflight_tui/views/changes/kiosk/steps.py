@@ -7,7 +7,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from preflight.events import Change
 from preflight_tui.views.changes.description import VERBS, Description, File, Setting, sign_of
 from preflight_tui.views.changes.differences import ActionSteps, Difference
-from preflight_tui.views.changes.kiosk.inputs import ALL_SITES, HIDDEN, changed_inputs
+from preflight_tui.views.changes.kiosk.inputs import (
+    ALL_SITES,
+    HIDDEN,
+    changed_inputs,
+    former_folder,
+)
 from preflight_tui.views.text.wording import join_names
 
 USES = "preflight/linux-kiosk"
@@ -42,6 +47,7 @@ _FOLDER_INPUTS = {  # by the file that is new when a kiosk begins to show such a
     "/etc/preflight/apps/player/next/settings": "media_folder",
     "/etc/preflight/apps/kiosk-site/next/settings": "site_folder",
 }
+_COPIED_INPUTS = {"copy-media-folder": "media_folder", "copy-site-folder": "site_folder"}
 
 _Steps = Mapping[str, Difference]
 
@@ -51,7 +57,9 @@ def describe(steps: ActionSteps) -> Description:
     own = [c for group in changed.values() if group.module in _FILE_MODULES for c in group.changes]
     new_files = {change.path for change in own if change.before is None}
     copies = [
-        (changed[key].changes, *paths) for key, paths in steps.folders.items() if key in changed
+        (changed[key].changes, *paths, former_folder(own, _COPIED_INPUTS.get(key, "")))
+        for key, paths in steps.folders.items()
+        if key in changed
     ]
 
     settings = changed_inputs(own, are_noted=steps.exists("note-the-inputs"))
@@ -62,7 +70,7 @@ def describe(steps: ActionSteps) -> Description:
         warnings=tuple(dict.fromkeys(_warnings(steps, changed, settings))),
         notes=tuple(dict.fromkeys(_notes(steps, changed))),
         files=tuple(file for copy in copies for file in _files(*copy)),
-        unlisted_files=sum(each.omitted or 0 for changes, _, _ in copies for each in changes),
+        unlisted_files=sum(each.omitted or 0 for changes, *_ in copies for each in changes),
         has_hidden=any(HIDDEN in setting.text for setting in settings),
     )
     effect = _effect(steps, changed, new_files)
@@ -126,16 +134,24 @@ def _effect(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> str:
     return effect[steps.is_apply]
 
 
-def _files(changes: Iterable[Change], source: str = "", dest: str = "") -> Iterator[File]:
-    """Yield each path once. Those in ``dest`` get the name that they have in the project."""
+def _files(
+    changes: Iterable[Change], source: str = "", dest: str = "", former: str | None = None
+) -> Iterator[File]:
+    """Yield each path once. Those in ``dest`` get the name that they have in the project.
 
-    def renamed(path: str) -> str:
+    A removed file came from the ``former`` source, if there was another. If that one's name is
+    unknown, the file keeps its path on the machine.
+    """
+    origin = source if former is None else former or dest
+
+    def renamed(path: str, folder: str = source) -> str:
         is_inside = path == dest or path.startswith((f"{dest}/", f"{dest} ("))
-        return source + path.removeprefix(dest) if is_inside else path
+        return folder + path.removeprefix(dest) if is_inside else path
 
     for path, change in {each.path: each for each in changes if not each.omitted}.items():
         kept = ""
         if change.moved_to:  # a backup is outside the folder
             is_backup = not change.moved_to.startswith(f"{dest}/")
             kept = "backup kept" if is_backup else f"renamed to {renamed(change.moved_to)}"
-        yield File(sign_of(change), renamed(path), kept)
+        sign = sign_of(change)
+        yield File(sign, renamed(path, origin if sign == "-" else source), kept)

@@ -134,6 +134,15 @@ async def test_the_players_args_and_the_end_of_hours(edit):
     ]
 
 
+async def test_an_output_that_is_not_set_does_not_read_as_silence(edit):
+    chosen = PAGE | {"volume": 0, "sound_output": "hdmi"}
+    assert await edit(PAGE, chosen) == ["sound_output: not set → hdmi", "volume: not set → 0"]
+    assert await edit(chosen, PAGE) == [
+        "sound_output: hdmi → not set, so the machine chooses",
+        "volume: 0 → not set, so the earlier volume returns",
+    ]
+
+
 async def test_only_the_dates_that_changed_are_named(edit):
     kept = ["tue-sun 10am-6pm", "2027-01-01 closed"]
     old = [*kept, "2027-05-15 10am-2pm"]
