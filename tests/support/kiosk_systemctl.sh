@@ -1,7 +1,7 @@
 #!/bin/sh
 # Stands in for systemctl in the "debian13" lab, which cannot boot. It knows only the service of
 # linux-kiosk, and runs its real command on a virtual monitor. vm/test_kiosk.py has the real systemd.
-# It also lets the package cups start its server.
+# It also lets the package cups start its server, and the kiosk restart WirePlumber.
 
 unit=/etc/systemd/system/preflight-kiosk.service
 link=/etc/systemd/system/multi-user.target.wants/preflight-kiosk.service
@@ -20,6 +20,11 @@ start() {
 
 case $* in
   daemon-reload) ;;
+  '--user try-restart wireplumber.service')
+    pkill -x wireplumber || exit 0
+    while pgrep -x -r D,R,S wireplumber >/dev/null; do sleep 0.1; done
+    DBUS_SESSION_BUS_ADDRESS=unix:path=$XDG_RUNTIME_DIR/bus setsid -f systemd-cat wireplumber 9>&-
+    ;;
   *is-enabled*\ cups.service) echo enabled ;;
   *start*\ cups.service*) pgrep -x cupsd >/dev/null || /usr/sbin/cupsd ;;
   *\ cups* | *\ ssl-cert*) exit 1 ;;

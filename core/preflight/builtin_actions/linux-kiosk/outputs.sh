@@ -5,9 +5,9 @@
 #   outputs.sh status                  prints what is in use. For root
 #   outputs.sh report OUTPUT SIZE      warns if the machine lacks one of these. For root
 #
-# It compares every few seconds, so a boot and a TV that comes back need no code of their own. A rule
-# in WirePlumber's settings would lose against any choice that it has stored. Only hours.sh mutes
-# and unmutes, or switches a monitor.
+# It compares every few seconds, so a boot and a TV that comes back need no code of their own. Only a
+# TV that WirePlumber has never seen does: see find_late_tv. A rule in WirePlumber's settings would
+# lose against any choice that it has stored. Only hours.sh mutes and unmutes, or switches a monitor.
 #
 # The sound server stores what we set. So we note on the disk what to undo once an input is removed.
 
@@ -51,34 +51,33 @@ keep_resolution() {
 
 # --- The sound
 
-# ask_for_sinks prints for each: its number, "current" or "other", its percent, "muted" or "on", and its name.
+# list_sinks prints for each: its number, "current" or "other", its percent, "muted" or "on", and its name.
+# It leaves out auto_null, the server's placeholder while it has no sink.
 if command -v pulseaudio >/dev/null; then
-  ask_for_sinks() {
+  list_sinks() {
     ask pactl list sinks | awk -v current="$(ask pactl get-default-sink)" '
       /^Sink #/ { number = substr($2, 2) }
       $1 == "Name:" { name = $2 }
       $1 == "Mute:" { sound = $2 == "yes" ? "muted" : "on" }
-      $1 == "Volume:" { print number, (name == current ? "current" : "other"), $5 + 0, sound, name }'
+      $1 == "Volume:" && name != "auto_null" { print number, (name == current ? "current" : "other"), $5 + 0, sound, name }'
   }
   set_volume() { ask pactl set-sink-volume "$1" "$2%"; }
   set_sink() { ask pactl set-default-sink "$1"; }
   reset_sink() { set_sink "$(cat "$former_sink")"; }
 else
-  ask_for_sinks() { # from lines such as " |  *   45. NAME   [vol: 0.40 MUTED]"
+  list_sinks() { # from lines such as " |  *   45. NAME   [vol: 0.40 MUTED]"
     ask wpctl status --name | awk '
       /:$/ { in_sinks = /Sinks:$/ }
       in_sinks && /\[vol: / {
         role = /^[^0-9]*\*/ ? "current" : "other"
         sub(/^[^0-9]*/, "")
-        print $1 + 0, role, int($4 * 100 + 0.5), (/MUTED\]/ ? "muted" : "on"), $2
+        if ($2 != "auto_null") print $1 + 0, role, int($4 * 100 + 0.5), (/MUTED\]/ ? "muted" : "on"), $2
       }'
   }
   set_volume() { ask wpctl set-volume "$1" "$2%"; }
   set_sink() { ask wpctl set-default "$1"; }
   reset_sink() { ask wpctl clear-default 0; } # 0 stands for the sinks
 fi
-
-list_sinks() { ask_for_sinks | grep -v ' auto_null$'; } # the server's placeholder while it has no sink
 
 # Both servers name a card's sink after its bus and its profile. iec958 is S/PDIF.
 list_wanted_sinks() {
@@ -90,9 +89,44 @@ list_wanted_sinks() {
     $5 == wanted || kind == tolower(wanted)'
 }
 
+# A Raspberry Pi's kernel refuses to open the HDMI card without a TV, and WirePlumber tries each card
+# only once. So restart it if the sink is still missing one round after a monitor came on. A restart
+# interrupts all sound, so a monitor without speakers gets just that one.
+#
+# The start of the session counts as coming on, because WirePlumber may be older than the session.
+# While the sink exists, we do not ask for the monitors, and take them all to be on. Otherwise a TV
+# that takes only its sink away would cause a restart, after which WirePlumber would not know its card.
+lit_before='' # the names of the monitors, each between spaces, or "all"
+is_restart_due=false
+find_late_tv() {
+  case $sound_output in [Hh][Dd][Mm][Ii]) ;; *) return ;; esac
+  if [ -n "$1" ]; then lit_before=all is_restart_due=false; return; fi
+  # This runs all day beside a silent monitor. "ask", or a filter, would each cost a further process.
+  monitors=$(exec timeout $ANSWER_S wlopm </dev/null 2>/dev/null) || return
+  lit='' has_come_on=false
+  while read -r monitor power; do
+    case $monitor:$power in NOOP* | *:off | :) continue ;; esac
+    lit="$lit $monitor "
+    case $lit_before in all | *" $monitor "*) ;; *) has_come_on=true ;; esac
+  done <<END
+$monitors
+END
+  lit_before=$lit
+  if [ -z "$lit" ]; then
+    is_restart_due=false
+  elif $has_come_on; then
+    is_restart_due=true
+  elif $is_restart_due && ! is_closed; then # a capture lights the screen at night too
+    is_restart_due=false
+    echo "a monitor came on, but there is no HDMI sound output, so WirePlumber is restarted"
+    ask systemctl --user try-restart wireplumber.service || echo "WirePlumber could not be restarted"
+  fi
+}
+
 # WirePlumber passes over a socket that it knows to be empty, so try each until one is accepted.
 keep_sink() {
   wanted=$(list_wanted_sinks)
+  find_late_tv "$wanted"
   case $wanted in '' | *' current '*) return ;; esac
   if [ ! -e "$former_sink" ]; then
     mkdir -p "${former_sink%/*}"
