@@ -24,12 +24,23 @@ from preflight_sdk.errors import (
     OpTimeout,
     too_large,
 )
-from preflight_sdk.protocol import COPY, FILE_ERRORS, FILES, FOLDERS, MASKING, RESULTS, STREAM
+from preflight_sdk.forward import forwarded
+from preflight_sdk.protocol import (
+    COPY,
+    FILE_ERRORS,
+    FILES,
+    FOLDERS,
+    FORWARD,
+    MASKING,
+    RESULTS,
+    STREAM,
+)
 from preflight_sdk.results import Change, RunResult
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
+    from contextlib import AbstractContextManager
     from os import PathLike
     from typing import Protocol
 
@@ -306,6 +317,23 @@ class Handle:
             raise HandleError(f"mask needs a host with {MASKING}: upgrade preflight-tui")
         # A cancel must not stop it, since the clean-up may use the secret.
         self._port.request("mask", {"text": text}, self._cleanup_ctx, None)
+
+    def forward(
+        self, port: int, host: str = "127.0.0.1"
+    ) -> AbstractContextManager[tuple[str, int]]:
+        """Return a context manager that gives a local ``(host, port)`` for a TCP service.
+
+        Connections to it reach ``host`` and ``port`` as the target sees them, until the block ends.
+        A cancel cuts them, and the block then raises Cancelled. Raises HandleError for WinRM, for a
+        device, and on a host without ``preflight-tui/forward``.
+        """
+        self._require_open()
+        if not self._ctx.has_capability(FORWARD):
+            raise HandleError(f"forward needs a host with {FORWARD}: upgrade it")
+        params: dict[str, object] = {"host": host, "port": port}
+        if self._index is not None:
+            params["index"] = self._index
+        return forwarded(self._port, self._operation_ctx(), params)
 
     def progress(self, done: float, total: float | None = 0, unit: str = "") -> None:
         """Show how far the work has come, in a ``unit`` such as ``bytes`` or ``films``.

@@ -21,6 +21,7 @@ FILE_ERRORS = "preflight-tui/file-errors"
 COPY = "preflight-tui/copy"
 FILES = "preflight-tui/files"
 RUN_TOKEN = "preflight-tui/run-token"
+FORWARD = "preflight-tui/forward"
 STREAM = "preflight-tui/stream"
 RECHECK = "preflight-tui/recheck"
 MASKING = "preflight-tui/mask"
@@ -39,6 +40,7 @@ EXTENSIONS = (
     COPY,
     FILES,
     RUN_TOKEN,
+    FORWARD,
     STREAM,
     RECHECK,
     MASKING,

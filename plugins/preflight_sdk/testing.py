@@ -22,7 +22,7 @@ from preflight_sdk.context import Context
 from preflight_sdk.errors import NO_TARGET, Cancelled, Denied, HandleError, NotFound
 from preflight_sdk.handle import Handle, list_files
 from preflight_sdk.handlers import Batch, BatchRun
-from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, FILES, MASKING, RESULTS
+from preflight_sdk.protocol import BECOME, COPY, FILE_ERRORS, FILES, FORWARD, MASKING, RESULTS
 from preflight_sdk.results import ApplyResult, CheckResult, RunInfo, RunResult, TargetInfo
 
 if TYPE_CHECKING:
@@ -110,6 +110,8 @@ class _Port:
             self._outcome.masked.append(str(params["text"]))
             return {}
         ctx.raise_if_cancelled()
+        if method == "close_forward":
+            return {}
         if self._ctx.is_set and not self._plan.allow_cleanup:
             raise HandleError("refused: the call was cancelled")
         if self._info.runtime_kind == "none":
@@ -193,6 +195,7 @@ class Harness:
             FILE_ERRORS,
             COPY,
             FILES,
+            FORWARD,
             MASKING,
             *([BECOME] if become else []),
         )
@@ -327,7 +330,7 @@ class Op:
         self.data = data
         self.source = source
         self.files = files or {}  # contents by relative path; "" is a source that is a file
-        self.options: Params = {}  # mode, owner, group and delete
+        self.options: Params = {}  # mode, owner, group and delete, or a forward's host and port
         self.become = ""
 
     def __repr__(self) -> str:
@@ -346,10 +349,15 @@ class FakeTarget:
         self.protected = set(protected)
         self.files: dict[str, bytes] = dict(files or {})
         self._answers: list[tuple[str, Answer]] = []
+        self._services: dict[tuple[object, object], tuple[str, int]] = {}
 
     def on_run(self, part: str, answer: Answer) -> None:
         """Respond with ``answer`` to scripts that contain ``part``. Later rules take precedence."""
         self._answers.insert(0, (part, answer))
+
+    def on_forward(self, port: int, address: tuple[str, int], *, host: str = "127.0.0.1") -> None:
+        """Make ``handle.forward(port, host)`` give ``address``, where the test runs a server."""
+        self._services[host, port] = address
 
     def do(self, op: Op) -> Params:
         """Perform an operation and return its wire result. Raises HandleError on failure."""
@@ -361,6 +369,13 @@ class FakeTarget:
         match op.method:
             case "copy" | "compare":
                 return self._copy(op)
+            case "forward":
+                host, port = op.options["host"], op.options["port"]
+                if (address := self._services.get((host, port))) is None:
+                    raise HandleError(
+                        f"no service is defined for {host}:{port}: add one with on_forward()"
+                    )
+                return {"host": address[0], "port": address[1]}
             case "put_file":
                 self.files[op.path] = op.data
                 return {}
@@ -423,7 +438,9 @@ def op_of(method: str, params: Params) -> Op:
         files=files,
     )
     op.options = {
-        name: params[name] for name in ("mode", "owner", "group", "delete") if name in params
+        name: params[name]
+        for name in ("mode", "owner", "group", "delete", "host", "port")
+        if name in params
     }
     return op
 

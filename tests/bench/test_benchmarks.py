@@ -18,6 +18,7 @@ SMALL_RUNS = {
     "extensions": "--items 3 --tasks 3 --rounds 1",
     "fleet": "--only preflight-tui --workloads mixed --targets 2 --delays 0 --rounds 1",
     "flood": ". 1000",
+    "forward": "--megabytes 2 --requests 20 --rounds 1",
     "frame_size": "screenshots/wall.png x11",
     "gnome_capture": "1",
     "halt": "--waiting 2",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from types import TracebackType
 from typing import NamedTuple, Protocol, TypeAlias, runtime_checkable
@@ -261,6 +262,18 @@ class FolderTarget(Protocol):
 
         Raises ``TargetError`` if ``path`` exists. Files keep their permissions, except that only
         the owner may write. An error or a cancel leaves nothing behind.
+        """
+        ...
+
+
+@runtime_checkable
+class ForwardingTarget(Protocol):
+    """A target that can connect to a service on our behalf."""
+
+    async def connect_tcp(self, host: str, port: int, protocol: asyncio.Protocol) -> None:
+        """Connect ``protocol`` to an address as the target sees it.
+
+        Raises ``TargetError`` with the reason. After a cancel, the connection may still be made.
         """
         ...
 

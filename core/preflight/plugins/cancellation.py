@@ -48,6 +48,7 @@ async def cancel_call(connection: PluginConnection, call: Call, ctx: TaskContext
 async def _send_cancel(connection: PluginConnection, call: Call, ctx: TaskContext) -> None:
     written = connection.peer.cancel(call)
     connection.ops.mark_cancel_sent()
+    connection.ops.forwards.abort(spare_cleanup=True)
     if call.response.done():
         return  # the request was withdrawn before it was sent
     if not written.done() and not ctx.scope.kill.is_set():

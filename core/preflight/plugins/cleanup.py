@@ -15,6 +15,7 @@ class _Params(msgspec.Struct, frozen=True):
     cleanup: bool = False
     script: str = ""
     path: str = ""
+    port: int = 0
     offset: int | None = None
     final: bool = False
 
@@ -33,7 +34,7 @@ async def reported(
 ) -> bytes:
     """Await an operation's result. ``report`` gets its script or path, and its error if any."""
     params = _params(request)
-    subject = params.script or params.path
+    subject = params.script or params.path or f"to port {params.port}"
     try:
         result = await work
     except asyncio.CancelledError:

@@ -125,10 +125,10 @@ def crash_error(
     return _with_stderr(Reason.PLUGIN_CRASHED, message + _suffix(noise), stderr, returncode)
 
 
-def response_error(name: str, method: str, exc: RpcError) -> PluginError:
+def response_error(name: str, method: str, exc: RpcError, cause: str = "") -> PluginError:
     """Return the error for a call that received a JSON-RPC error response."""
     reason = Reason.PLUGIN_MESSAGE_TOO_LARGE if exc.code == TOO_LARGE else Reason.PLUGIN_PROTOCOL
-    return PluginError(reason, f"plugin {name}: {method} failed: {exc.message} ({exc.code})")
+    return PluginError(reason, f"plugin {name}: {method} failed: {exc.message} ({exc.code}){cause}")
 
 
 def _refusal_advice(refusal: str) -> str:

@@ -49,7 +49,9 @@ class PluginModule:
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Ask the plugin whether change is needed."""
         session, raw = await self._pool.call(self._plugin, "check", args, ctx)
-        response = self._decode(raw, CheckResponse, "check")
+        response = session.connection.ops.forwards.explained(
+            self._decode(raw, CheckResponse, "check")
+        )
         needs_restart = session.connection.accept(response, ctx)
         if response.error:
             raise FileRules.of(ctx).with_cause(failure_of(response), ctx.item_index)
@@ -66,7 +68,7 @@ class PluginModule:
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Let the plugin make the change."""
         session, raw = await self._pool.call(self._plugin, "apply", args, ctx)
-        response = self._decode(raw, Response, "apply")
+        response = session.connection.ops.forwards.explained(self._decode(raw, Response, "apply"))
         needs_restart = session.connection.accept(response, ctx)
         if response.error:
             raise ModuleError(response.error)
@@ -199,12 +201,14 @@ class PluginModule:
                 session.connection.activity.count(RECHECK)
             raw = await session.request(name, batch.params, ctx, on_results)
             response = self._decode(raw, BatchResponse, name)
-            on_results(response.results)
+            forwards = session.connection.ops.forwards
+            on_results([*map(forwards.explained, response.results)])
             if batch.has_stopped and not response.error:
                 return
             message = f"plugin {self._plugin.name}: {name} omitted this item"
             omitted = PluginError(Reason.PLUGIN_PROTOCOL, message)
-            batch.fail_pending(ModuleError(response.error) if response.error else omitted, report)
+            failure = ModuleError(response.error + forwards.cause()) if response.error else omitted
+            batch.fail_pending(failure, report)
         except BatchUnsupportedError:
             pass
         except PluginError as exc:

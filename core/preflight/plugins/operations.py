@@ -26,6 +26,7 @@ from preflight.plugins.files import (
     put_folder_elevated,
     write_file,
 )
+from preflight.plugins.forwards import CloseForwardParams, ForwardParams, Forwards
 from preflight.plugins.long_output import run_streamed
 from preflight.plugins.protocol import (
     BYTES,
@@ -34,6 +35,7 @@ from preflight.plugins.protocol import (
     FILE_ERRORS,
     FILES,
     FOLDERS,
+    FORWARD,
     PARENT,
     STREAM,
     CopyParams,
@@ -70,10 +72,13 @@ METHODS = {
     "get_file": GetFileParams,
     "compare": CopyParams,
     "copy": CopyParams,
+    "forward": ForwardParams,
+    "close_forward": CloseForwardParams,
 }
 
 _WRITING_METHODS = ("put_file", "put_folder", "copy")
 _CAPABILITY_OF = {"put_folder": FOLDERS, "compare": COPY, "copy": COPY}
+_NEGOTIATED = {"compare": COPY, "copy": COPY, "forward": FORWARD, "close_forward": FORWARD}
 _WROTE_IN_DRY_RUN = Warn.PLUGIN_WROTE_IN_CHECK.saying(
     "the plugin's check wrote to the target: it should write only in apply"
 )
@@ -131,6 +136,7 @@ class OperationServer:
         self._on_bug = on_bug
         self.capabilities: Collection[str] = ()  # the active ones
         self._chunks = ChunkedTransfers(activity)
+        self.forwards = Forwards()
         self.call_id = 0
         self._lock = asyncio.Lock()
         self._ops: list[_Op] = []  # a list, because an id can be reused before its first task ends
@@ -184,8 +190,8 @@ class OperationServer:
 
     def start(self, request: Request) -> None:
         """Start or queue an operation."""
-        kind = METHODS.get(request.method)
-        if kind is None or (kind is CopyParams and COPY not in self.capabilities):
+        needed = _NEGOTIATED.get(request.method)
+        if request.method not in METHODS or (needed and needed not in self.capabilities):
             self._peer.send_error(request.id, METHOD_NOT_FOUND, f"unknown method: {request.method}")
         elif self._ctx is None:
             self._peer.send_error(
@@ -273,6 +279,8 @@ class OperationServer:
     async def _run_cleanup(self, request: Request, ctx: TaskContext) -> bytes:
         if not cleanup.is_marked(request):
             await asyncio.sleep(timeouts.WITHDRAW_S)
+        if request.method == "close_forward":  # nothing that the operator need know
+            return await self._run(request, ctx)
         report = partial(self._activity.cleanup, ctx, request.method)
         return await cleanup.reported(request, self._run(request, ctx), report)
 
@@ -286,6 +294,11 @@ class OperationServer:
             self._activity.count(PARENT)
         if isinstance(params, RunCommandParams):
             return await self._run_command(params, ctx)
+        if isinstance(params, ForwardParams):
+            self._activity.count(FORWARD)
+            return msgspec.json.encode(await self.forwards.open(params, ctx.target))
+        if isinstance(params, CloseForwardParams):
+            return msgspec.json.encode(await self.forwards.close(params.handle))
         if found := re.match(f"~|{UNEXPANDED}", params.path):
             problem = f"{found[0]} is not expanded in {params.path!r}: write the full path"
             raise RpcError(OP_FAILED, f"{request.method}: {problem}")

@@ -41,6 +41,7 @@ RESULTS = "preflight-tui/results"
 FILE_ERRORS = "preflight-tui/file-errors"
 COPY = "preflight-tui/copy"
 RUN_TOKEN = "preflight-tui/run-token"
+FORWARD = "preflight-tui/forward"
 STREAM = "preflight-tui/stream"
 FILES = "preflight-tui/files"
 RECHECK = "preflight-tui/recheck"
@@ -60,6 +61,7 @@ HOST_CAPABILITIES: tuple[str, ...] = (
     COPY,
     FILES,
     RUN_TOKEN,
+    FORWARD,
     STREAM,
     RECHECK,
     MASKING,

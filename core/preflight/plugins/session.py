@@ -107,16 +107,20 @@ class Session:
             params = b'{"become":%b,%b' % (account, params[1:])
         self._count_uses(method, ctx)
         self.connection.bind(ctx, on_results)
+        forwards = self.connection.ops.forwards
+        forwards.begin_call()
         try:
             response = await self._await_response(method, params, ctx)
             await self._wait_for_operations(method)
+            await forwards.close_all()
             return response
         except RpcError as exc:
             if exc.code == METHOD_NOT_FOUND and method.endswith("_batch"):
                 self.supports_batches = False
                 raise BatchUnsupportedError from exc
             self.connection.note_failure(ctx)
-            raise response_error(self.connection.plugin.name, method, exc) from exc
+            name = self.connection.plugin.name
+            raise response_error(name, method, exc, forwards.cause()) from exc
         except MessageTooLargeError as exc:
             message = f"{exc}: use smaller params, or raise max_message_bytes on both sides"
             raise PluginError(Reason.PLUGIN_MESSAGE_TOO_LARGE, message) from exc
@@ -124,6 +128,7 @@ class Session:
             raise await self._crashed(method, time.monotonic() - start, str(exc)) from exc
         finally:
             self.connection.bind(None)
+            forwards.abort()
             if self.connection.ops.running:
                 await run_shielded(self.connection.ops.cancel_all(), within_s=STOP_TIMEOUT_S)
 
@@ -169,7 +174,8 @@ class Session:
             # A plugin whose worker thread has died may still answer the cancel of a timeout.
             by_timeout = ctx.scope.request and ctx.scope.request.by == "timeout"
             if by_timeout or ctx.scope.outcome == "killed":
-                ctx.scope.detail = quote_stderr(self.connection.tail.excerpt_since_mark)
+                stderr = quote_stderr(self.connection.tail.excerpt_since_mark)
+                ctx.scope.detail = self.connection.ops.forwards.cause() + stderr
             raise
         return call.response.result()
 
@@ -185,7 +191,7 @@ class Session:
             close_reason=close_reason,
             method=method,
             elapsed_s=elapsed_s,
-            noise=connection.warnings.noise,
+            noise=(connection.warnings.noise + connection.ops.forwards.cause()).removeprefix("; "),
             stderr=connection.tail.excerpt_since_mark,
         )
 

@@ -43,3 +43,11 @@ def lacks_network(address: AddressInfo) -> bool:
     except OSError as exc:
         return exc.errno in NO_NETWORK
     return False
+
+
+def connect_failure(host: str, port: int, reason: str, *, is_refused: bool) -> str:
+    """Say why a target could not connect to a service."""
+    address = format_address(host, port)
+    if is_refused:
+        return f"nothing listens on {address} as the target sees it: is the service running?"
+    return f"the target cannot connect to {address}: {reason}"

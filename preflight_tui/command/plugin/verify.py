@@ -31,6 +31,7 @@ from preflight.plugins.verify.targets import (
     LocalTarget,
     MemoryTarget,
 )
+from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, find_project, select
 from preflight.secrets.hosts import resolve_credentials
 from preflight.secrets.vault import Vault, pop_identity_variable
@@ -227,7 +228,8 @@ def _target(args: Namespace, secrets: _ProjectSecrets, stack: ExitStack) -> KitT
     if args.local:
         if args.answers is not None:
             raise ConfigError("--answers applies to the in-memory target, not to --local")
-        return LocalTarget(args.reset or "", args.look or "")
+        machine = make_target(Host(name="local", transport="local"))
+        return LocalTarget(args.reset or "", args.look or "", machine=machine)
     if args.reset is not None:
         raise ConfigError("--reset needs --local or -t: the in-memory target resets itself")
     if args.look is not None:

@@ -33,6 +33,7 @@ _BY_SHORT_NAME = {
     "folders": Meaning(
         "upload a new folder in one step", "its files are sent one by one", "folder"
     ),
+    "forward": Meaning("connect to a service on the target", "it needs a client on the target"),
     "batch": Meaning("check a whole loop in one call", "each item takes its own call", "call"),
     "recheck": Meaning(
         "make a loop's changes in one call", "each change takes its own call", "call"
@@ -58,7 +59,17 @@ MEANINGS = {VENDOR_PREFIX + name: meaning for name, meaning in _BY_SHORT_NAME.it
 
 NEED_A_SHELL = frozenset(
     VENDOR_PREFIX + name
-    for name in ("become", "stream", "copy", "files", "chunks", "folders", "file-errors", "bytes")
+    for name in (
+        "become",
+        "stream",
+        "copy",
+        "files",
+        "chunks",
+        "folders",
+        "file-errors",
+        "bytes",
+        "forward",
+    )
 )
 """The capabilities that do nothing on a device, even if they are agreed."""
 

@@ -20,6 +20,7 @@ from tests.support.command import RunningCommand
 from tests.support.dask_cluster import Cluster, cluster, cluster_skip_reason, tls_settings
 from tests.support.fleet import by_target, ends, inventory, shell, write_project
 from tests.support.probe_plugin import probe, write
+from tests.support.services import line_service
 from tests.support.ssh_fixtures import Servers
 from tests.support.waiting import TIMEOUT_S, default_timeout, wait_until
 from tests.support.wsman.tls import Authority
@@ -91,6 +92,20 @@ def test_every_worker_masks_what_one_plugin_names(
     written = b"".join(path.read_bytes() for path in project.rglob("*") if path.is_file())
     assert written.count(b"******") >= len(NAMES)
     assert token.encode() not in written
+
+
+@pytest.mark.tier("full")
+def test_plugins_on_workers_forward(dask: Cluster, servers: Servers, tmp_path: Path) -> None:
+    with line_service() as service:
+        address = f"(block := handle.forward({service.port})).__enter__()"
+        client = f"(client := __import__('socket').create_connection({address}))"
+        task = probe(f"{client}.sendall(b'count' + bytes([10, 0])) or CheckResult(False)")
+        write(tmp_path)
+        args = write_project(tmp_path, inventory(servers.get(), NAMES), task)
+        flags = "--plugin-dir", str(tmp_path / "plugins"), "--cluster", dask.address
+        with start(tmp_path, [*args, *flags]) as command:
+            assert command.finish(within_s=TIMEOUT_S) == 0, command.stderr()
+        wait_until(lambda: service.counts == [1] * len(NAMES))
 
 
 def test_a_rollout_halts_on_what_a_worker_finds_in_the_soak(

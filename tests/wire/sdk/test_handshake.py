@@ -35,6 +35,7 @@ EXTENSIONS = [
         "copy",
         "files",
         "run-token",
+        "forward",
         "stream",
         "recheck",
         "mask",

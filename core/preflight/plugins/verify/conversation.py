@@ -24,6 +24,7 @@ from preflight.plugins.protocol import (
     DEVICE,
     FILE_ERRORS,
     FILES,
+    FORWARD,
     MASKING,
     RESULTS,
     DeviceInfo,
@@ -42,8 +43,8 @@ _KEPT_LINES = 1000  # of output, to be searched for a secret that is masked late
 RESPONSE_TIMEOUT_S = 10.0
 """The response timeout in seconds, equal to the default ``init_timeout``."""
 
-OPS = ("run_command", "put_file", "get_file", "compare", "copy")
-ALWAYS_OFFERED = (RESULTS, FILE_ERRORS, COPY, FILES, MASKING)
+OPS = ("run_command", "put_file", "get_file", "compare", "copy", "forward", "close_forward")
+ALWAYS_OFFERED = (RESULTS, FILE_ERRORS, COPY, FILES, FORWARD, MASKING)
 """The extensions that every test offers, since a plugin may depend on them."""
 _CALLS = ("check", "apply", "check_batch", "apply_batch")
 TARGET = msgspec.to_builtins(LINUX)
@@ -194,6 +195,8 @@ class Conversation:
 
     def send(self, frame: Mapping[str, object]) -> None:
         self.send_raw(encode_frame(frame))
+        if frame.get("method") == "cancel":
+            self._target.forwards.end(by_cancel=True)
 
     def expect(self, id: object, method: str) -> None:
         """Expect a response to a request that the caller sends itself."""
@@ -409,6 +412,10 @@ class Conversation:
         if method is None and id is not None:
             self._record_violation("V2-ID-03", f"unexpected response with id {id_key(id)}")
             return None
+        if method in _CALLS and (cause := self._target.forwards.end(by_cancel=False)):
+            result = as_dict(frame.get("result"))
+            if error := result.get("error"):
+                frame = {**frame, "result": {**result, "error": f"{error}{cause}"}}
         if method == "initialize" and error_code(frame) is None:
             self._initialized = True
             self._may_mask = MASKING in as_list(as_dict(frame.get("result")).get("capabilities"))

@@ -22,6 +22,7 @@ from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.interfaces.target import NO_SHELL, Device, Target
 from preflight.plugins.files import failure_kind
 from preflight.plugins.protocol import DeviceInfo
+from preflight.plugins.verify.forwarding import KitForwards
 from preflight.plugins.verify.targets import (
     SCRIPT_TIMEOUT_S,
     KitTarget,
@@ -79,6 +80,7 @@ class _Machine(LocalTarget):
         super().__init__(reset_script, snapshot_script)
         self.info = target.info
         self._loop = asyncio.get_running_loop()
+        self.forwards = KitForwards(target, self._loop)
         bus = Bus()
         self._ctx = TaskContext(
             target=target,

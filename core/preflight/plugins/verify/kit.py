@@ -31,7 +31,7 @@ from preflight.plugins.verify.conversation import (
 from preflight.plugins.verify.driver import Driver
 from preflight.plugins.verify.example_params import example_params
 from preflight.plugins.verify.requirements import Need
-from preflight.plugins.verify.targets import KitTarget, MemoryTarget, OperationError
+from preflight.plugins.verify.targets import NO_SERVICES, KitTarget, MemoryTarget, OperationError
 
 S = TypeVar("S")
 T = TypeVar("T")
@@ -263,7 +263,10 @@ class Kit:
             with driver:
                 conversation = Conversation(driver, self.target, self.monitor, limit)
                 self.conversations.append(conversation)
-                yield conversation
+                try:
+                    yield conversation
+                finally:
+                    self.target.forwards.end(by_cancel=False)
 
     @contextlib.contextmanager
     def ready(
@@ -288,6 +291,8 @@ class Kit:
         script = " ".join(self.target.unsimulated.split())
         if not script:
             return ""
+        if script == NO_SERVICES:
+            return f"; but {NO_SERVICES}"
         return (
             f"; but the in-memory target can't run {excerpt(script)!r} and returned exit code 0: "
             "define its result with --answers, or use --local"

@@ -38,6 +38,7 @@ _LISTEN_S = 0.2  # wait for unexpected frames at the end
 _SHOWN_CHARS = 1000
 
 _MAIN = ""
+_NO_FORWARD = {"code": -32000, "message": "forward: a replay reaches no service"}
 
 
 class TraceLine(msgspec.Struct, frozen=True, kw_only=True):
@@ -131,15 +132,20 @@ def replay(
 ) -> Difference | None:
     """Replay a recording and return the first difference. Raises ``OSError`` on a failed start."""
     with Driver(command, environment) as driver:
+        player = _Player(driver)
         try:
-            _Player(driver).play(recording)
+            player.play(recording)
         except _MismatchError as exc:
             masked = [
                 line
                 for line, entry in recording.entries
                 if line <= exc.difference.line and entry.dir == "out" and _has_mask(entry.frame)
             ]
-            return msgspec.structs.replace(exc.difference, masked_line=max(masked, default=0))
+            summary = exc.difference.summary
+            if player.has_refused_forward:
+                summary += ", after a forward, which a replay refuses"
+            line = max(masked, default=0)
+            return msgspec.structs.replace(exc.difference, summary=summary, masked_line=line)
     return None
 
 
@@ -158,6 +164,7 @@ class _Player:
 
     def __init__(self, driver: Driver) -> None:
         self._driver = driver
+        self.has_refused_forward = False
         self._received: deque[_Message] = deque()  # read but not yet compared
         self._ids: dict[str, object] = {}  # recorded operation id -> current id
         self._requests: dict[str, Frame] = {}  # the host's unanswered requests
@@ -184,6 +191,10 @@ class _Player:
             self._driver.write(message.text.encode() + b"\n")
             return
         if "method" not in frame:
+            if "port" in as_dict(frame.get("result")):
+                # A forward: by now, its recorded port may belong to any service of this machine.
+                frame = {"jsonrpc": "2.0", "id": frame.get("id"), "error": _NO_FORWARD}
+                self.has_refused_forward = True
             frame = {**frame, "id": self._ids.get(id_key(frame.get("id")), frame.get("id"))}
         elif "id" in frame:
             self._requests[id_key(frame["id"])] = frame

@@ -13,11 +13,14 @@ from typing import Protocol
 
 import msgspec
 
+from preflight.errors import PreflightError
 from preflight.events import TargetInfo
 from preflight.plugins.files import DENIED, NOT_FOUND
+from preflight.plugins.verify.forwarding import FORWARD_METHODS, KitForwards
 
 LINUX = TargetInfo(family="linux", runtime_kind="posix-shell")
 SCRIPT_TIMEOUT_S = 60.0
+NO_SERVICES = "the in-memory target has no service to forward to: use -t NAME or --local"
 _NO_OP_COMMANDS = (
     "chmod",
     "chown",
@@ -66,7 +69,10 @@ class KitTarget(Protocol):
     """What the plugin is told about the target."""
 
     unsimulated: str
-    """The first script since the last reset that could not be simulated, if any."""
+    """The first script since the last reset that could not be simulated, or ``NO_SERVICES``."""
+
+    forwards: KitForwards
+    """The open forwards. Only a real target ever has any."""
 
     is_real: bool
     """Whether changes are real. If so, params are never generated and scenarios run serially."""
@@ -106,6 +112,7 @@ class MemoryTarget:
         self.reset()
         self.is_resettable = True
         self.is_real = False
+        self.forwards = KitForwards()
         self.info: TargetInfo = LINUX
 
     def fresh_copy(self) -> MemoryTarget:
@@ -124,6 +131,9 @@ class MemoryTarget:
 
     def perform(self, method: str, params: Mapping[str, object]) -> dict[str, object]:
         """Perform a handle operation and return its result. Raises :class:`OperationError`."""
+        if method in FORWARD_METHODS:
+            self.unsimulated = NO_SERVICES
+            raise OperationError(f"{method}: {NO_SERVICES}")
         path = _text(params, "path") if method != "run_command" else ""
         match method:
             case "put_file":
@@ -204,10 +214,14 @@ class MemoryTarget:
 class LocalTarget:
     """This machine. ``reset_script`` restores it, and ``snapshot_script`` prints its state."""
 
-    def __init__(self, reset_script: str = "", snapshot_script: str = "") -> None:
+    def __init__(
+        self, reset_script: str = "", snapshot_script: str = "", *, machine: object = None
+    ) -> None:
+        """``machine`` is the engine's target for this machine, through which forwards connect."""
         self.unsimulated = ""
         self.is_resettable = bool(reset_script)
         self.is_real = True
+        self.forwards = KitForwards(machine)
         self.info: TargetInfo = LINUX
         self._reset_script = reset_script
         self._snapshot_script = snapshot_script
@@ -235,6 +249,8 @@ class LocalTarget:
         """Perform a handle operation and return its result. Raises :class:`OperationError`."""
         try:
             match method:
+                case "forward" | "close_forward":
+                    return self.forwards.perform(method, params)
                 case "put_file":
                     self._write(_text(params, "path"), _data(params))
                     return {}
@@ -253,6 +269,8 @@ class LocalTarget:
                     return {"data": b64encode(data).decode()}
                 case _:
                     return self._run(_text(params, "script"))
+        except PreflightError as exc:
+            raise OperationError(exc.message) from exc
         except (OSError, ValueError) as exc:  # a NUL in a path or script is a ValueError
             raise _failure(exc) from exc
 

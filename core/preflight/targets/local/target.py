@@ -31,6 +31,7 @@ from preflight.system.threads import run_in_thread
 from preflight.targets.local.files import folder_to_sweep, read_file, write_file
 from preflight.targets.local.pipes import CHUNK_BYTES
 from preflight.targets.local.shell import LocalShell, run_script
+from preflight.targets.local.tcp import connect_tcp
 from preflight.targets.posix.facts import FACTS, Probe, parse_facts, parse_probe, probe_for
 from preflight.targets.posix.files import (
     READ,
@@ -55,6 +56,7 @@ class LocalTarget:
     """Runs scripts with ``sh``, and accesses files directly unless sudo is needed."""
 
     is_local = True  # so an upload has no line to spare
+    connect_tcp = staticmethod(connect_tcp)
 
     def __init__(self, name: str, sudo_password: str = "") -> None:
         self.name = name

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, suppress
 from types import CoroutineType, TracebackType
@@ -193,6 +194,14 @@ class SshTarget:
     ) -> None:
         """Write parts of files in place; see :class:`StagingTarget`."""
         await self.session().put_parts(folder, parts, become=become)
+
+    async def connect_tcp(self, host: str, port: int, protocol: asyncio.Protocol) -> None:
+        """Connect to a service; see :class:`ForwardingTarget`."""
+        from preflight.targets.ssh.direct_tcp import connect_tcp
+
+        if self._connections is None:
+            raise TargetError(f"{self.name} is not connected")
+        await connect_tcp(await self._connections.main(), host, port, protocol)
 
     def session(self) -> MachineSession:
         """Return the session. Raises :class:`TargetError` if the target is not connected."""

@@ -16,6 +16,7 @@ from typing import cast
 from msgspec.structs import replace
 
 from preflight.errors import TargetUnreachable
+from preflight.targets.local.tcp import connect_tcp
 from preflight.targets.windows.link import Link, LinkListener, ProcessExitedError, StartError
 from preflight.targets.windows.target import WindowsTarget
 
@@ -33,6 +34,7 @@ class LocalWindowsTarget(WindowsTarget):
     """The Windows machine that the engine runs on."""
 
     is_local = True
+    connect_tcp = staticmethod(connect_tcp)
 
     def __init__(self, name: str, environment: Mapping[str, str] | None = None) -> None:
         super().__init__(name, partial(_open_link, environment=environment))

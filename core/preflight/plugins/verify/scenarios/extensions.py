@@ -15,6 +15,7 @@ from preflight.plugins.protocol import (
     COPY,
     FILE_ERRORS,
     FILES,
+    FORWARD,
     MASKING,
     RESULTS,
     RUN_DATA,
@@ -30,6 +31,7 @@ from preflight.plugins.verify.conversation import (
     Conversation,
     Frame,
 )
+from preflight.plugins.verify.forwarding import FORWARD_METHODS, read_params
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario
 
 
@@ -110,6 +112,19 @@ def masks(kit: Kit) -> None:
             raise ConformanceError(conversation.mask_mistake)
 
 
+def forwards(kit: Kit) -> None:
+    """Look at the params of each forward and close_forward."""
+    _require(kit, FORWARD)
+    with kit.ready() as conversation:
+        for method in ("check", "apply"):
+            for op in _operations(conversation, kit, method, conversation.serve)[0]:
+                if (name := str(op["method"])) in FORWARD_METHODS:
+                    try:
+                        read_params(name, as_dict(op.get("params")))
+                    except ValueError as exc:
+                        raise ConformanceError(f"{name}: {exc}") from exc
+
+
 def _validate_copy(op: Frame, *, has_files: bool) -> None:
     try:
         params = msgspec.convert(_without_nulls(as_dict(op.get("params"))), CopyParams)
@@ -175,4 +190,5 @@ SCENARIOS: dict[str, Scenario] = {
     "V2-EX-04": copies,
     "V2-EX-05": run_token,
     "V2-EX-06": masks,
+    "V2-EX-07": forwards,
 }
