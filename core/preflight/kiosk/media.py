@@ -32,16 +32,19 @@ _VERDICTS = {  # of try_media.sh
     "no-poppler": "the machine needs the package poppler-utils",
 }
 _SPELLINGS = "[from 2027-03-01 until 2027-03-14], [mon-fri 11.00-14.00], [30s] or [otherwise]"
-# slide_names.lua has these two lists too.
+# player.sh leaves out these files, and these folders with all that is in them.
+_LEFT_OUT = re.compile(
+    r"\..*|.*thumbs\.db|.*\.thm|@eaDir|[#@]recycle|\$RECYCLE\.BIN|System Volume Information",
+    re.IGNORECASE | re.DOTALL,
+)
+# slide_names.lua has these two lists too. They hold for a file's own name, and not for a folder's.
 _SOUND = re.compile(r"\.(aac|ac3|aiff|dts|eac3|flac|m4a|mka|mp3|oga|ogg|opus|wav|wma)")
 _NOT_FOR_SHOWING = re.compile(
     r"""
-    \..* | .*thumbs\.db | .*\.thm | @eaDir | [#@]recycle  # player.sh leaves these out
-    | .*\.(srt|vtt|ass|ssa|sub|idx|sup|smi|lrc|sbv|scc|ttml|dfxp|stl)  # subtitles
+    .*\.(srt|vtt|ass|ssa|sub|idx|sup|smi|lrc|sbv|scc|ttml|dfxp|stl)  # subtitles
     | .*\.(txt|md|nfo|rtf|csv|json|xml|log) | README | LICEN[CS]E  # notes
     | .*\.(md5|sha1|sha256|sha512|sfv|mhl) | (MD5|SHA\d+)SUMS  # checksums
     | desktop\.ini | Icon\r | ~\$.* | .*\.(aae|xmp) | .*Zone\.Identifier  # the systems' own
-    | \$RECYCLE\.BIN | System\ Volume\ Information
     """,
     re.VERBOSE | re.IGNORECASE | re.DOTALL,
 )
@@ -128,7 +131,8 @@ def _stem(name: str) -> str:
 
 
 def _is_for_showing(name: str) -> bool:
-    return not any(map(_NOT_FOR_SHOWING.fullmatch, name.split("/")))
+    parts = name.split("/")
+    return not any(map(_LEFT_OUT.fullmatch, parts)) and not _NOT_FOR_SHOWING.fullmatch(parts[-1])
 
 
 def _suffix(name: str) -> str:

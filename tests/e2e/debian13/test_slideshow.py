@@ -22,6 +22,7 @@ from tests.e2e.debian13.test_kiosk_folders import (
 )
 from tests.e2e.debian13.test_kiosk_media import init
 from tests.support.debian13 import TIMEOUT_S, Debian13
+from tests.support.folders import write_tree
 from tests.support.player import Player
 from tests.support.readme import run
 
@@ -129,7 +130,8 @@ def test_controller_and_player_agree_on_generated_names(machine):
         for _ in range(5000)
     ]
     words = set(re.findall(r"\w+", media._NOT_FOR_SHOWING.pattern + media._SOUND.pattern))
-    paths += [start + word for word in words - {"thm"} for start in ("", "a.")]  # see player.sh
+    paths += [start + word for word in words for start in ("", "a.")]
+    paths += [f"{start}{word}/a.png" for word in words for start in ("", "a.")]
     friday = datetime(2027, 3, 26)  # summer time begins on its Sunday
     cases = [(path, friday + timedelta(minutes=30 * rng.randrange(240))) for path in paths]
     fields = ("name", "year", "month", "day", "hour", "min")
@@ -141,6 +143,18 @@ def test_controller_and_player_agree_on_generated_names(machine):
     for case, verdict in zip(cases, verdicts, strict=True):
         assert verdict == controllers_verdict(*case), case
     assert {verdict[0] if verdict else None for verdict in verdicts} == {True, False, None}
+
+
+@pytest.mark.tier("ci")
+def test_controller_and_player_leave_out_the_same_folders(machine):
+    player, kept = Player(machine), ["Licence", "notes.txt", "Readme"]
+    left_out = ["$RECYCLE.BIN", "System Volume Information", ".a", "@eaDir", "#recycle", "a.thm"]
+    paths = [f"{name}/a.png" for name in kept + left_out]
+    write_tree(player.folder, dict.fromkeys(paths, b"x"))
+    player.start(settings="slideshow=true")
+    player.wait(lambda: player.read("details"))
+    listed = re.findall(r"\./([^\0]+)", player.read("preflight-slides/files"))
+    assert listed == list(filter(media._is_for_showing, paths)) == paths[: len(kept)]
 
 
 def is_alive(player):

@@ -6,8 +6,9 @@ from tests.support.site import Site, sh
 
 KIOSK = {"uses": "preflight/linux-kiosk", "with": {"media_folder": "{{ 'slides' }}"}}
 NAMED = ["sale.PDF", "talk.pptx", "more/IMG_1.heic", "a.docx", "b.pdf", "c.pdf"]
+NAMED += ["Readme/d.pdf", "Licence/e.pdf", "2027.log/f.pdf"]
 QUIET = ["~$lock.pptx", ".drafts/draft.pdf", "@eaDir/old.pdf", "pages.pdf/1.png", "Thumbs.db"]
-QUIET += ["#recycle/deleted.pdf", "@Recycle/deleted.pdf"]
+QUIET += ["#recycle/deleted.pdf", "@Recycle/deleted.pdf", "$Recycle.Bin/deleted.pdf"]
 
 
 @pytest.fixture

@@ -11,9 +11,10 @@ export PREFLIGHT_PLAYING=$XDG_RUNTIME_DIR/preflight-playing
 rm -f "$PREFLIGHT_PLAYING"
 
 # Given a folder, mpv would silently leave out extensions that it does not list, such as a camera's .MTS.
-# The hidden files include those of an upload that is under way. The others are thumbnails, and a NAS's recycle bin.
+# The hidden files include those of an upload that is under way. The others are thumbnails, and the systems' own folders.
 # kiosk/media.py has these names too.
-left_out=(-name '.?*' -o -iname '*thumbs.db' -o -iname '*.thm' -o -iname @eaDir -o -iname '[#@]recycle')
+left_out=(-name '.?*' -o -iname '*thumbs.db' -o -iname '*.thm' -o -iname @eaDir -o -iname '[#@]recycle'
+  -o -iname "\$RECYCLE.BIN" -o -iname 'System Volume Information')
 mapfile -d '' files < <(find . \( "${left_out[@]}" \) -prune -o -xtype f -print0 | LC_ALL=C sort -zfV)
 if [ "$slideshow" = true ]; then # slideshow.lua chooses among them, by the machine's time zone
   unset TZ
