@@ -1,4 +1,4 @@
-"""The kiosk's player with the real mpv, but without a screen or an apply, which is much quicker."""
+"""The kiosk's player with the real mpv, but without an apply, which is much quicker."""
 
 import json
 import shlex
@@ -12,7 +12,7 @@ local loads = 0
 mp.register_event("file-loaded", function() loads = loads + 1 end)
 mp.register_event("playback-restart", function()
   local start = mp.get_property_native("video-out-params")
-  if not start then return end
+  if not (start and mp.get_property("video-dec-params/w")) then return end
   start.name, start.loads = mp.get_property("path"):sub(#"/srv/films/" + 1), loads
   start.dscale, start.seconds = mp.get_property("dscale"), mp.get_property("image-display-duration")
   local file = io.open("/tmp/run/starts", "a")
@@ -37,14 +37,18 @@ class Player:
         source = f"av://lavfi:testsrc=s=32x18:r={fps}:d={seconds}"
         self.machine.run(f"mpv {source} -o /srv/films/{shlex.quote(name)}")
 
-    def start(self, *args, settings=""):
+    def start(self, *args, settings="", on_screen=False):
+        """Start it afresh. ``on_screen`` needs the machine's ``sign_in``."""
+        outputs = "" if on_screen else "--vo=null --ao=null --hwdec=no"
         (self.machine.root / "etc/preflight/kiosk/settings").write_text(settings)
         self.machine.wait_for("! pkill -KILL -x mpv")
         self.machine.run(
             "rm -rf /tmp/run; mkdir /tmp/run; touch /tmp/run/starts /tmp/run/details\n"
+            'export DISPLAY=:0 WAYLAND_DISPLAY="$XDG_RUNTIME_DIR/wayland-0"\n'
             "export XDG_RUNTIME_DIR=/tmp/run PREFLIGHT_DETAILS=/tmp/run/details; cd /srv/films\n"
-            "setsid -f bash /etc/preflight/kiosk/player.sh --vo=null --ao=null --hwdec=no "
-            f"--script=/srv/report.lua {shlex.join(args)} >/tmp/run/log 2>&1"
+            f"setsid -f bash /etc/preflight/kiosk/player.sh {outputs} "
+            f"--script=/srv/report.lua {shlex.join(args)} >/tmp/run/log 2>&1",
+            "visitor" if on_screen else None,
         )
 
     def read(self, name):

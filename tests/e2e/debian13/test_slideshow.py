@@ -207,6 +207,22 @@ def test_due_files_that_cannot_play_stop_the_heartbeat(machine):
     assert not (player.runtime / "preflight-playing").exists()
 
 
+@pytest.mark.tier("ci")
+def test_otherwise_shows_for_as_long_as_no_due_file_can_play(machine):
+    player = Player(machine)
+    write_tree(player.folder, {"cut.pdf": b"%PDF-1.4", "cut.mp4": b"x", "cut.png": b"\x89PNG\r\n"})
+    Image.new("RGB", (16, 9)).save(player.folder / "Welcome [otherwise].png")
+    player.start("--image-display-duration=1", settings="slideshow=true")
+    assert player.starts(1)[0]["name"] == "Welcome [otherwise].png"
+    assert is_alive(player)
+    assert re.findall("'(.*?)'", player.read("details")) == ["cut.mp4", "cut.pdf", "cut.png"]
+
+    Image.new("RGB", (16, 9)).save(player.folder / "cut.png")
+    player.wait(lambda: "cut.png" not in player.read("details"))
+    seen = len(player.starts())
+    assert [start["name"] for start in player.starts(seen + 3)[-2:]] == ["cut.png"] * 2
+
+
 def test_dates_work_without_poppler_and_with_shuffle(machine):
     player = Player(machine)
     machine.run("rm /usr/bin/pdfinfo")

@@ -3,6 +3,9 @@
 --
 -- It looks at the clock again and again, and sets no timer. So a boot, summer time and a corrected
 -- clock need no code of their own. An entry of the playlist is a file, or "FILE/3" for a PDF's page.
+--
+-- If every ordinary entry has failed, those with [otherwise] join them. The failed ones stay in the
+-- playlist, so a film whose fault was only passing comes back by itself.
 
 local names, pdf = require("slide_names"), require("pdf")
 
@@ -11,8 +14,8 @@ local MAX_NAMED = 3
 local slideshow = {} -- player.lua adds on_skip, which logs
 local folder = mp.get_property("working-directory") .. "/"
 local slides, unreadable, due = {}, {}, {}
-local entries = {} -- by path: the slide, any page, and whether drawing that has failed
-local playlist, last_minute, is_drawing, has_shown
+local entries = {} -- by path: the slide, any page, and whether it failed in its latest round
+local playlist, last_minute, loaded, is_drawing, has_shown
 
 local list = assert(io.open(os.getenv("PREFLIGHT_SLIDES") .. "/files"))
 for name in list:read("*a"):gmatch("%./([^%z]+)") do
@@ -28,12 +31,13 @@ local function find_due(moment)
   for _, slide in ipairs(slides) do
     if names.is_due(slide, moment) then table.insert(slide.otherwise and fallbacks or ordinary, slide) end
   end
-  return #ordinary > 0 and ordinary or fallbacks
+  return ordinary, fallbacks
 end
 
-local function list_paths()
-  local paths = {}
-  for _, slide in ipairs(due) do
+-- Add slides to those that are due, and their entries to paths.
+local function add_due(chosen, paths)
+  for _, slide in ipairs(chosen) do
+    table.insert(due, slide)
     local file = folder .. slide.name
     if file:lower():match("%.pdf$") and (slide.pages or 0) == 0 then -- poppler may have been installed since
       slide.pages, slide.fault = pdf.count_pages(file)
@@ -45,14 +49,21 @@ local function list_paths()
       table.insert(paths, path)
     end
   end
-  return paths
+end
+
+local function have_all_failed(paths)
+  for _, path in ipairs(paths) do
+    if not entries[path].has_failed then return false end
+  end
+  return true
 end
 
 -- A slide that is still due plays on. The playlist then begins with it, which in a loop is the same order.
 local function play(paths)
   local current, kept = mp.get_property("path"), nil
   for index, path in ipairs(paths) do
-    if path == current then kept = index end
+    -- A failing entry may end before our next command, and leave mpv idle.
+    if path == current and not entries[path].has_failed then kept = index end
   end
   mp.command(kept and "playlist-clear" or "stop")
   for step = kept and 1 or 0, #paths - 1 do
@@ -67,16 +78,27 @@ function slideshow.follow_clock()
   os.time(os.date("*t")) -- only this makes the C library notice a new time zone
   local minute = os.date("%Y-%m-%d %H:%M")
   if minute == last_minute then return false end
-  due = find_due(names.moment(os.date("*t")))
-  local paths, former = list_paths(), playlist
+  local ordinary, fallbacks = find_due(names.moment(os.date("*t")))
+  local paths, former = {}, playlist
+  due = {}
+  add_due(ordinary, paths)
+  if have_all_failed(paths) then add_due(fallbacks, paths) end
   playlist, last_minute = table.concat(paths, "\0"), minute
   if playlist ~= former then play(paths) end
   return playlist ~= former
 end
 
+-- Without a cause, the entry has played.
+local function set_fault(entry, cause)
+  if (cause ~= nil) == (entry.has_failed or false) then return end
+  entry.has_failed, entry.slide.fault = cause ~= nil, cause
+  last_minute = nil -- so that follow_clock chooses again
+end
+
 -- mpv keeps the previous picture on the screen while this hook lasts.
 mp.add_hook("on_load", 60, function(hook)
   local entry = entries[mp.get_property("path")]
+  loaded = entry
   if not entry then return end
   if entry.slide.seconds then mp.set_property_number("file-local-options/image-display-duration", entry.slide.seconds) end
   if not entry.page or entry.has_failed then return end -- then mpv finds no such file, and goes on
@@ -86,7 +108,7 @@ mp.add_hook("on_load", 60, function(hook)
     if picture then
       mp.set_property("stream-open-filename", picture)
     else
-      entry.has_failed, entry.slide.fault = true, "page " .. entry.page .. " cannot be drawn"
+      set_fault(entry, "page " .. entry.page .. " cannot be drawn")
       slideshow.on_skip(entry.slide.fault)
     end
     is_drawing = false
@@ -94,7 +116,17 @@ mp.add_hook("on_load", 60, function(hook)
   end)
 end)
 
-mp.register_event("playback-restart", function() has_shown = true end)
+mp.register_event("playback-restart", function()
+  has_shown = true
+  -- A picture that cannot be decoded comes here too, with the video-out-params of the previous one.
+  if loaded and mp.get_property("video-dec-params/w") then set_fault(loaded, nil) end
+end)
+
+-- A page that has failed is never tried again, so only its drawing counts.
+mp.register_event("end-file", function(event)
+  if not loaded or loaded.page or event.reason ~= "error" then return end
+  set_fault(loaded, event.file_error or "it cannot be played")
+end)
 
 -- Return whether it is no fault that nothing plays just now.
 function slideshow.may_rest() return #due == 0 or is_drawing and has_shown end
