@@ -24,7 +24,7 @@ def test_single_film_is_opened_once_and_only_pictures_are_scaled_smoothly(player
 
     Image.new("RGB", (16, 9)).save(player.folder / "a.png")
     player.add_film("b.mp4", 2)
-    assert two_starts() == [(1, "hermite"), (2, "bilinear")]
+    assert two_starts() == [(1, "lanczos"), (2, "bilinear")]
     (player.folder / "#recycle").mkdir()
     (player.folder / "#recycle/a.png").hardlink_to(player.folder / "a.png")
     (player.folder / "a.png").rename(player.folder / "Thumbs.db")

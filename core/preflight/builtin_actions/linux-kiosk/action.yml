@@ -210,7 +210,7 @@ tasks:
 
   - name: Write how the folder is shown
     when: *has_folder
-    for_each: "{{ ['frames.lua', 'pdf.lua', 'slide_names.lua', 'slideshow.lua', 'player.lua', 'player.sh'] if media_folder else ['server.conf', 'any-case.sh'] }}"
+    for_each: "{{ ['frames.lua', 'pdf.lua', 'picture.lua', 'slide_names.lua', 'slideshow.lua', 'player.lua', 'player.sh'] if media_folder else ['server.conf', 'any-case.sh'] }}"
     file:
       dest: /etc/preflight/kiosk/{{ item }}
       src: "{{ item }}"

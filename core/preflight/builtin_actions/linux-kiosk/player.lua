@@ -1,11 +1,11 @@
--- Written by preflight/linux-kiosk. Runs inside mpv: it keeps the window large, fits pictures to the
--- GPU, logs the files that are skipped, and shows the launcher that the others play.
+-- Written by preflight/linux-kiosk. Runs inside mpv: it keeps the window large,
+-- logs the files that are skipped, and shows the launcher that the others play.
 --
 -- While they do, it creates a file every second. The app's probe deletes that file, and so fails if
 -- it has not come back. If mpv hangs, so does our request for a property.
 
 package.path = "/etc/preflight/kiosk/?.lua"
-local frames = require("frames")
+local frames, picture = require("frames"), require("picture")
 local slideshow = os.getenv("PREFLIGHT_SLIDES") and require("slideshow")
 
 local folder = mp.get_property("working-directory") .. "/"
@@ -49,27 +49,6 @@ mp.add_hook("on_load", 50, function()
   name = path:sub(1, #folder) == folder and path:sub(#folder + 1) or path
 end)
 
--- The fast profile's scaler makes a large poster's text jagged. Films keep it, for slow machines.
-local function scale_smoothly()
-  if mp.get_property("dscale") ~= "bilinear" then return end
-  mp.set_property("file-local-options/dscale", "hermite")
-  mp.set_property("file-local-options/correct-downscaling", "yes")
-end
-
--- A GPU shows blue in place of a picture that exceeds its largest texture: 2,048 pixels on a
--- Raspberry Pi 3, and 4,096 on a Pi 4. The box is square, so no rotation matters.
-local function shrink_for_gpu()
-  local side = math.max(2048, mp.get_property_number("display-width") or 4096, mp.get_property_number("display-height") or 0)
-  for _, option in ipairs({ "video-unscaled", "video-crop", "video-zoom", "panscan" }) do
-    -- These args show a part of the picture, which needs more of its pixels.
-    if mp.get_property_bool("option-info/" .. option .. "/set-from-commandline") then side = math.max(side, 4096) end
-  end
-  local graph = ("scale='min(iw,%d)':'min(ih,%d)':force_original_aspect_ratio=decrease"):format(side, side)
-  local filters = mp.get_property_native("vf") -- the user's come first, and get the original
-  table.insert(filters, { name = "lavfi", params = { graph = graph } })
-  mp.set_property_native("file-local-options/vf", filters)
-end
-
 -- A single film rewinds, which is quicker than opening it again. An animated GIF rewinds until it
 -- has had a picture's time.
 local may_rewind = not mp.get_property_bool("option-info/loop-file/set-from-commandline")
@@ -89,14 +68,21 @@ mp.register_event("playback-restart", function()
   decide_rewind()
 end)
 
+-- A film keeps the decoder that it first got. If mpv searched in each round, the libraries of the absent
+-- ones would write to the log each time, which no --msg-level prevents.
+local decoders = {} -- by path
+mp.register_event("playback-restart", function()
+  decoders[path] = decoders[path] or mp.get_property("hwdec-current")
+end)
+mp.add_hook("on_preloaded", 50, function()
+  if decoders[path] then mp.set_property("file-local-options/hwdec", decoders[path]) end
+end)
+
 -- Sound alone would leave the screen black. With no track selected, mpv skips the file.
 mp.add_hook("on_preloaded", 50, function()
   loaded_at = mp.get_time()
   for _, track in ipairs(mp.get_property_native("track-list")) do
-    if track.image then
-      shrink_for_gpu()
-      scale_smoothly()
-    end
+    if track.image then picture.prepare() end
     if track.type == "video" then return end
   end
   log_skip("it has no picture")

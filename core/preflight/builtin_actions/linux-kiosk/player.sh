@@ -22,7 +22,7 @@ if [ "$slideshow" = true ]; then # slideshow.lua chooses among them, by the mach
   rm -rf "$PREFLIGHT_SLIDES"
   mkdir "$PREFLIGHT_SLIDES" && printf '%s\0' "${files[@]}" >"$PREFLIGHT_SLIDES/files" || exit
   files=()
-  set -- --idle=yes "$@"
+  set -- --idle=yes --prefetch-playlist=no "$@" # a PDF's page is no file, so opening it early logs errors
 elif [ ${#files[@]} = 0 ]; then
   echo "there is nothing to play: put films or pictures into media_folder, and apply" >&2
   exit 1
