@@ -853,7 +853,7 @@ class PluginCommand(Event, frozen=True, kw_only=True, tag="plugin_command"):
 class PluginUsage(Event, frozen=True, kw_only=True, tag="plugin_usage"):
     """How often a process has used each capability since its previous such event.
 
-    The entry ``operations`` counts all that it has asked of the target.
+    The entry ``operations`` counts the commands and files that it has asked of the target.
     """
 
     plugin: str

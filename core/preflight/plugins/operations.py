@@ -289,16 +289,16 @@ class OperationServer:
         params = _put_params(request) if kind is PutFileParams else _params(request, kind)
         if params.parent not in (None, self.call_id):
             raise RpcError(OP_FAILED, f"{request.method}: its call {params.parent} has ended")
-        self._activity.count(OPERATIONS)
         if params.parent is not None:
             self._activity.count(PARENT)
-        if isinstance(params, RunCommandParams):
-            return await self._run_command(params, ctx)
         if isinstance(params, ForwardParams):
             self._activity.count(FORWARD)
             return msgspec.json.encode(await self.forwards.open(params, ctx.target))
         if isinstance(params, CloseForwardParams):
             return msgspec.json.encode(await self.forwards.close(params.handle))
+        self._activity.count(OPERATIONS)
+        if isinstance(params, RunCommandParams):
+            return await self._run_command(params, ctx)
         if found := re.match(f"~|{UNEXPANDED}", params.path):
             problem = f"{found[0]} is not expanded in {params.path!r}: write the full path"
             raise RpcError(OP_FAILED, f"{request.method}: {problem}")

@@ -355,3 +355,9 @@ def test_harness_gives_the_address_of_the_test():
 def test_host_without_the_extension_gives_a_clear_error():
     with pytest.raises(HandleError, match=f"needs a host with {FORWARD}"):
         Handle(None, Context(), POSIX).forward(1)
+
+
+def test_forward_is_not_counted_as_a_command_or_a_file(tmp_path, service):
+    write(tmp_path, LOCAL, ASK + "\nhandle.run_command('true')", service.port)
+    usages = [json.loads(event)["used"] for event in results(tmp_path, kind="plugin_usage")]
+    assert [sum(used.get(name, 0) for used in usages) for name in ("operations", FORWARD)] == [1, 1]
