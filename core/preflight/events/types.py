@@ -295,6 +295,13 @@ class Outlook(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     may_delete: bool = False
 
 
+class RejectedFile(msgspec.Struct, frozen=True, kw_only=True):
+    """A file that a task has kept out of its folder. ``path`` is relative to that folder."""
+
+    path: str
+    reason: str
+
+
 class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     """The result of a task on a target, emitted exactly once.
 
@@ -314,7 +321,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     versions may reduce another ``to_update_bytes`` by an unknown amount. ``held_back`` is the error
     for which the task has left out a change without failing, so the target is not up to date.
     ``error_so_far`` is set if the task only waits: its check has failed with this error, which the
-    earlier changes of a dry run may resolve.
+    earlier changes of a dry run may resolve. ``rejected`` lists the slides that cannot play.
     """
 
     status: Status
@@ -346,6 +353,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     to_save_bytes: int = 0
     sent_bytes: int = 0
     held_back: str = ""
+    rejected: list[RejectedFile] = []
     has_facts: bool = False
 
 

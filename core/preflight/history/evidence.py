@@ -87,6 +87,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     the findings of earlier releases, of which only pending tasks are kept. ``has_run`` means that
     the latest apply to try the task on this basis got past it, whatever checks have found since.
     ``waits`` says that earlier changes may resolve the error; releases up to 0.8 did not store it.
+    ``rejected`` has the reason for each slide that was kept out, by its path in the media folder.
     """
 
     playbook: str
@@ -105,6 +106,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     has_run: bool = False
     waits: bool | None = None
     version: str = ""  # of preflight; stored since 0.13
+    rejected: dict[str, str] = {}
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -214,7 +216,8 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
             return
         self.evidence.pop(legacy_identity(run.playbook, event.task), None)
         entry, previous = _entry_for(run, event), self.evidence.get(_identity(event.basis))
-        entry = replace(entry, has_run=_has_run(run, event, previous))
+        has_run, rejected = _has_run(run, event, previous), _rejected(event, previous)
+        entry = replace(entry, has_run=has_run, rejected=rejected)
         differed = previous is not None and previous.differs and event.status != "changed"
         has_begun_change = (
             previous is not None
@@ -325,6 +328,13 @@ def _has_run(run: Run, event: TaskFinished, previous: Evidence | None) -> bool:
         return previous is not None and (previous.has_run or previous.was_applied)
     is_past = event.status in ("ok", "changed", "ignored") or event.reason == Reason.WHEN_FALSE
     return is_past and not event.sources_changed
+
+
+def _rejected(event: TaskFinished, previous: Evidence | None) -> dict[str, str]:
+    """A task that completes lists all such files. Another may not have got as far as to look."""
+    found = {file.path: file.reason for file in event.rejected}
+    is_whole = event.status in ("ok", "changed") or event.reason == Reason.WHEN_FALSE
+    return found if is_whole or previous is None else previous.rejected | found
 
 
 def _would_change(run: Run, event: TaskFinished) -> bool:

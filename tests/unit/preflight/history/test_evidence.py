@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from preflight.errors import Reason
-from preflight.events import Basis, Counts, TargetFinished, TaskFinished, TaskStarted
+from preflight.events import Basis, Counts, RejectedFile, TargetFinished, TaskFinished, TaskStarted
 from preflight.events.from_text import with_facts
 from preflight.history.evidence import Ledger, Run, summarize_error, with_plugin
 from preflight.history.findings import Cause
@@ -136,6 +136,15 @@ def test_another_version_of_a_plugin_is_another_basis():
 def test_an_error_is_kept_as_the_line_that_names_its_cause(error, summary):
     task = TaskFinished(status="failed", module="cms", reason="plugin_start", error=error)
     assert summarize_error(with_facts(task)) == summary
+
+
+@pytest.mark.parametrize(("later", "stays"), [("failed", True), ("cancelled", True), ("ok", False)])
+def test_rejected_files_stay_until_a_complete_result_lacks_them(later, stays):
+    ledger = Ledger()
+    finish(ledger, APPLY, "changed", rejected=[RejectedFile(path="hall/a.mp4", reason="damaged")])
+    finish(ledger, CHECK, later)
+    (entry,) = msgspec.json.decode(msgspec.json.encode(ledger), type=Ledger).evidence.values()
+    assert entry.rejected == ({"hall/a.mp4": "damaged"} if stays else {})
 
 
 def test_a_stored_ledger_opens():

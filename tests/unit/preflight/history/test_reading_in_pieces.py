@@ -16,6 +16,7 @@ from preflight.events import (
     PlannedAction,
     PlannedTask,
     PlannedWave,
+    RejectedFile,
     RolloutPlanned,
     RunStarted,
     TargetFinished,
@@ -54,7 +55,11 @@ def task_events(chance, run, key):
     status = chance.choice(["ok", "ok", "changed", "changed", "failed", "cancelled", "skipped"])
     reason = "tag-filtered" if status == "skipped" else ""
     restart = chance.choice([None, None, False, True])
-    yield TaskFinished(status=status, reason=reason, needs_restart=restart, **task)
+    names = chance.sample(["a.mp4", "hall/b.pdf"], chance.choice([0, 0, 1, 2]))
+    rejected = [RejectedFile(path=name, reason="damaged") for name in names]
+    yield TaskFinished(
+        status=status, reason=reason, needs_restart=restart, rejected=rejected, **task
+    )
 
 
 def target_events(chance, run):
