@@ -73,7 +73,9 @@ def _judge_brackets(folder: Folder, names: Iterable[str]) -> Iterator[NamedWarni
     paths = {path for name in names for path in accumulate(name.split("/"), posixpath.join)}
     for path in sorted(paths):
         try:
-            if dict(read_brackets(posixpath.basename(path))).keys() & {"from", "until"}:
+            parts = dict(read_brackets(name := posixpath.basename(path)))
+            # Without a slideshow, a bare date is just a label, as in "Concert [2019-05-04].mp4".
+            if parts.keys() & {"from", "until"} and re.search(r"(?i)\[[^]]*(from|until)", name):
                 dated.append(repr(path))
         except ValueError as error:
             unreadable.append(f"{path!r} ({error})")

@@ -7,23 +7,42 @@ same steps. A test compares the two on generated names.
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Iterator
+from collections import Counter, deque
+from collections.abc import Callable, Iterator
 from datetime import date
 from itertools import groupby
 
 Part = tuple[str, str]
-"""Its kind (from, until, days, times, seconds or otherwise), and its text."""
+"""Its kind (from, until, days, times, seconds or otherwise), and its text.
+
+However it was typed, a date is YYYY-MM-DD, a day has three letters or more, a time is on the
+24-hour clock, and a duration is in seconds. A single date gives both ``from`` and ``until``.
+"""
 
 _BRACKETS = re.compile(r"\[([^][]*)\]")
-_SPELLINGS = {
-    "[ ,;\u00a0]+": " ",
+_DATE = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
+# Applied in this order, to a text with a space at each end.
+_SPELLINGS: dict[str, str | Callable[[re.Match[str]], str]] = {
+    "[ ,;\u00a0\u202f]+": " ",
     " ?[-\u2013\u2014] ?": "-",
-    r"([0-9]) s(?= |\Z)": r"\1s",
+    r"([ -])([0-9]{1,2})\. ?([0-9]{1,2})\. ?([0-9]{4})": r"\1\4-\3-\2",
+    "([0-9]{4})-([0-9]{1,2})-([0-9]{1,2})": lambda day: f"{day[1]}-{day[2]:0>2}-{day[3]:0>2}",
+    f"({_DATE})-({_DATE})": r"\1 until \2",
+    f" to ({_DATE})": r" until \1",
+    " to ": "-",
+    r"([0-9]) ?([ap])\.?m\.?": r"\1\2m",
+    "([0-9]) (s|secs?|seconds?|mins?|minutes?) ": r"\1\2 ",
 }
 _DAYS = ("mondays", "tuesdays", "wednesdays", "thursdays", "fridays", "saturdays", "sundays")
-_DAY = "|".join(day[:length] for day in _DAYS for length in range(3, len(day) + 1))
+_DAY_NAMES = {day[:end]: day[: max(end, 3)] for day in _DAYS for end in range(2, len(day) + 1)}
+_UNIT_SECONDS = {
+    **dict.fromkeys(("s", "sec", "secs", "second", "seconds"), 1),
+    **dict.fromkeys(("min", "mins", "minute", "minutes"), 60),
+}
 _TIME = "([0-9][0-9]?)[.:]([0-5][0-9])"
+_TWELVE_HOUR_TIME = "(0?[1-9]|1[0-2])(?:[.:]([0-5][0-9]))?([ap])m"
+_EITHER_HALF_OF_DAY = "(0?[1-9]|1[0-2])[.:][0-9][0-9]"
+_DATE_ADVICE = "a real date with its year, such as 2027-03-14 or 14.03.2027"
 _DAY_MINUTES = 1440
 
 
@@ -33,40 +52,60 @@ def read_brackets(name: str) -> list[Part]:
         raise ValueError("a bracket lacks its partner")
     if not (brackets := _BRACKETS.findall(name)):
         return []
-    text = " ".join(brackets).lower()
+    text = f" {' '.join(brackets).lower()} "
     for spelling, standard in _SPELLINGS.items():
         text = re.sub(spelling, standard, text)
-    parts = list(_parts(iter(text.strip(" ").split(" "))))
+    parts = list(_parts(deque(text.strip(" ").split(" "))))
     _expect_one_meaning(parts)
     return parts
 
 
-def _parts(words: Iterator[str]) -> Iterator[Part]:
-    for word in words:
-        if word in ("from", "until"):
-            if not _is_date(day := next(words, "")):
-                raise ValueError(f"{word!r} needs a real date, as YYYY-MM-DD")
-            yield word, day
-        elif word == "otherwise":
-            yield word, ""
-        elif re.fullmatch("0*[1-9][0-9]*s", word):
-            yield "seconds", word
-        elif re.fullmatch(f"({_DAY})(-({_DAY}))?", word):
-            yield "days", word
-        elif _is_period(word):
-            yield "times", word
+def _parts(words: deque[str]) -> Iterator[Part]:
+    while words:
+        word, following = words.popleft(), words[0] if words else ""
+        if word in ("from", "until") and _is_date(following):
+            yield word, words.popleft()
+        elif word == "from" and "-" in following and (part := _read_word(following)):
+            words.popleft()  # from 9am to 5pm
+            yield part
+        elif word in ("from", "until"):
+            raise ValueError(f"{word!r} needs {_DATE_ADVICE}")
+        elif _is_date(word):
+            yield "from", word
+            if following != "until":
+                yield "until", word
+        elif part := _read_word(word):
+            yield part
         else:
             raise ValueError(_cause(word))
 
 
+def _read_word(word: str) -> Part | None:
+    if word == "otherwise":
+        return word, ""
+    if re.fullmatch("0*[1-9][0-9]*s", word):
+        return "seconds", word
+    if duration := re.fullmatch(f"0*([1-9][0-9]*)({'|'.join(_UNIT_SECONDS)})", word):
+        return "seconds", f"{int(duration[1]) * _UNIT_SECONDS[duration[2]]}s"
+    ends = word.split("-", 1)
+    if all(end in _DAY_NAMES for end in ends):
+        return "days", "-".join(_DAY_NAMES[end] for end in ends)
+    period = "-".join(map(_on_24_hour_clock, ends))
+    lacks_am_or_pm = period != word and any(re.fullmatch(_EITHER_HALF_OF_DAY, end) for end in ends)
+    return ("times", period) if _is_period(period) and not lacks_am_or_pm else None
+
+
+def _on_24_hour_clock(text: str) -> str:
+    if not (time := re.fullmatch(_TWELVE_HOUR_TIME, text)):
+        return text
+    return f"{int(time[1]) % 12 + (12 if time[3] == 'p' else 0):02}:{time[2] or '00'}"
+
+
 def _cause(word: str) -> str:
-    """Name the fix for the spellings that only ``screen_hours`` reads."""
-    if _is_date(word):
-        return f"a date needs 'from' or 'until'; for one day, write [from {word} until {word}]"
-    if word == "to":
-        return "for 'to', write 'until' between dates, and '-' between days or times"
-    if re.search("[0-9][ap]m", word):
-        return f"write {word!r} by the 24-hour clock"
+    if re.search(r"[0-9]([-./])[0-9]+\1|[0-9]/[0-9]", word):
+        return f"cannot read {word!r}: write {_DATE_ADVICE}"
+    if re.search("[0-9]([ap]m|[-.:][0-9])", word):
+        return f"cannot read {word!r}: write two times, such as 9am-5pm or 09.00-17.00"
     return f"cannot read {word!r}" if word else "the brackets are empty"
 
 
@@ -90,10 +129,14 @@ def _expect_one_meaning(parts: list[Part]) -> None:
     kinds = [kind for kind, _ in parts]
     runs = Counter(kind for kind, _ in groupby(kinds))
     for kind, count in Counter(kinds).items():
+        if kind in ("from", "until") and count > 1:
+            raise ValueError("give one date or one range of dates, and copy the file for another")
         if kind not in ("days", "times") and count > 1:
             raise ValueError(f"it gives {kind!r} twice")
         if runs[kind] > 1:
-            raise ValueError(f"keep its {kind} together, or copy the file")
+            raise ValueError(
+                f"keep its {kind} together, as in [mon, tue 9am-11am, 2pm-4pm], or copy the file"
+            )
     values = dict(parts)
     if "until" in values and values.get("from", "") > values["until"]:
         raise ValueError("it ends before it starts")

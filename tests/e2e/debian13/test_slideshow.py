@@ -46,6 +46,10 @@ PARTS = [
     "22:00 - 02:30",
     "00.00-24.00",
     "18.00-00.00",
+    *("2027-3-28", "27.03.2027", "28. 3. 2027", "to 29.3.2027", "2027-03-27 to 2027-3-29"),
+    *("from 27.3.2027 - 28.03.2027", "26.3.2027 until 2027-03-28", "03/04/2027", "28.03.27"),
+    *("mo-fr", "Su", "from sa to mo", "2min", "1 Minute", "20 secs", "from", "to", "until"),
+    *("11am-2pm", "from 9.30 a.m. to 12\u202fPM", "10pm-12:30am", "12am-13.00", "7.00-9pm"),
 ]
 JUDGE = """
 package.path = "/etc/preflight/kiosk/?.lua"
@@ -84,7 +88,7 @@ def generate_name(rng):
     name = f"Café [{separator.join(rng.sample(PARTS, rng.randint(1, 3)))}]"
     if rng.random() < 0.3:
         place = rng.randrange(len(name))
-        name = name[:place] + rng.choice(["", *"0239s -.[]"]) + name[place + 1 :]
+        name = name[:place] + rng.choice(["", *"01239samp -.:[]"]) + name[place + 1 :]
     return name
 
 

@@ -43,12 +43,13 @@ def test_error_never_stops_a_run_that_skips_the_task(site):
     ("slideshow", "named", "spared"),
     [
         ("{{ 'yes' }}", "'Gala [untill]' (cannot read 'untill'); remove", ["sale.PDF", "Fair"]),
-        (False, "dates of 'Fair [until 2027-03-14].png': set slideshow: true", ["Gala"]),
+        (False, "dates of 'Fair [until 2027-03-14].png': set slideshow: true", ["Gala", "Gig"]),
         ("{{ facts.os.family == 'linux' }}", "", ["sale.PDF", "Fair", "Gala"]),
     ],
 )
 def test_brackets_and_pdfs_are_judged_by_slideshow(site, slideshow, named, spared):
-    for name in ("Gala [untill]/a.png", "Gala [untill]/b.png", "Fair [until 2027-03-14].png"):
+    dated = ("Fair [until 2027-03-14].png", "Gig [2019-05-04].png")
+    for name in ("Gala [untill]/a.png", "Gala [untill]/b.png", *dated):
         site.write(f"slides/{name}", "x")
     site.playbook(KIOSK | {"with": KIOSK["with"] | {"slideshow": slideshow}})
     output = " ".join(site.run("validate", "site.yml").split())

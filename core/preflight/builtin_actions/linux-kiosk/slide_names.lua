@@ -5,6 +5,8 @@
 
 local DAYS = { "mondays", "tuesdays", "wednesdays", "thursdays", "fridays", "saturdays", "sundays" }
 local DAY_MINUTES = 1440
+local DATE = "%d%d%d%d%-%d%d%-%d%d"
+local UNIT_SECONDS = { s = 1, sec = 1, secs = 1, second = 1, seconds = 1, min = 60, mins = 60, minute = 60, minutes = 60 }
 local NO_SLIDE_SUFFIXES = " srt vtt ass ssa sub idx sup smi lrc sbv scc ttml dfxp stl txt md nfo rtf csv json xml log"
   .. " md5 sha1 sha256 sha512 sfv mhl aae xmp aac ac3 aiff dts eac3 flac m4a mka mp3 oga ogg opus wav wma "
 local NO_SLIDE_NAMES = { "readme", "licen[cs]e", "md5sums", "sha%d+sums", "desktop%.ini", "icon\r", "~%$.*", ".*zone%.identifier" }
@@ -30,7 +32,7 @@ end
 
 local function read_day(word)
   for number, day in ipairs(DAYS) do
-    if #word >= 3 and day:sub(1, #word) == word then return number end
+    if #word >= 2 and day:sub(1, #word) == word then return number end
   end
 end
 
@@ -40,7 +42,19 @@ local function read_days(word)
   return first and last and { first = first, last = last }
 end
 
-local function read_times(word)
+local function on_24_hour_clock(time)
+  local hour, minute, half = time:match("^(%d%d?)[.:]([0-5]%d)([ap])m$")
+  if not hour then hour, half = time:match("^(%d%d?)([ap])m$") end
+  if not hour or tonumber(hour) < 1 or tonumber(hour) > 12 then return time end
+  return ("%02d:%s"):format(hour % 12 + (half == "p" and 12 or 0), minute or "00")
+end
+
+local function read_times(typed)
+  local word = typed:gsub("[^-]+", on_24_hour_clock)
+  for time in typed:gmatch("[^-]+") do
+    local hour = tonumber(time:match("^(%d%d?)[.:]%d%d$") or 0)
+    if word ~= typed and hour >= 1 and hour <= 12 then return nil end -- 7.00-9pm lacks an am or pm
+  end
   local hour, minute, end_hour, end_minute = word:match("^(%d%d?)[.:]([0-5]%d)%-(%d%d?)[.:]([0-5]%d)$")
   if not hour then return nil end
   local start, stop = hour * 60 + minute, end_hour * 60 + end_minute
@@ -49,12 +63,44 @@ local function read_times(word)
   return { start = start, stop = stop > start and stop or stop + DAY_MINUTES }
 end
 
-local function read_part(word, next_word)
-  if word == "from" or word == "until" then return word, read_date(next_word()) end
+local function read_word(word)
   if word == "otherwise" then return word, true end
-  if word:match("^0*[1-9]%d*s$") then return "seconds", tonumber(word:sub(1, -2)) end
+  local count, unit = word:match("^0*([1-9]%d*)(%a+)$")
+  if UNIT_SECONDS[unit] then return "seconds", count * UNIT_SECONDS[unit] end
   if word:match("^%a") then return "days", read_days(word) end
   return "times", read_times(word)
+end
+
+-- Take the next part from the words, and return its kind and value.
+local function take_part(words)
+  local word = table.remove(words, 1)
+  if word == "from" or word == "until" then
+    local following = table.remove(words, 1) or ""
+    if word == "until" or read_date(following) or not following:find("-", 1, true) then return word, read_date(following) end
+    return read_word(following) -- from 9am to 5pm
+  end
+  if not read_date(word) then return read_word(word) end
+  if words[1] ~= "until" then -- a single date is also the last day
+    table.insert(words, 1, word)
+    table.insert(words, 1, "until")
+  end
+  return "from", word
+end
+
+-- Return the words of a text that has a space at each end, in their standard spelling.
+local function standard_words(text)
+  text = text:gsub("\194\160", " "):gsub("\226\128\175", " "):gsub("\226\128[\147\148]", "-") -- no-break spaces, and dashes
+  text = text:gsub("[ ,;]+", " "):gsub(" ?%- ?", "-")
+  text = text:gsub("([ -])(%d%d?)%. ?(%d%d?)%. ?(%d%d%d%d)", "%1%4-%3-%2")
+  text = text:gsub("(%d%d%d%d)%-(%d%d?)%-(%d%d?)", function(year, month, day)
+    return ("%s-%02d-%02d"):format(year, tonumber(month), tonumber(day))
+  end)
+  text = text:gsub("(" .. DATE .. ")%-(" .. DATE .. ")", "%1 until %2"):gsub(" to (" .. DATE .. ")", " until %1"):gsub(" to ", "-")
+  text = text:gsub("(%d) ?([ap])%.?m%.?", "%1%2m")
+  text = text:gsub("(%d) (%a+) ", function(digit, unit) return UNIT_SECONDS[unit] and digit .. unit .. " " end)
+  local words = {}
+  for word in text:gmatch("[^ ]+") do table.insert(words, word) end
+  return words
 end
 
 -- Return the rule in the name of one file or folder, or nil if it cannot be read.
@@ -66,13 +112,10 @@ local function read_rule(name)
   end)
   if rest:find("[%[%]]") then return nil end
   if text == "" then return {} end
-  text = text:gsub("\194\160", " "):gsub("\226\128[\147\148]", "-") -- a no-break space, and dashes
-  text = text:gsub("[ ,;]+", " "):gsub(" ?%- ?", "-"):gsub("(%d) s ", "%1s ")
 
-  local rule, previous = {}, nil
-  local next_word = text:gmatch("[^ ]+")
-  for word in next_word do
-    local kind, value = read_part(word, next_word)
+  local words, rule, previous = standard_words(" " .. text), {}, nil
+  while words[1] do
+    local kind, value = take_part(words)
     local is_list = kind == "days" or kind == "times"
     if not value or rule[kind] and not (is_list and kind == previous) then return nil end
     if is_list then

@@ -1,8 +1,11 @@
 """What the controller says about brackets. ``debian13/test_slideshow.py`` compares the player."""
 
+import itertools
+
 import pytest
 
 from preflight.kiosk.slide_names import read_brackets
+from preflight.parsing.written_hours import read_hours
 
 
 def test_parts_are_read_as_staff_type_them():
@@ -17,6 +20,45 @@ def test_parts_are_read_as_staff_type_them():
 
 
 @pytest.mark.parametrize(
+    ("standard", "spellings"),
+    [
+        (
+            "from 2027-03-04 until 2027-03-04",
+            ["2027-03-04", "2027-3-4", "04.03.2027", "4. 3. 2027"],
+        ),
+        ("until 2027-03-14", ["until 14.03.2027", "to 2027-3-14"]),
+        (
+            "from 2027-03-01 until 2027-03-14",
+            [
+                *(
+                    "2027-03-01 to 2027-03-14",
+                    "From 2027-03-01 TO 2027-03-14",
+                    "2027-3-1-2027-3-14",
+                ),
+                *("1.3.2027 until 14.3.2027", "from 01.03.2027 \u2013 14.03.2027"),
+            ],
+        ),
+        ("mon-fri", ["mo-fr", "Mo to Fri", "from mon to fr"]),
+        ("sat sun", ["sa, su"]),
+        ("11:00-14:00", ["11am-2pm", "from 11 a.m. to 2 P.M.", "11.00\u202fAM-14:00"]),
+        ("00:30-12:00", ["12.30am-12pm"]),
+        ("10.03-14.03", ["10.03 to 14.03"]),
+        ("120s", ["2min", "2 minutes", "120 sec"]),
+        ("from 2027-03-14 until 2027-03-14 22:00-02:00 60s", ["14.03.2027, 10pm-2am, 1 min"]),
+    ],
+)
+def test_other_spellings_give_the_standard_parts(standard, spellings):
+    for spelling in spellings:
+        assert read_brackets(f"[{spelling}]") == read_brackets(f"[{standard}]"), spelling
+
+
+def test_am_and_pm_mean_what_they_mean_in_the_screens_hours():
+    times = [f"{hour}{rest}" for hour in (1, 9, 12) for rest in ("am", "pm", ".30am", ":05 pm")]
+    for start, end in itertools.permutations([*times, "17:00", "00:15"], 2):
+        assert read_brackets(f"[{start}-{end}]") == [("times", *read_hours(f"{start}-{end}"))]
+
+
+@pytest.mark.parametrize(
     ("name", "cause"),
     [
         ("[until 2027-03-14", "partner"),
@@ -24,11 +66,23 @@ def test_parts_are_read_as_staff_type_them():
         ("[ ]", "empty"),
         ("[1]", "cannot read '1'"),
         ("[0s]", "cannot read"),
-        ("[2027-03-14]", "from 2027-03-14 until 2027-03-14"),
-        ("[from 2027-03-01 to 2027-03-14]", "write 'until'"),
-        ("[11am-2pm]", "24-hour"),
-        ("[9.00-5.00]", "cannot read"),
-        ("[from 14.03.2027]", "real date"),
+        ("[9.00-5.00]", "two times"),
+        ("[9-5pm]", "two times"),
+        ("[7.00-9pm]", "two times"),
+        ("[13pm-2pm]", "two times"),
+        ("[2pm]", "two times"),
+        ("[03/04/2027]", "real date"),
+        ("[03-04-2027]", "real date"),
+        ("[03.04.27]", "real date"),
+        ("[2027.03.04]", "real date"),
+        ("[03.14.2027]", "real date"),
+        ("[1.3.-14.3.2027]", "real date"),
+        ("[from 01.03 until 14.03]", "real date"),
+        ("[from monday]", "real date"),
+        ("[2027-03-14, 2027-03-21]", "copy the file"),
+        ("[14.03.2027 to 01.03.2027]", "ends before"),
+        ("[2m]", "cannot read"),
+        ("[1min 30s]", "twice"),
         ("[until 2027-02-29]", "real date"),
         ("[from 2027-03-02 until 2027-03-01]", "ends before"),
         ("[10s 20s]", "twice"),
