@@ -72,6 +72,7 @@ GROUPS = {
         "status": Command(
             "show the last known status of targets, without contacting any", "status"
         ),
+        "slides": Command("say which slides each screen shows, without contacting any", "slides"),
         "state": Command("inspect what was last applied", subcommands=_STATE),
     },
     "work with targets": {

@@ -13,7 +13,7 @@ RULES = ActionRules(
     mistake_names=mistakes.NAMES,
     filters=filters.FILTERS,
     folders={
-        "/var/lib/preflight-kiosk/media": media.RULES,
+        media.DEST: media.RULES,
         "/var/lib/preflight-kiosk/site": FolderRules(guards_build=True),
     },
     content_inputs=inputs.CONTENT,

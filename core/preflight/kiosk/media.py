@@ -18,6 +18,7 @@ from preflight.kiosk.slide_names import read_brackets
 from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
 
+DEST = "/var/lib/preflight-kiosk/media"
 _FORMATS = {
     "export each page as PNG or JPEG, or set slideshow: true": ".pdf",
     "export each page as PNG or JPEG": ".doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
@@ -112,6 +113,14 @@ async def _try_files(
     for verdict, number in re.findall(rf"(?m)^({'|'.join(_VERDICTS)}) (\d+)$", await run(script)):
         by_advice.setdefault(_VERDICTS[verdict], []).append(names[int(number)])
     return [_warning(folder, by_advice)] if by_advice else []
+
+
+def slides_in(folder: Folder) -> dict[str, str]:
+    """Return the files that are meant to show, each with the advice if its format never plays."""
+    names = _without_sound_tracks(filter(_is_for_showing, folder.names), folder)
+    if "slideshow" in folder.switched_on:
+        names = [name for name in names if not _is_sound(name)]
+    return {name: _format_advice(name, folder) for name in names}
 
 
 def _without_sound_tracks(names: Iterable[str], folder: Folder) -> list[str]:

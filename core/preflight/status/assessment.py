@@ -143,6 +143,11 @@ async def assess(
     return assessments
 
 
+async def judge_tasks(status: TargetStatus, playbook: LoadedPlaybook) -> Mapping[str, _Verdict]:
+    """Return the verdict on each task of one playbook, by its key."""
+    return await _Assessor(status, status.history.read_ledger(), live=()).add_playbook(playbook)
+
+
 def _after_colleagues_apply(
     assessment: Assessment, change: LastChange, checkout: Callable[[], Checkout]
 ) -> Assessment:
@@ -447,7 +452,7 @@ class _Assessor:
         self._playbooks.setdefault(playbook, "")
         self.add(Uncertainty(Cause.INVALID, playbook, detail=str(problem)))
 
-    async def add_playbook(self, playbook: LoadedPlaybook) -> None:
+    async def add_playbook(self, playbook: LoadedPlaybook) -> dict[str, _Verdict]:
         """Judge the tasks in order, since a verdict can depend on those before it."""
         plan, attempt = playbook.plans[self._target], self._ledger.attempts.get(playbook.name)
         scopes, state = masked_scopes(plan), self._state(playbook)
@@ -487,6 +492,7 @@ class _Assessor:
             for check in plan.health:
                 if check.key not in health.check_keys:
                     self._new_health_checks.setdefault(playbook.name, check.name)
+        return verdicts
 
     def _state(self, playbook: LoadedPlaybook) -> PlaybookState:
         path = playbook.prepared.state_paths.of(self._target, playbook.name)

@@ -1,0 +1,229 @@
+"""Say what each kiosk with a ``media_folder`` shows, without contacting it.
+
+The playbook and the folder, as they are now, say what a screen should show. The history says
+whether its machine has those files, and which of them it has rejected.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+import stat
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime
+from functools import cache
+from pathlib import Path
+from typing import Literal, NamedTuple
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+
+from preflight.action_rules import Folder
+from preflight.errors import ConfigError, ModuleError, Problem
+from preflight.history.findings import Cause
+from preflight.kiosk import media
+from preflight.kiosk.inputs import KIOSK, is_present, screen_periods
+from preflight.kiosk.places import media_places
+from preflight.kiosk.schedule import Slide, is_screen_on, judge_slides
+from preflight.parsing.nested import texts_in
+from preflight.parsing.periods import calendar_of
+from preflight.plan.action_calls import Call, calls_of
+from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import TaskSpec, resolve_source
+from preflight.status.assessment import judge_tasks
+from preflight.status.playbooks import BrokenPlaybook, LoadedPlaybook, Playbooks
+from preflight.status.targets import TargetStatus
+from preflight.transfers.excludes import Excludes
+from preflight.transfers.source_folder import walk_source
+
+Delivery = Literal["present", "outdated", "replaced", "unknown"]
+"""Whether a machine has the folder's present files. Another playbook may have ``replaced`` them."""
+
+_EARLIER_VERSION = "If the screen had an earlier version of this file, it keeps that one"
+
+
+class SlideList(NamedTuple):
+    """What a screen shows when its clock reads ``at``. With a ``problem``, that is not known."""
+
+    at: datetime
+    time_zone: str
+    is_zone_assumed: bool
+    is_on: bool = True
+    slides: tuple[Slide, ...] = ()
+    problem: str = ""
+
+
+class SlideScreen(NamedTuple):
+    """``checked_at`` is when a run last found the present files on it."""
+
+    target: str
+    playbook: str
+    shows: SlideList
+    delivery: Delivery
+    checked_at: datetime | None
+
+
+class _Player(NamedTuple):
+    """A playbook's kiosk on one machine, with the step that copies its ``media_folder``."""
+
+    playbook: LoadedPlaybook
+    kiosk: Call
+    copy: TaskSpec
+
+
+async def slide_screens(
+    playbooks: Playbooks, targets: Sequence[TargetStatus], name: str, at: datetime
+) -> tuple[list[SlideScreen], list[Problem]]:
+    """Return the screens of the playbook ``name``, or of all, and the errors of the playbooks.
+
+    If ``at`` has no zone, it is a reading of each screen's own clock.
+    """
+    screens, problems = list[SlideScreen](), dict[str, Problem]()
+    lister = _SlideLister()
+    for status in targets:
+        players: list[_Player] = []
+        for playbook in _playbooks_of(playbooks, status, name):
+            if isinstance(playbook, BrokenPlaybook):
+                problems[playbook.name] = playbook.problem
+            else:
+                players += _players(playbook, status.host.name)
+        if players:
+            screens.append(await _screen(_last_applied(players, status), status, at, lister))
+    return screens, list(problems.values())
+
+
+def _playbooks_of(
+    playbooks: Playbooks, status: TargetStatus, name: str
+) -> Sequence[LoadedPlaybook | BrokenPlaybook]:
+    target = status.host.name
+    if name and playbooks.load(name) is None:
+        raise ConfigError(f"{name}: playbook not found")
+    if not name and (meant := playbooks.meant_for(status, status.history.read_ledger())):
+        return meant
+    # Before a machine's first run, any playbook may be meant for it.
+    names = playbooks.allowing(target, [name]) if name else playbooks.possible_for(target)
+    return list(filter(None, map(playbooks.load, names)))
+
+
+def _players(playbook: LoadedPlaybook, target: str) -> Iterator[_Player]:
+    for call in calls_of(playbook.plans[target]):
+        folder = call.given.get("media_folder") if call.ref == KIOSK and is_present(call) else None
+        if folder and (folder.value or not folder.is_known):
+            copy = next(task for task in call.tasks if task.params.get("dest") == media.DEST)
+            yield _Player(playbook, call, copy)
+
+
+def _last_applied(players: Sequence[_Player], status: TargetStatus) -> _Player:
+    by_playbook = {player.playbook.name: player for player in players}
+    applied = (each.playbook for each in status.history.results if each.mode == "apply")
+    return next((by_playbook[name] for name in applied if name in by_playbook), players[-1])
+
+
+async def _screen(
+    player: _Player, status: TargetStatus, at: datetime, lister: _SlideLister
+) -> SlideScreen:
+    playbook, target = player.playbook, status.host.name
+    verdicts = await judge_tasks(status, playbook)
+    causes = (verdicts[task.key].uncertainty for task in player.kiosk.tasks)
+    evidence = status.history.read_ledger().evidence.values()
+    copies = [e for e in evidence if (e.playbook, e.key) == (playbook.name, player.copy.key)]
+    present = verdicts[player.copy.key].evidence  # that is, for the files as they are now
+    latest = present or (copies[-1] if copies else None)
+    delivery: Delivery = "outdated" if latest else "unknown"
+    if any(each and each.cause is Cause.OVERWRITTEN for each in causes):
+        delivery = "replaced"
+    elif present and not present.differs and present.incomplete is None:
+        delivery = "present"
+    checked_at = datetime.fromisoformat(latest.at) if latest else None
+
+    zone = _time_zone(playbook.plans[target], player.kiosk)
+    clock = at.astimezone(zone).replace(tzinfo=None) if at.tzinfo else at
+    shows = SlideList(clock, zone.key if zone else clock.astimezone().tzname() or "", not zone)
+    try:
+        rejected = latest.rejected if latest else {}
+        shows = lister.fill(shows, player, rejected, None if present else checked_at)
+    except OSError as error:
+        problem = f"{error.filename} cannot be read: {error.strerror}"
+        shows = shows._replace(problem=problem)
+    except (ModuleError, ValueError) as error:
+        shows = shows._replace(problem=str(error))
+    checked_at = checked_at.astimezone(zone) if checked_at and delivery == "present" else None
+    return SlideScreen(target, playbook.name, shows, delivery, checked_at)
+
+
+def _time_zone(plan: TargetPlan, kiosk: Call) -> ZoneInfo | None:
+    """Return the zone that the playbook sets last, if that is known without the machine."""
+    renderer = kiosk.renderer
+    for task in reversed(plan.tasks):
+        if task.module == "timezone" and not renderer.is_disabled(task):
+            name = renderer.value(task.params.get("name"), renderer.scopes.of(task))
+            with suppress(ZoneInfoNotFoundError, ValueError, OSError):
+                return ZoneInfo(str(name.value)) if name.is_known else None
+            break
+    return None
+
+
+def _input(kiosk: Call, name: str, default: object) -> object:
+    """Raise ``ValueError`` if only a run can know the value, or if it is bad."""
+    if (given := kiosk.given.get(name)) is None:
+        return default
+    if not given.is_known:
+        raise ValueError(str(given.error or f"{name} is known only during an apply"))
+    return kiosk.action.inputs.coerce(name, given.value)
+
+
+class _SlideLister:
+    """Reads each folder and judges each list once, for all the screens that share it."""
+
+    def __init__(self) -> None:
+        self._files = cache(_list_files)
+        self._lists: dict[object, tuple[Slide, ...]] = {}
+
+    def fill(
+        self, shows: SlideList, player: _Player, rejected: Mapping[str, str], since: datetime | None
+    ) -> SlideList:
+        """Add the slides. A file that has changed ``since`` its rejection has a new chance."""
+        slideshow = bool(_input(player.kiosk, "slideshow", default=False))
+        periods, problem = screen_periods(_input(player.kiosk, "screen_hours", []))
+        if problem:
+            raise ValueError(f"screen_hours is not valid: {problem}")
+        hours = calendar_of(tuple(periods)) if periods else None
+        places = media_places(_input(player.kiosk, "media_folder", ""))
+        bases = player.copy.folders(player.playbook.prepared.playbook.path)
+        roots = tuple((place, resolve_source(folder, bases)) for place, folder in places.items())
+        files = self._files(roots, tuple(texts_in(player.copy.params.get("exclude"))))
+        rejected = {
+            name: reason
+            for name, reason in rejected.items()
+            if name in files and (since is None or files[name] <= since.timestamp())
+        }
+        key = roots, slideshow, hours, shows.at, frozenset(rejected.items())
+        if key not in self._lists:
+            folder = Folder("", list(files), frozenset(["slideshow"] if slideshow else []))
+            faults = media.slides_in(folder)
+            for name, reason in rejected.items():
+                faults[name] = faults.get(name) or f"{reason}. {_EARLIER_VERSION}"
+            slides = judge_slides(faults, hours, shows.at, slideshow=slideshow)
+            self._lists[key] = tuple(_as_staff_know_them(slides, places))
+        return shows._replace(is_on=is_screen_on(hours, shows.at), slides=self._lists[key])
+
+
+def _list_files(roots: Sequence[tuple[str, Path]], exclude: Sequence[str]) -> dict[str, float]:
+    """Return when each file last changed, by its path in the player's folder, with 2 before 10."""
+    files = {
+        place + name: max(status.st_mtime, status.st_ctime)
+        for place, root in roots
+        for name, status, _ in walk_source(str(root), Excludes(exclude), is_build=False)
+        if status and stat.S_ISREG(status.st_mode)
+    }
+    order = sorted(files, key=lambda name: re.sub(r"\d+", lambda n: n[0].zfill(20), name.upper()))
+    return {name: files[name] for name in order}
+
+
+def _as_staff_know_them(slides: Sequence[Slide], places: Mapping[str, str]) -> Iterator[Slide]:
+    """Begin the names from a list of folders with their folder's own, or its path if two match."""
+    names = {place: Path(folder).name for place, folder in places.items()}
+    names = names if len(set(names.values())) == len(names) else places
+    for slide in slides:
+        place, _, name = slide.name.partition("/")
+        folder = names.get(f"{place}/")
+        yield slide._replace(name=posixpath.join(folder, name)) if folder else slide

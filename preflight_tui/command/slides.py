@@ -1,0 +1,165 @@
+"""``slides``: say what each screen shows, for staff who read it as a text file."""
+
+from __future__ import annotations
+
+import re
+from argparse import ArgumentParser, ArgumentTypeError, Namespace
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING, ConfigError
+from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
+from preflight_tui.command.shared.signals import run_until_signal
+from preflight_tui.command.shared.terminal.printing import print_json, print_line, show_warning
+
+if TYPE_CHECKING:
+    from preflight.status.slides import SlideList, SlideScreen
+
+_HEADINGS = {
+    "cannot_show": "CANNOT SHOW",
+    "showing": "Showing",
+    "other_times": "Shows at other times",
+    "later": "Starts later",
+    "fallback": "Fallback, for when nothing else shows",
+    "expired": "Expired",
+}
+_DELIVERIES = {
+    "outdated": "NOT UP TO DATE, so it may still show older slides",
+    "replaced": "SET TO SHOW SOMETHING ELSE since these files were sent",
+    "unknown": "NOT KNOWN to have these files",
+    "present": "Has these files",
+}
+_YEARS = range(1971, 3000)  # which every system can convert between zones
+
+
+def add_arguments(parser: ArgumentParser) -> None:
+    """Add the command's arguments."""
+    add = parser.add_argument
+    add("playbook", type=Path, nargs="?", metavar="PLAYBOOK", help="only the screens of this one")
+    add(
+        "--at",
+        type=_moment,
+        metavar="TIME",
+        help="a time on the screens' clocks, such as '2027-03-02 14:30' (default: now)",
+    )
+    add(
+        "--exit-code",
+        action="store_true",
+        help="exit with 1 if a file cannot show, else with 4 if a machine lacks files",
+    )
+    add_plugin_flags(parser)
+    add_output_flags(parser)
+
+
+def _moment(text: str) -> datetime:
+    """A date alone means noon, since most screens are off at midnight."""
+    with suppress(ValueError):
+        at = datetime.fromisoformat(text if re.search("[ T]", text) else f"{text} 12:00")
+        if at.year in _YEARS:
+            return at
+    raise ArgumentTypeError(f"cannot read {text!r}: write it like '2027-03-02 14:30' or 2027-03-02")
+
+
+def run(args: Namespace) -> int:
+    """Print one list for all the screens that show the same."""
+    from preflight.history.past_runs import project_runs  # slow imports
+    from preflight.history.target_history import playbook_name
+    from preflight.project.inventory.loader import find_project, select
+    from preflight.status.playbooks import Playbooks
+    from preflight.status.slides import slide_screens
+    from preflight.status.targets import fleet_status
+    from preflight_tui.command.shared.running.preparation import plugin_search
+
+    project = find_project(args.playbook or Path.cwd())
+    name = playbook_name(project.folder, args.playbook.absolute()) if args.playbook else ""
+    targets = fleet_status(project.folder, select(project, []), project_runs(project.folder))
+    playbooks, now = Playbooks(project, plugin_search(args)), datetime.now(UTC)
+    at = args.at or now.replace(second=0, microsecond=0)
+    screens, problems = run_until_signal(slide_screens(playbooks, targets, name, at))
+    if not screens:
+        where = f"in {name}" if name else "of this project"
+        raise ConfigError(problems or f"no kiosk {where} has a media_folder: see 'help slideshow'")
+    for problem in problems:
+        show_warning(problem)
+    if args.output == "json":
+        print_json(list(map(_fields, screens)))
+    else:
+        _print_text(screens, now)
+    return _exit_code(screens) if args.exit_code else EXIT_OK
+
+
+def _exit_code(screens: Sequence[SlideScreen]) -> int:
+    for shows in (screen.shows for screen in screens):
+        if shows.problem or any(slide.state == "cannot_show" for slide in shows.slides):
+            return EXIT_FAILED
+    return EXIT_OK if all(screen.delivery == "present" for screen in screens) else EXIT_PENDING
+
+
+def _print_text(screens: Sequence[SlideScreen], now: datetime) -> None:
+    groups: dict[SlideList, list[SlideScreen]] = {}
+    for screen in screens:
+        groups.setdefault(screen.shows, []).append(screen)
+    written = now.astimezone()
+    print_line(f"This list was made on {_when(written)} ({written.tzname()}).")
+    for shows, group in groups.items():
+        for line in (*_heading(shows, group), *_slide_lines(shows)):
+            print_line(line)
+
+
+def _heading(shows: SlideList, screens: Sequence[SlideScreen]) -> Iterator[str]:
+    title = ", ".join(screen.target for screen in screens)
+    title = f"{'Screens' if len(screens) > 1 else 'Screen'}: {title}"
+    yield from ("", title, "=" * min(len(title), 70))
+    zone = shows.time_zone
+    if shows.is_zone_assumed:
+        zone = f"assuming the time zone {zone}, since none is set"
+    yield f"On {_when(shows.at)} ({zone})"
+    if shows.problem:
+        return
+    for delivery, words in _DELIVERIES.items():
+        for screen in (each for each in screens if each.delivery == delivery):
+            checked = f" (checked on {_when(screen.checked_at)})" if screen.checked_at else ""
+            yield f"  {screen.target}: {words}{checked}."
+
+
+def _slide_lines(shows: SlideList) -> Iterator[str]:
+    if shows.problem:
+        yield from ("", f"THE SLIDES CANNOT BE LISTED: {shows.problem}")
+    elif not shows.slides:
+        yield from ("", "THE FOLDER HAS NO SLIDES.")
+    elif not shows.is_on:
+        yield from ("", "The screen is off at this time.")
+    elif not any(slide.state == "showing" for slide in shows.slides):
+        yield from ("", "NOTHING SHOWS at this time.")
+    for state, heading in _HEADINGS.items():
+        if slides := [slide for slide in shows.slides if slide.state == state]:
+            yield from ("", f"{heading}:")
+        for slide in slides:
+            yield f"  {slide.name}"
+            if slide.reason:
+                yield f"      {slide.reason[0].upper()}{slide.reason[1:]}."
+            if slide.next_at:
+                yield f"      {'From' if state == 'later' else 'Next on'} {_when(slide.next_at)}."
+
+
+def _when(at: datetime) -> str:
+    return f"{at:%A} {at.day} {at:%B %Y at %H:%M}"
+
+
+def _fields(screen: SlideScreen) -> dict[str, object]:
+    shows = screen.shows
+    return {
+        "target": screen.target,
+        "playbook": screen.playbook,
+        "at": shows.at,
+        "time_zone": shows.time_zone,
+        "is_zone_assumed": shows.is_zone_assumed,
+        "is_on": None if shows.problem else shows.is_on,
+        "delivery": screen.delivery,
+        "checked_at": screen.checked_at,
+        "problem": shows.problem or None,
+        "files": [slide._asdict() | {"reason": slide.reason or None} for slide in shows.slides],
+    }

@@ -1,0 +1,147 @@
+"""``preflight slides`` before any run. ``debian13/test_slides_command.py`` has real machines."""
+
+import json
+import socket
+
+import pytest
+
+from tests.support.readme import run
+from tests.support.site import Site
+
+LIST = """
+Screens: north, south
+=====================
+On Tuesday 2 March 2027 at 12:00 (Europe/Berlin)
+  north: NOT KNOWN to have these files.
+  south: NOT KNOWN to have these files.
+
+CANNOT SHOW:
+  Talk.pptx
+      Export the slides as PNG or MP4.
+
+Showing:
+  2 Café.png
+  10 Map.pdf
+
+Shows at other times:
+  Story [sat 10.00-11.00].png
+      Next on Saturday 6 March 2027 at 10:00.
+
+Starts later:
+  Fair [from 2027-04-01]/a.png
+      From Thursday 1 April 2027 at 00:00.
+
+Fallback, for when nothing else shows:
+  Welcome [otherwise].png
+
+Expired:
+  Sale [until 2027-03-01].png
+"""
+
+
+def kiosk(**inputs):
+    inputs = {"media_folder": "slides", "slideshow": True} | inputs
+    return {"uses": "preflight/linux-kiosk", "with": inputs}
+
+
+def zone(name, **keys):
+    return {"timezone": {"name": name}, **keys}
+
+
+@pytest.fixture
+def site(tmp_path):
+    site = Site(tmp_path)
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        login = {"address": "127.0.0.1", "port": server.getsockname()[1]}
+        zones = {"north": "Europe/Berlin", "south": "America/New_York"}
+        hosts = [{"name": name, "vars": {"zone": zones[name]}, **login} for name in zones]
+        site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
+        site.write("slides/Welcome [otherwise].png", "x")
+        site.playbook(kiosk())
+        yield site
+        server.setblocking(False)
+        with pytest.raises(BlockingIOError):  # no test has contacted a machine
+            server.accept()
+
+
+def screens(site, *args):
+    return json.loads(site.run("slides", "--output", "json", *args))
+
+
+def states(screen):
+    return {file["name"]: file["state"] for file in screen["files"]}
+
+
+def test_screens_with_the_same_answer_share_one_list(site):
+    names = ["10 Map.pdf", "2 Café.png", "Talk.pptx", "Story [sat 10.00-11.00].png"]
+    names += ["Fair [from 2027-04-01]/a.png", "Sale [until 2027-03-01].png"]
+    names += ["Thumbs.db", "notes.txt", "2 Café.mp3", "#recycle/old.png", ".hidden.png"]
+    for name in names:
+        site.write(f"slides/{name}", "x")
+    site.playbook(zone("Europe/Berlin"), kiosk())
+    made, _, text = site.run("slides", "--at", "2027-03-02").partition("\n")
+    assert made.startswith("This list was made on ")
+    assert text == LIST
+
+
+def test_each_screen_follows_its_own_zone_and_hours(site):
+    site.playbook(
+        zone("Asia/Tokyo"),
+        kiosk(screen_hours="mon-fri 9am-5pm"),
+        zone("{{ zone }}"),
+        zone("UTC", when="1 > 2"),
+    )
+    north, south = screens(site, "--at", "2027-03-02T10:00Z")
+    assert (north["at"], north["is_on"]) == ("2027-03-02T11:00:00", True)
+    assert (south["at"], south["is_on"]) == ("2027-03-02T05:00:00", False)
+    assert [[*states(each).values()] for each in (north, south)] == [["showing"], ["fallback"]]
+    assert site.run("slides", "--at", "2027-03-02 08:59").count("The screen is off") == 2
+
+
+def test_assumed_zone_is_named(site, monkeypatch):
+    monkeypatch.setenv("TZ", "Asia/Tokyo")
+    output = run(site.folder, "preflight slides --at 2027-03-02T10:00Z")
+    assert "at 19:00 (assuming the time zone JST" in output
+
+
+def test_exit_code_puts_a_bad_file_before_a_machine_that_lacks_files(site):
+    site.run("slides", "--exit-code", code=4)
+    site.write("slides/a\x1b[31m.png", "x")
+    assert "  a\\x1b[31m.png\n      Correct the" in site.run("slides", "--exit-code", code=1)
+    site.run("slides")
+
+
+def test_without_slideshow_brackets_are_text_and_pdfs_cannot_show(site):
+    site.write("slides/a.pdf", "x")
+    site.write("slides/b [until 2020-01-01].png", "x")
+    site.playbook(kiosk(slideshow=False))
+    assert [*states(screens(site)[0]).values()] == ["cannot_show", "showing", "showing"]
+
+
+@pytest.mark.parametrize(
+    ("folder", "cause"),
+    [("{{ target.name }}", "south/ cannot be read"), ("{{ facts.hostname }}", "only during an")],
+)
+def test_folder_that_cannot_be_listed_is_said_in_the_list(site, folder, cause):
+    site.write("north/a.png", "x")
+    site.playbook(kiosk(media_folder=folder))
+    output = site.run("slides", "--exit-code", code=1)
+    assert cause in output.partition("THE SLIDES CANNOT BE LISTED: ")[2]
+    assert ("Showing:\n  a.png" in output) == ("target" in folder)
+
+
+def test_named_playbook_has_only_its_own_screens(site):
+    site.write("films/a.mp4", "x")
+    playbook = {"targets": "south", "tasks": [kiosk(media_folder="films")]}
+    site.write("films.yml", json.dumps(playbook))
+    (screen,) = screens(site, "films.yml")
+    assert (screen["target"], states(screen)) == ("south", {"a.mp4": "showing"})
+
+
+def test_bad_input_gets_one_error(site):
+    assert "write it like '2027-03-02 14:30'" in site.run("slides", "--at", "3/2", code=2)
+    assert "playbook not found" in site.run("slides", "gone.yml", code=2)
+    site.playbook(kiosk(state="absent"), kiosk(media_folder="", url="about:blank"))
+    assert "has a media_folder" in site.run("slides", code=2)
+    site.write("site.yml", "tasks: [{uses: preflight/linux-kiosk, whit: {}}]")
+    assert "whit" in site.run("slides", "site.yml", code=2)
