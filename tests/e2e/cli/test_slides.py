@@ -5,7 +5,7 @@ import socket
 
 import pytest
 
-from tests.support.readme import run
+from tests.support.command import RunningCommand
 from tests.support.site import Site
 
 LIST = """
@@ -98,10 +98,10 @@ def test_each_screen_follows_its_own_zone_and_hours(site):
     assert site.run("slides", "--at", "2027-03-02 08:59").count("The screen is off") == 2
 
 
-def test_assumed_zone_is_named(site, monkeypatch):
-    monkeypatch.setenv("TZ", "Asia/Tokyo")
-    output = run(site.folder, "preflight slides --at 2027-03-02T10:00Z")
-    assert "at 19:00 (assuming the time zone JST" in output
+def test_assumed_zone_is_named(site):
+    args = ["slides", "--at", "2027-03-02T10:00Z"]
+    with RunningCommand(site.folder, args, before=["env", "TZ=Asia/Tokyo"]) as command:
+        assert "at 19:00 (assuming the time zone JST" in command.end().out
 
 
 def test_exit_code_puts_a_bad_file_before_a_machine_that_lacks_files(site):
