@@ -1,13 +1,37 @@
 """The files of the guide to a shared folder, moved into a test's folder."""
 
 import getpass
+import queue
 import sys
+import threading
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 from tests.support.pages import blocks
 
 GUIDE = "docs/guides/shared-folder.md"
 SERVICE, TIMER = "preflight-slides.service", "preflight-slides.timer"
+LIST_SERVICE, LIST = "preflight-slides-list.service", "What shows.txt"
+
+
+class Inbox(BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.server.messages.put(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.send_response(200)
+        self.end_headers()
+
+
+@contextmanager
+def open_inbox():
+    """Yield a server whose ``messages`` are the reports of failed turns."""
+    with HTTPServer(("127.0.0.1", 0), Inbox) as server:
+        server.messages = queue.Queue()
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
 
 
 def write_units(folder, address="http://127.0.0.1"):

@@ -1,10 +1,7 @@
 """The guide's units under a real systemd, with two real players. Only the waits are shortened."""
 
 import json
-import queue
 import shutil
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 import yaml
@@ -17,27 +14,17 @@ from tests.e2e.debian13.test_kiosk_media import init
 from tests.support.debian13 import TIMEOUT_S, Debian13
 from tests.support.pages import blocks
 from tests.support.readme import run
-from tests.support.shared_folder import GUIDE, SERVICE, TIMER, write_units
+from tests.support.shared_folder import GUIDE, SERVICE, TIMER, open_inbox, write_units
 from tests.support.user_systemd import user_systemd
 from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(5 * TIMEOUT_S)]
 
 
-class Inbox(BaseHTTPRequestHandler):
-    def do_POST(self):
-        self.server.messages.put(self.rfile.read(int(self.headers["Content-Length"])).decode())
-        self.send_response(200)
-        self.end_headers()
-
-
 @pytest.fixture
 def inbox():
-    with HTTPServer(("127.0.0.1", 0), Inbox) as server:
-        server.messages = queue.Queue()
-        threading.Thread(target=server.serve_forever).start()
+    with open_inbox() as server:
         yield server
-        server.shutdown()
 
 
 def edit(file, old, new):
@@ -61,7 +48,9 @@ def turn(tmp_path, inbox):
             return systemctl("show", "-P", "InactiveExitTimestampMonotonic", SERVICE)
 
         def has_ended():
-            return systemctl("is-active", SERVICE) in ("inactive", "failed")
+            return systemctl("is-active", SERVICE) in ("inactive", "failed") and not systemctl(
+                "list-jobs", "--no-legend"
+            )
 
         def turn(expected="inactive"):
             before = last_start()

@@ -46,6 +46,7 @@ EXCLUDED = {
     r"preflight exec .* wlopm": "see debian13/test_kiosk_hours.py",
     r"preflight exec -t cinema .* preflight-app status": "see vm/test_kiosk_resolution.py",
     r"preflight exec .* journalctl .*": "needs systemd",
+    r"sudo systemctl restart preflight-slides.service": "see test_unattended.py",
     r"PYTHONPATH=.* uv run .*": "needs a package registry; see plugins/test_testing_recipe.py",
     r"uv run pytest": "runs these tests",
     r"uv tool install \.": "already run to set up the sandbox",

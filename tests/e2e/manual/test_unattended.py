@@ -1,16 +1,24 @@
 """The timer's units and the emergency command. ``debian13/test_shared_folder.py`` has screens."""
 
+import os
 import re
 import shlex
 import subprocess
+import time
+from contextlib import contextmanager
+
+import pytest
 
 from tests.support.pages import blocks
 from tests.support.readme import run
-from tests.support.shared_folder import SERVICE, write_units
+from tests.support.shared_folder import GUIDE, LIST, LIST_SERVICE, SERVICE, open_inbox, write_units
 from tests.support.site import Site
 from tests.support.tools import needs_program
+from tests.support.user_systemd import user_systemd
+from tests.support.waiting import TIMEOUT_S, wait_until
 
 pytestmark = needs_program("systemd-analyze", "git")
+needs_root = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
 
 
 def lines_of(units, key):
@@ -39,6 +47,81 @@ def test_only_a_pause_or_a_fresh_file_skips_a_turn(tmp_path):
         (tmp_path / "share" / name).unlink()
 
 
+@contextmanager
+def mounted(source, folder, options):
+    folder.mkdir(exist_ok=True)
+    subprocess.run(["mount", "-o", options, source, folder], check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(["umount", folder], check=True)
+
+
+@needs_root
+@needs_program("mkfs.ext4", "debugfs")
+@pytest.mark.parametrize(("seconds_ahead", "skips"), [(60, True), (365 * 86400, False)])
+def test_file_from_the_future_skips_no_turn_but_a_fast_clock_does(tmp_path, seconds_ahead, skips):
+    """Samba gives a file's own date as its time of change. Here, only a disk image can."""
+    seed, disk = tmp_path / "seed", tmp_path / "disk"
+    (seed / "slides").mkdir(parents=True)
+    (seed / "slides/photo.jpg").touch()
+    subprocess.run(["mkfs.ext4", "-q", "-d", seed, disk, "4M"], check=True)
+    change = f"set_inode_field slides/photo.jpg ctime @{int(time.time()) + seconds_ahead}"
+    subprocess.run(["debugfs", "-w", "-R", change, disk], check=True)
+    conditions = lines_of(write_units(tmp_path), "ExecCondition")
+    with mounted(disk, tmp_path / "share", "loop"):
+        assert any(subprocess.call(shlex.split(line)) for line in conditions) == skips
+
+
+@contextmanager
+def turns(folder):
+    """Yield ``systemctl``, the reports, and a function that starts a turn as the guide does."""
+    with open_inbox() as inbox:
+        units = write_units(folder, f"http://127.0.0.1:{inbox.server_port}")
+        with user_systemd(units) as systemctl:
+
+            def turn():
+                systemctl(*blocks(GUIDE, "sh")[0].removeprefix("sudo systemctl").split())
+                wait_until(lambda: not systemctl("list-jobs", "--no-legend"), poll_s=0.1)
+                return systemctl("is-active", SERVICE)
+
+            yield systemctl, inbox.messages, turn
+
+
+@needs_root
+def test_list_follows_a_skipped_or_failed_turn_and_delays_none(tmp_path):
+    site, share = Site(tmp_path / "museum"), tmp_path / "share"
+    host = "{name: sign, address: 127.0.0.1, port: 1, username: admin}"
+    site.write("preflight.yml", f"inventory: {{hosts: [{host}]}}")
+    site.write("site.yml", blocks(GUIDE, "yaml")[0].replace("/mnt/signs", str(share)))
+    (share / "slides").mkdir(parents=True)
+    (share / "slides/Café [untill].png").write_text("x")
+    with turns(tmp_path) as (_, reports, turn):
+        assert turn() == "inactive"  # skipped, since that file is new
+        assert "CANNOT SHOW:\n  Café [untill].png" in (share / LIST).read_text()
+
+        (share / "slides/Café [untill].png").unlink()
+        (tmp_path / "poster").write_text("x")
+        (share / "slides/Fair.png").symlink_to(tmp_path / "poster")  # no link counts as new
+        assert turn() == "failed"  # the screen is off
+        assert "sign" in reports.get(timeout=TIMEOUT_S)
+        assert "Showing:\n  Fair.png" in (share / LIST).read_text()
+        assert "sign: NOT KNOWN to have these files" in (share / LIST).read_text()
+    assert {path.name for path in share.rglob("*")} == {"slides", "Fair.png", LIST}
+
+
+@needs_root
+def test_read_only_share_fails_no_turn(tmp_path):
+    site, share = Site(tmp_path / "museum"), tmp_path / "share"
+    site.write("preflight.yml", "inventory: {hosts: [{name: sign, transport: local}]}")
+    site.playbook({"shell": {"cmd": "true", "creates": "/"}})
+    with mounted(share, share, "bind,ro"), turns(tmp_path) as (systemctl, reports, turn):
+        assert turn() == "inactive"
+        assert "sign" in (tmp_path / "preflight-slides.log").read_text()
+        assert systemctl("is-active", LIST_SERVICE) == "failed"
+        assert reports.empty()
+
+
 def test_notice_shows_from_a_clone_that_is_behind_the_timer(tmp_path):
     timer, screen = Site(tmp_path / "museum"), tmp_path / "screen"
     hosts = "inventory: {hosts: [{name: sign, transport: local}]}\n"
@@ -64,3 +147,22 @@ def test_notice_shows_from_a_clone_that_is_behind_the_timer(tmp_path):
     assert "newer_commit" in run(tmp_path / "laptop", take_back, code=1)
     run(tmp_path / "laptop", show)
     assert screen.read_text() == "leave"
+
+
+@needs_root
+@pytest.mark.tier("full")
+def test_line_for_a_poster_does_not_wait_for_a_running_turn(tmp_path):
+    site, poster, screen = Site(tmp_path / "museum"), tmp_path / "poster", tmp_path / "screen"
+    site.write("preflight.yml", "inventory: {hosts: [{name: sign, transport: local}]}")
+    hang = {"cmd": "sh", "args": ["-c", f"! test -e {poster} || {{ touch {screen}; sleep 600; }}"]}
+    site.playbook({"shell": hang}, {"file": {"dest": str(screen), "ensure": "absent"}})
+    poster.touch()
+    with turns(tmp_path) as (systemctl, _, turn):
+        edit = tmp_path / "units" / SERVICE
+        edit.write_text(edit.read_text().replace("--soak 2m", "--soak 0"))
+        systemctl("daemon-reload")
+        systemctl("start", "--no-block", SERVICE)
+        wait_until(screen.exists)
+        poster.unlink()
+        assert turn() == "inactive", (tmp_path / "preflight-slides.log").read_text()
+        assert not screen.exists()
