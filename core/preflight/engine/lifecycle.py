@@ -269,9 +269,8 @@ class Engine:
         """Let a run of health checks use an open connection, and the source of its passwords."""
         self.ask_for_sudo(asker.operator)
         asker.mask_with(self.bus.hide)
-        self._context = replace(
-            self._context, borrowed=(host, target), sudo=asker, may_wake_screen=may_wake_screen
-        )
+        run = replace(self._context.run, may_wake_screen=may_wake_screen)
+        self._context = replace(self._context, borrowed=(host, target), sudo=asker, run=run)
 
     async def _serve_sudo(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if isinstance(operator := self._context.sudo.operator, Consoles):

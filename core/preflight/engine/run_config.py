@@ -18,7 +18,7 @@ from preflight.control import RunControl
 from preflight.errors import PreflightError, Reason
 from preflight.events.bus import Bus
 from preflight.interfaces.effects import GuardPath, Touch
-from preflight.interfaces.module import Args, Module, Requirements, TaskContext
+from preflight.interfaces.module import Args, Module, Requirements, RunEnvironment, TaskContext
 from preflight.interfaces.transfers import Transfers
 from preflight.module_support.by_runtime import WITH_DEVICES
 from preflight.module_support.effects import plugin_effects
@@ -125,9 +125,10 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             control=control,
             emit=bus.emit,
             emit_lines=bus.emit_lines,
-            warning_gate=bus.warnings,
             hide=hide,
-            has_secrets=self.vault.has_secrets,
+            run=RunEnvironment(
+                has_secrets=self.vault.has_secrets, warning_gate=bus.warnings, gallery=self.gallery
+            ),
             secret=self.vault.value,
             secret_names=self.vault.names,
             playbook=self.playbook,
@@ -139,7 +140,6 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             review_keys=self.review_keys,
             digests=self.digests,
             bases=self.bases,
-            gallery=self.gallery,
             state=state,
             notes=self.notes,
             change_settings=self.change_settings,

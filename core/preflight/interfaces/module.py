@@ -183,7 +183,11 @@ async def _do_nothing() -> None:
 
 
 class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
-    """What a target's run offers to all of its tasks."""
+    """A run's settings for its modules, and what a target's run offers to all of its tasks.
+
+    The engine makes it, and the runner hands it down whole. Whoever knows a value sets it with
+    ``structs.replace``.
+    """
 
     machine: str = ""  # equal for all targets on one machine
     is_first_check: bool = False  # a rollout's dry run, which is all that an unchanged target gets

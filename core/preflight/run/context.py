@@ -12,8 +12,7 @@ import msgspec
 from preflight.control import RunControl
 from preflight.events import Event, Line, TaskOutput
 from preflight.events.bus import MoreOutput
-from preflight.events.warning_gate import WarningGate
-from preflight.interfaces.module import ItemResult, Module, Requirements
+from preflight.interfaces.module import ItemResult, Module, Requirements, RunEnvironment
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
 from preflight.notes.answers import AreEdited, NotedHandler
@@ -25,7 +24,6 @@ from preflight.plan.planner import TargetPlan
 from preflight.plan.review import Review
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
-from preflight.records.gallery import Gallery
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
@@ -126,7 +124,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     emit_lines: EmitLines
     hide: Callable[[str], None]
     playbook: Path
-    has_secrets: bool = False
+    run: RunEnvironment = msgspec.field(default_factory=RunEnvironment)
     secret: FindSecret = refuse_secret
     secret_names: frozenset[str] = frozenset()
     dry_run: bool = False
@@ -139,9 +137,6 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     digests: Digests | None = None
     bases: BasisDigests | None = None
     written_tasks: WrittenTasks = msgspec.field(default_factory=WrittenTasks)
-    gallery: Gallery | None = None
-    may_wake_screen: bool = True
-    in_pass: bool = False  # of watch
     state: StateStore | None = None
     notes: NoteSettings | None = None
     are_edited: AreEdited | None = None
@@ -152,7 +147,6 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     )
     """A context that spans a target's connection and tasks, used to start plugins early."""
     transfers: Transfers = msgspec.field(default_factory=Transfers)
-    warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     sudo: SudoAsker = msgspec.field(default_factory=SudoAsker)
     borrowed: tuple[Host, Target] | None = None
     """An open connection for that host, which its owner closes."""
@@ -174,7 +168,6 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     """The tasks of an apply stop after their checks, as in a rollout's first check."""
     check_deadline: float = float("inf")  # of a health check, in the loop's time
     check_has_own_timeout: bool = False
-    on_picture: Callable[[bytes], None] | None = None
     on_checked: Callable[[TaskInputs, Sequence[ItemResult]], Awaitable[bool]] | None = None
     """Gets a task's checked items before any is applied. Returns whether it kept them waiting."""
     results: dict[str, Result] = msgspec.field(default_factory=dict[str, Result])

@@ -232,7 +232,7 @@ class Runner:
             return EXIT_REFUSED
         if counts.cancelled or "cancelled" in statuses or ("not_started" in statuses and not halt):
             return EXIT_CANCELLED
-        if self._context.warning_gate.has_error:  # one that has failed no target
+        if self._context.run.warning_gate.has_error:  # one that has failed no target
             return EXIT_FAILED
         if self._options.exit_code_for_changes and counts.changed:
             return EXIT_PENDING

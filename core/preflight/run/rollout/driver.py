@@ -101,7 +101,7 @@ class Rollout:
         # The record may add a wave for the broken machine, even to `--waves rest --soak 0`.
         as_asked = replace(plan, waves=[wave for wave in plan.waves if wave.kind != "resumed"])
         self._may_wait = has_fleet and not is_all_at_once(as_asked)
-        policy = context.warning_gate.policy
+        policy = context.run.warning_gate.policy
         self._is_strict = has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
         self._must_wait = policy.is_error(Warn.BROKEN_TARGET_ABSENT)
         self._head_start: HeadStart | None = None  # until the first wave ends

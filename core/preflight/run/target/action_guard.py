@@ -15,7 +15,7 @@ def action_objections(plan: TargetPlan, context: TargetContext) -> Iterator[Name
     """Yield the warnings that are errors, and those that the start of the run could not know."""
     for action, mistake in mistakes_in(calls_of(plan, context.scope)):
         warning = warning_of(action, mistake, plan.host.name)
-        is_error = mistake.is_certain and context.warning_gate.policy.is_error(warning.name)
+        is_error = mistake.is_certain and context.run.warning_gate.policy.is_error(warning.name)
         is_news = all(
             known is not action or each.inputs != mistake.inputs
             for known, each in mistakes_in(calls_of(plan))

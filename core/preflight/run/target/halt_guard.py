@@ -35,7 +35,7 @@ class HaltGuard:
         self._name = plan.host.name
         self._context = context
         self._settings = context.notes or NoteSettings()
-        self._policy = context.warning_gate.policy
+        self._policy = context.run.warning_gate.policy
         self._is_edited: dict[Halt, bool | None] = {}
         self._has_advised = self._has_objected = False
 
@@ -170,7 +170,9 @@ class HaltGuard:
     def _emit(self, warning: NamedWarning) -> None:
         """An error fails a check as a whole. Its target stays fit for a review, and the status."""
         context = self._context
-        if event := context.warning_gate.decide(warning_event(warning, self._name), stops=False):
+        if event := context.run.warning_gate.decide(
+            warning_event(warning, self._name), stops=False
+        ):
             context.emit(event)
 
     def _own_notice(self) -> HaltNotice | None:

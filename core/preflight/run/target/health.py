@@ -68,7 +68,7 @@ async def evaluate_health(
     pictures = deque([b""], maxlen=1)
     context = replace(
         context,
-        on_picture=pictures.append if plan.in_waves else None,
+        run=replace(context.run, on_picture=pictures.append if plan.in_waves else None),
         emit_lines=discard_lines,
         results=absent_results(checks, {}),
         dry_run=False,  # in a dry run, nothing waits or is retried

@@ -109,7 +109,7 @@ async def _replaces_a_file(spec: TaskSpec, plan: TargetPlan, context: TargetCont
 
     if any(touch.is_change and touch.path for touch in _touches(resolve_task(context, spec))):
         await _silent_check(spec, plan, replace(context, on_checked=collect)).run()
-    if Warn.OTHERS_FILES_DELETED in context.warning_gate.policy.ignored_by_run:
+    if Warn.OTHERS_FILES_DELETED in context.run.warning_gate.policy.ignored_by_run:
         return any(change.before is not None for change in changes)
     return any(None not in (change.before, change.after) for change in changes)
 

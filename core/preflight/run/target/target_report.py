@@ -123,7 +123,7 @@ class TargetReport:
         )
         self.objection = None
         if warning := self.change_tracker.compare(account):
-            if self._context.warning_gate.policy.is_error(warning.name):
+            if self._context.run.warning_gate.policy.is_error(warning.name):
                 self.objection = warning
             else:
                 self._warn_once(warning)
@@ -133,7 +133,7 @@ class TargetReport:
         """Report the objection, because the target needs a change."""
         assert self.objection is not None
         self.warn(self.objection)
-        error = self._context.warning_gate.target_error(self._name)
+        error = self._context.run.warning_gate.target_error(self._name)
         return self.failed(error) if error else self.completed()
 
     def completed(self) -> str:
@@ -142,7 +142,7 @@ class TargetReport:
         is_unhealthy_or_unknown = health is not None and health.verdict in ("unhealthy", "unknown")
         if self.outcomes.fails_only_for_review and not is_unhealthy_or_unknown:
             return self.finished(status, reason=Reason.NOT_AS_REVIEWED)
-        if status == "ok" and (error := self._context.warning_gate.remaining_error(self._name)):
+        if status == "ok" and (error := self._context.run.warning_gate.remaining_error(self._name)):
             return self.failed(error)
         if status != "ok" or not self._plan.health:
             return self.finished(status)

@@ -144,7 +144,7 @@ class TargetRun:
         self, context: TargetContext, slot: Slot, barriers: BarrierGroup, *, is_first: bool
     ) -> Ending | None:
         plan, report, turn = self._plan, self.report, self._turn
-        if plan.in_pass and not context.warning_gate.target_error(self.name):
+        if plan.in_pass and not context.run.warning_gate.target_error(self.name):
             await self._evaluate_health(context, "after")
         if refusal := await self._refusal(context):
             return refusal
@@ -229,7 +229,7 @@ class TargetRun:
 
     async def _refusal(self, context: TargetContext) -> Ending | None:
         """Refuse a target that cannot run the tasks, continue a retry, or run the health checks."""
-        if error := context.warning_gate.target_error(self.name):
+        if error := context.run.warning_gate.target_error(self.name):
             return partial(self.report.failed, error)
         violations = context.requirements.violations(self._plan)
         if violations := violations or await obstacles_to_retry(self._plan, context):
@@ -244,7 +244,7 @@ class TargetRun:
     async def _refusal_of_actions(self, context: TargetContext) -> Ending | None:
         for warning in action_objections(self._plan, context):
             self.report.warn(warning)
-        if (error := context.warning_gate.target_error(self.name)) is None:
+        if (error := context.run.warning_gate.target_error(self.name)) is None:
             return None
         if context.dry_run:  # the verdict does not depend on the tasks
             await self._evaluate_health(context, "after")
@@ -374,12 +374,12 @@ class TargetRun:
 
     @asynccontextmanager
     async def _target_context(self, target: Target, scope: Scope) -> AsyncGenerator[TargetContext]:
-        may_wake = self._context.may_wake_screen and not self._plan.in_pass
+        run = self._context.run
+        if self._plan.in_pass:
+            run = replace(run, in_pass=True, may_wake_screen=False)
         async with self._context.open_modules(self.name, scope) as modules:
             yield TargetContext(
-                **asdict(
-                    replace(self._context, may_wake_screen=may_wake, in_pass=self._plan.in_pass)
-                ),
+                **asdict(replace(self._context, run=run)),
                 host=self._plan.host,
                 tasks=self._plan.tasks,
                 target=target,

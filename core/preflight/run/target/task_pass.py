@@ -54,7 +54,7 @@ class TaskPass:
         if self.context.state:
             self._unfinished = await self.context.state.unfinished(self._name)
         await self._run_tasks()
-        for warning in self.context.warning_gate.policy.visible(self._left_out):
+        for warning in self.context.run.warning_gate.policy.visible(self._left_out):
             self.context.emit(warning_event(warning, self._name))
 
     async def _run_tasks(self) -> None:
@@ -125,7 +125,7 @@ class TaskPass:
     def _note_left_out(self, spec: TaskSpec) -> None:
         """Keep a handler for one warning about them all. An error must fail its task at once."""
         warning = spec.warning(_LEFT_OUT)
-        if self.context.warning_gate.policy.is_error(warning.name):
+        if self.context.run.warning_gate.policy.is_error(warning.name):
             self._warn(spec, warning)
         else:
             self._left_out.append(warning)
@@ -186,5 +186,7 @@ class TaskPass:
 
     def _warn(self, spec: TaskSpec, warning: NamedWarning) -> None:
         if warning.name not in spec.ignored_warnings:
-            is_error = self.context.warning_gate.policy.is_error(warning.name)  # it fails the task
+            is_error = self.context.run.warning_gate.policy.is_error(
+                warning.name
+            )  # it fails the task
             self.context.emit(warning_event(warning, self._name, spec.key if is_error else ""))

@@ -256,7 +256,9 @@ class TaskReport:
         has_fingerprint = self._context.dry_run and (
             self._spec.for_each is not None or not has_no_work
         )
-        held_back = self._context.warning_gate.held_back(self._context.target.name, self._spec.key)
+        held_back = self._context.run.warning_gate.held_back(
+            self._context.target.name, self._spec.key
+        )
         if held_back and status == "ok":
             message = "a change was held back"  # the module has found all else up to date
             facts = NO_FACTS

@@ -356,16 +356,11 @@ class TaskRun:
 
     def _run_environment(self) -> RunEnvironment:
         context = self._context
-        return RunEnvironment(
+        return replace(
+            context.run,
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             is_first_check=context.only_checks and not context.dry_run,
-            has_secrets=context.has_secrets,
             planned_effects=partial(_planned_effects, context),
-            warning_gate=context.warning_gate,
-            gallery=context.gallery,
-            on_picture=context.on_picture,
-            may_wake_screen=context.may_wake_screen,
-            in_pass=context.in_pass,
             call_builtin=partial(_run_builtin, context.modules),
         )
 
