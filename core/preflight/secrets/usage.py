@@ -3,29 +3,39 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import islice
 from pathlib import Path
+from typing import Literal
 
 import msgspec
 
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.parsing.nested import TextJoiner, texts_in
-from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
+from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts
+from preflight.project.playbook.used_vars import Text, texts_of
 from preflight.secrets.hosts import names_in_host, resolve_credentials
 from preflight.secrets.vault import Vault
-from preflight.templating.scope import SECRET_NAME, Scope
+from preflight.templating.scope import REFERENCE, SECRET_NAME, Scope
 from preflight.templating.secret_names import secret_names
+from preflight.templating.template import has_secret_function
 
 _SECRET_WORD = "secret"
+# Every use of `vars` but `vars.NAME`, such as `vars[site ~ '_secret']` or `vars.get(name)`.
+_ANY_VARIABLE = re.compile(r"\bvars\b(?!\.(?!(?:copy|get|items|values)\b)\w)")
 _CONTENT_PARAMS = ("content", "line", "block", "replace")
 _MAX_ITEMS = 1000  # secrets that only later loop items name are decrypted on use
 
-_Render = Callable[[str, Scope], Rendered]
+_Kind = Literal["value", "condition", "file"]
+_RENDER = {
+    "value": OfflineRenderer.value,
+    "condition": OfflineRenderer.condition,
+    "file": OfflineRenderer.file,
+}
 
 
 def secret_files(plans: Iterable[TargetPlan], vault: Vault, playbook: Playbook) -> dict[str, Path]:
@@ -59,9 +69,9 @@ def used_names(
     scanners = [UsageScanner(plan, entries, texts, joiner) for plan in plans]
     for scanner in scanners:
         users.update(dict.fromkeys(names_in_host(scanner.plan.host)))
-    candidates: dict[tuple[int, object], list[TaskSpec]] = {}  # mostly the same for all targets
+    candidates: dict[tuple[object, ...], list[TaskSpec]] = {}  # mostly the same for all targets
     for scanner in scanners:
-        key = (id(scanner.plan.tasks), scanner.secret_vars)
+        key = (id(scanner.plan.tasks), scanner.secret_vars, scanner.has_computed_variable)
         if key not in candidates:
             tasks = scanner.plan.all_tasks
             candidates[key] = [task for task in tasks if scanner.may_use_secret(task)]
@@ -85,6 +95,10 @@ class UsageScanner:
 
     A template that needs facts takes its defaults. If it has none, it counts as reading the
     secrets whose names it spells out.
+
+    Only a template that may reach a secret is rendered: it has ``secret:`` or ``secret()``, or it
+    names a variable that leads to one. The mere word, as in a comment or a filter's name, counts
+    only where a variable is looked up by a computed name, which no search can follow.
     """
 
     def __init__(
@@ -93,7 +107,11 @@ class UsageScanner:
         self.plan = plan
         self._entries = entries
         self._texts = texts
-        self.secret_vars = secret_vars_pattern(texts.with_role_values(plan.vars), joiner)
+        variables = texts.with_role_values(plan.vars)
+        self.secret_vars = secret_vars_pattern(variables, joiner)
+        self.has_computed_variable = self.secret_vars is not None and any(
+            _has_computed_name(joiner.of(value)) for value in variables.values()
+        )
 
     @cached_property
     def _renderer(self) -> OfflineRenderer:
@@ -101,13 +119,20 @@ class UsageScanner:
 
     def may_use_secret(self, task: TaskSpec) -> bool:
         """Return whether any text of a task could refer to a secret."""
-        return self._may_reference(self._texts.of(task))
+        joined = self._texts.of(task)
+        if self._names_secret_variable(joined):
+            return True
+        if _SECRET_WORD not in joined:
+            return False
+        texts = [*texts_of(task), *map(Text, texts_in(self._texts.config(task)))]
+        texts.append(Text(self._texts.template(task), task.item_names, file=True))
+        return any(self._word_counts(task, text) for text in texts)
 
     def of(self, task: TaskSpec) -> Iterator[str]:
         """Yield the names of the secrets that a task reads."""
-        for render, text, scope in self._templates(task):
-            if self._may_reference(text):
-                rendered = render(text, scope)
+        for kind, text, scope in self._templates(task):
+            if self._may_reference(task, text, kind):
+                rendered = _RENDER[kind](self._renderer, text, scope)
                 yield from rendered.secrets
                 if rendered.error:
                     yield from sorted(secret_names([text]))
@@ -129,28 +154,28 @@ class UsageScanner:
                     return True
         return False
 
-    def _templates(self, task: TaskSpec) -> Iterator[tuple[_Render, str, Scope]]:
-        """Yield each template of a task, with the function and the scope that render it."""
+    def _templates(self, task: TaskSpec) -> Iterator[tuple[_Kind, str, Scope]]:
+        """Yield each template of a task, with its kind and the scope that renders it."""
         renderer, scopes = self._renderer, self._renderer.scopes
         for text in texts_in(self._texts.config(task)):
-            yield renderer.value, text, renderer.root
+            yield "value", text, renderer.root
         for action in task.actions:
             inputs = action.inputs
             for text in texts_in(list(inputs.given.values())):
-                yield renderer.value, text, scopes.of(action)
+                yield "value", text, scopes.of(action)
             unset = [value for name, value in inputs.defaults.items() if name not in inputs.given]
             for text in texts_in(unset):
-                yield renderer.value, text, scopes.within(action)
+                yield "value", text, scopes.within(action)
         scope = scopes.of(task)
         for text in texts_in([task.for_each, task.name, task.become]):
-            yield renderer.value, text, scope
+            yield "value", text, scope
         for text in texts_in([task.when, *task.result_conditions]):
-            yield renderer.condition, text, scope
-        yield renderer.file, self._texts.template(task), scope
-        if params := [text for text in texts_in(task.params) if self._may_reference(text)]:
+            yield "condition", text, scope
+        yield "file", self._texts.template(task), scope
+        if params := [text for text in texts_in(task.params) if self._may_reference(task, text)]:
             for item_scope in self._item_scopes(task):
                 for text in params:
-                    yield renderer.value, text, item_scope
+                    yield "value", text, item_scope
 
     def _may_run_on_posix(self, task: TaskSpec) -> bool:
         """Return whether a task's conditions may hold on a system that has file modes."""
@@ -172,15 +197,33 @@ class UsageScanner:
         variables, target = self.plan.vars, self.plan.host.names()
         return OfflineRenderer(variables, target, os=os, use_defaults=True, find_secret=find)
 
-    def _may_reference(self, text: str) -> bool:
-        return may_reference_secret(text, self.secret_vars)
+    def _may_reference(self, task: TaskSpec, text: str, kind: _Kind = "value") -> bool:
+        """Return whether a template is worth rendering."""
+        if self._names_secret_variable(text):
+            return True
+        return _SECRET_WORD in text and self._word_counts(
+            task, Text(text, task.item_names, condition=kind == "condition", file=kind == "file")
+        )
+
+    def _names_secret_variable(self, text: str) -> bool:
+        return self.secret_vars is not None and self.secret_vars.search(text) is not None
+
+    def _word_counts(self, task: TaskSpec, template: Text) -> bool:
+        """Return whether a template has the word "secret" in a way that may lead to one."""
+        text = template.text
+        if _SECRET_WORD not in text:
+            return False
+        if text.startswith(REFERENCE) or secret_names([text]) or self.has_computed_variable:
+            return True
+        if self.secret_vars is not None and _has_computed_name(self._texts.of(task)):
+            return True
+        return has_secret_function(
+            text, condition=template.condition, names=template.names, file=template.file
+        )
 
 
-def may_reference_secret(text: str, secret_vars: re.Pattern[str] | None) -> bool:
-    """Return whether a template is worth rendering, given its :func:`secret_vars_pattern`."""
-    if _SECRET_WORD in text:
-        return True
-    return secret_vars is not None and secret_vars.search(text) is not None
+def _has_computed_name(text: str) -> bool:
+    return "vars" in text and _ANY_VARIABLE.search(text) is not None
 
 
 def secret_vars_pattern(

@@ -26,11 +26,7 @@ from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts, read_template
 from preflight.project.playbook.used_vars import Text, texts_of, used_vars
 from preflight.secrets import former
-from preflight.secrets.usage import (
-    may_reference_secret,
-    secret_vars_pattern,
-    used_names,
-)
+from preflight.secrets.usage import UsageScanner, secret_vars_pattern, used_names
 from preflight.secrets.vault import Vault
 from preflight.system.paths import ensure_private_directory
 from preflight.templating.derived import DerivedSecrets
@@ -107,12 +103,12 @@ def _render_tasks(plans: Sequence[TargetPlan], playbook: Playbook, derived: Deri
     """Render the tasks that may use a secret, so that ``derived`` sees what filters make of it."""
     texts, joiner = TaskTexts(playbook), TextJoiner()
     for plan in plans:
-        secret_vars = secret_vars_pattern(texts.with_role_values(plan.vars), joiner)
+        scanner = UsageScanner(plan, (), texts, joiner)
         renderer = OfflineRenderer(
             plan.vars, plan.host.names(), find_secret=derived.find, on_derived=derived.mask_derived
         )
         for task in playbook.tasks:
-            if not may_reference_secret(texts.of(task), secret_vars):
+            if not scanner.may_use_secret(task):
                 continue
             template = texts.template(task)
             for scope in renderer.item_scopes(task, renderer.for_each(task).value):

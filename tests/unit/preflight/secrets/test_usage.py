@@ -9,6 +9,7 @@ import pytest
 
 from preflight.engine.preparation import Prepared, prepare
 from preflight.errors import ConfigError
+from preflight.plan.offline import OfflineRenderer
 from preflight.plugins.discovery import PluginSearch
 from preflight.request import Request
 from preflight.secrets.usage import decrypt_plan_secrets, secret_files
@@ -64,6 +65,49 @@ def test_secrets_in_templates_become_conditions_and_loops(tmp_path: Path) -> Non
     assert used(tmp_path, {**task, "when": "secret('c') == 'x'"}) == {"a", "c"}
     loop = {"for_each": ["a", "b"], "shell": {"cmd": "secret:{{ item }}"}}
     assert used(tmp_path, loop) == {"a", "b"}
+
+
+@pytest.mark.parametrize("variables", [{}, {"wifi": "secret:a"}])
+@pytest.mark.parametrize(
+    "task",
+    [
+        {"file": {"dest": "/x", "content_template": "t"}},
+        {"file": {"dest": "/x", "content": "# No secret here\n{{ vars.site }}"}},
+        {"when": "site != 'secret'", "shell": {"cmd": "true"}},
+        {"uses": "preflight/linux-kiosk", "with": {"url": "https://example.org"}},
+    ],
+)
+def test_the_mere_word_renders_nothing(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    task: dict[str, object],
+    variables: dict[str, str],
+) -> None:
+    (tmp_path / "t").write_text("{# No secret, please #}{{ 'site' | _uses_secret }}")
+    ready = prepared(tmp_path, task, vars=variables)
+    monkeypatch.setattr(OfflineRenderer, "_attempt", lambda *_: pytest.fail("it was rendered"))
+    assert secret_files(ready.plans, ready.vault, ready.playbook) == {}
+
+
+@pytest.mark.parametrize(
+    ("template", "variables"),
+    [
+        ("{{ '{#' }}{{ secret('A' | lower) }}{{ '#}' }}", {}),
+        ("#jinja2: comment_start_string: '<#'\n{# {{ secret('a' | lower) }} #}", {}),
+        ("{# secret('a') #}{{ facts.hostname }}", {}),
+        ("{{ 'key' | _uses_secret }}", {"key": "secret:a"}),
+        ("{{ vars[site ~ '_secret'] }}", {"my_secret": "secret:a"}),
+        ("{{ vars.get(site ~ '_secret') }}", {"my_secret": "secret:a"}),
+        ("{# The secrets #}{{ vars | to_json }}", {"key": "secret:a"}),
+        ("{# A secret #}{{ own }}", {"own": "{{ vars[site ~ '_key'] }}", "my_key": "secret:a"}),
+    ],
+)
+def test_a_secret_is_found_however_a_file_reaches_it(
+    tmp_path: Path, template: str, variables: dict[str, str]
+) -> None:
+    (tmp_path / "t").write_text(template)
+    task: dict[str, object] = {"file": {"dest": "/x", "content_template": "t"}}
+    assert used(tmp_path, task, vars=variables) == {"a"}
 
 
 def test_secrets_in_plugin_config(tmp_path: Path) -> None:
