@@ -6,7 +6,7 @@ rules are functions on plain data, so that every layer from the templates upward
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Sized
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence, Sized
 from functools import cached_property
 from typing import NamedTuple, Protocol
 
@@ -65,7 +65,24 @@ class Folder(NamedTuple):
     switched_on: frozenset[str] = frozenset()  # those of the rules' ``switches`` that are true
 
 
-_Trial = Callable[[Folder, Mapping[str, str], RunScript], Awaitable[list[NamedWarning]]]
+class FileTrial(NamedTuple):
+    """How an action finds the files that it cannot use: see ``folders/action_checks.py``."""
+
+    warning: Warn
+    switch: str
+    """The input with which such a file holds back only itself, if the warning is an error."""
+    refused_names: Callable[[Folder], dict[str, str]]
+    """Returns the reason for each file that needs no trial to fail."""
+    candidates: Callable[[Folder], list[str]]
+    """Returns the files that the action would use, and so must be tried."""
+    run: Callable[[Mapping[str, str], RunScript], Awaitable[dict[str, str]]]
+    """Gets the staged path of new files by their names. Returns a verdict on each that fails."""
+    reasons: Mapping[str, str]
+    """By verdict. Targets store the verdicts, in names of files."""
+    lapsed: Callable[[Collection[str], RunScript], Awaitable[Collection[str]]]
+    """Returns those of the stored verdicts whose cause was the target's, and has gone."""
+    describe: Callable[[Folder, Mapping[str, str]], NamedWarning]
+    """Gets the reasons by name."""
 
 
 class FolderRules(NamedTuple):
@@ -76,8 +93,9 @@ class FolderRules(NamedTuple):
     switches: tuple[str, ...] = ()
     """The inputs that the rules depend on. Each is a bool that defaults to false."""
     judge_names: Callable[[Folder], Iterable[NamedWarning]] | None = None
-    try_files: _Trial | None = None
-    """Gets the staged path of each new file, by its name, before the folder changes."""
+    trial: FileTrial | None = None
+    excludes_litter: bool = False
+    """Whether what the action's task excludes is litter, and so is deleted on the target."""
     guards_build: bool = False
     """Whether it gets ``older_version`` although it is an app's build."""
 

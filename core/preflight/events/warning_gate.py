@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from preflight.errors import PreflightError, Reason
-from preflight.events.types import Diagnostic, Event, PluginWarning, TargetFinished
+from preflight.events.types import Diagnostic, Event, PluginWarning, RejectedFile, TargetFinished
 from preflight.warnings import NamedWarning, Warn, WarningPolicy
 from preflight.warnings.names import OwnCommitWarning
 from preflight.warnings.policy import error_text
@@ -59,6 +59,7 @@ class WarningGate:
         """Whether the run has reported a warning as an error, which makes it fail."""
         self._pending: dict[str, dict[_Source, WarningError]] = {}  # the first errors, by target
         self._held_back: dict[tuple[str, str], str] = {}  # the first errors, by target and task
+        self._rejected: dict[tuple[str, str], dict[str, str]] = {}
 
     def decide(
         self, event: Diagnostic | PluginWarning, item: int | None = None, *, stops: bool = True
@@ -94,8 +95,23 @@ class WarningGate:
         return self.decide(event) if is_warning else event
 
     def held_back(self, target: str, task: str) -> str:
-        """Return the error for which a task has left out a change and gone on, if any."""
-        return self._held_back.get((target, task), "")
+        """Take the error for which a task has left out a change and gone on, if any.
+
+        What a rollout's first check has found must not outlast it: an earlier task may cure that.
+        """
+        return self._held_back.pop((target, task), "")
+
+    def rejected(self, target: str, task: str) -> dict[str, str]:
+        """Return the reason for each file that a task keeps out, for the task to fill in."""
+        return self._rejected.setdefault((target, task), {})
+
+    def rejected_files(self, target: str, task: str) -> list[RejectedFile]:
+        """Take the same, for the task's result."""
+        reasons = self._rejected.pop((target, task), {})
+        return [
+            RejectedFile(path=path.encode("utf-8", "backslashreplace").decode(), reason=reason)
+            for path, reason in sorted(reasons.items())
+        ]
 
     def task_error(self, target: str, task: str) -> WarningError | None:
         """Take the errors of a task, and return the first."""

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import accumulate
 from pathlib import PurePosixPath
 from shlex import quote
 
-from preflight.action_rules import Folder, FolderRules, RunScript, Use
+from preflight.action_rules import FileTrial, Folder, FolderRules, RunScript, Use
 from preflight.kiosk.inputs import is_present
 from preflight.kiosk.slide_names import read_brackets
 from preflight.system.listing import first_few
@@ -24,6 +24,9 @@ _FORMATS = {
     "export each page as PNG or JPEG": ".doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
     "export the slides as PNG or MP4": ".ppt .pptx .pps .ppsx .odp .key",
     "export as JPEG": ".heic .heif",
+    "only a shortcut: put the file itself there, or a picture of the page": (
+        ".url .lnk .website .webloc .desktop"
+    ),
 }
 _ADVICE = {suffix: advice for advice, suffixes in _FORMATS.items() for suffix in suffixes.split()}
 _VERDICTS = {  # of try_media.sh
@@ -58,14 +61,14 @@ def _source(kiosk: Use) -> str:
 
 def _judge_names(folder: Folder) -> Iterator[NamedWarning]:
     """Warn of the files whose format never plays, and of brackets that the player does not read."""
-    names = list(filter(_is_for_showing, folder.names))
-    by_advice: dict[str, list[str]] = {}
-    for name in names:
-        if advice := _format_advice(name, folder):
-            by_advice.setdefault(advice, []).append(name)
-    if by_advice:
-        yield _warning(folder, by_advice)
-    yield from _judge_brackets(folder, names)
+    if advice := _wrong_formats(folder):
+        yield _warning(folder, advice)
+    yield from _judge_brackets(folder, filter(_is_for_showing, folder.names))
+
+
+def _wrong_formats(folder: Folder) -> dict[str, str]:
+    names = filter(_is_for_showing, folder.names)
+    return {name: advice for name in names if (advice := _format_advice(name, folder))}
 
 
 def _judge_brackets(folder: Folder, names: Iterable[str]) -> Iterator[NamedWarning]:
@@ -97,22 +100,27 @@ def _format_advice(name: str, folder: Folder) -> str:
     return "" if is_drawn else _ADVICE.get(_suffix(name), "")
 
 
-async def _try_files(
-    folder: Folder, staged: Mapping[str, str], run: RunScript
-) -> list[NamedWarning]:
-    """Warn of the staged files in which the target finds no picture."""
+def _candidates(folder: Folder) -> list[str]:
+    names = (name for name in folder.names if _is_for_showing(name))
+    return _without_sound_tracks((n for n in names if not _format_advice(n, folder)), folder)
+
+
+async def _try_files(staged: Mapping[str, str], run: RunScript) -> dict[str, str]:
+    """Return the verdict on each staged file in which the target finds no picture."""
     from importlib.resources import files  # slow import
 
-    names = [name for name in staged if _is_for_showing(name) and not _format_advice(name, folder)]
-    if not (names := _without_sound_tracks(names, folder)):
-        return []
+    names = list(staged)
     script = files(__package__ or "").joinpath("try_media.sh").read_text("utf-8")
     for number, name in enumerate(names):
         script += f"try {number} {quote(staged[name])} {quote(_suffix(name))}\n"
-    by_advice: dict[str, list[str]] = {}
-    for verdict, number in re.findall(rf"(?m)^({'|'.join(_VERDICTS)}) (\d+)$", await run(script)):
-        by_advice.setdefault(_VERDICTS[verdict], []).append(names[int(number)])
-    return [_warning(folder, by_advice)] if by_advice else []
+    found = re.findall(rf"(?m)^({'|'.join(_VERDICTS)}) (\d+)$", await run(script))
+    return {names[int(number)]: verdict for verdict, number in found}
+
+
+async def _lapsed(verdicts: Collection[str], run: RunScript) -> list[str]:
+    """A PDF gets another trial once the machine can draw it."""
+    has_poppler = "no-poppler" in verdicts and await run("command -v pdfinfo")
+    return ["no-poppler"] if has_poppler else []
 
 
 def slides_in(folder: Folder) -> dict[str, str]:
@@ -150,7 +158,10 @@ def _suffix(name: str) -> str:
     return PurePosixPath(name).suffix.lower()
 
 
-def _warning(folder: Folder, by_advice: Mapping[str, list[str]]) -> NamedWarning:
+def _warning(folder: Folder, advice: Mapping[str, str]) -> NamedWarning:
+    by_advice: dict[str, list[str]] = {}
+    for name, fix in advice.items():
+        by_advice.setdefault(fix, []).append(name)
     groups = (f"{', '.join(map(repr, sorted(names)))} ({fix})" for fix, names in by_advice.items())
     return Warn.MEDIA_UNPLAYABLE.saying(
         f"the player cannot show these files, so replace them or take them out of {folder.source}: "
@@ -158,4 +169,14 @@ def _warning(folder: Folder, by_advice: Mapping[str, list[str]]) -> NamedWarning
     )
 
 
-RULES = FolderRules(_source, ("slideshow",), _judge_names, _try_files)
+_TRIAL = FileTrial(
+    warning=Warn.MEDIA_UNPLAYABLE,
+    switch="slideshow",
+    refused_names=_wrong_formats,
+    candidates=_candidates,
+    run=_try_files,
+    reasons=_VERDICTS,
+    lapsed=_lapsed,
+    describe=_warning,
+)
+RULES = FolderRules(_source, ("slideshow",), _judge_names, _TRIAL, excludes_litter=True)

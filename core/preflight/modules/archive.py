@@ -328,7 +328,7 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
                 await expect_unwritten([state.archive.listed])
             return staged
 
-        after, summary, revised = await update_folder(state.folder, stage, ctx)
+        after, summary, revised, _ = await update_folder(state.folder, stage, ctx)
         message = f"unpacked {state.archive.name} to {params.dest}: {summary}"
         found = state._replace(folder=revised) if revised else None
         return Applied(state=state._replace(folder=after), found=found, message=message)

@@ -70,6 +70,7 @@ from preflight.module_support.params import (
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.trial import Machine, Trial
 from preflight.modules.apps.launcher import AppName
+from preflight.modules.folders.action_checks import reject_known_files, without_litter
 from preflight.modules.folders.comparison import Comparison, compare, inspect_folder, scan_dest
 from preflight.modules.folders.ignored_files import IgnoredFiles
 from preflight.modules.folders.lfs import lacking_error
@@ -186,6 +187,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         reading = asyncio.create_task(_read_source(params, ctx))
         goal = _goal(params, lambda dest: _select(params, reading.result(), dest))
         goal = goal._replace(skips_finder_files=not ctx.transfers.copies_finder_files)
+        goal = without_litter(goal, ctx)
 
         async def list_dest() -> Tree:
             # Windows lists one folder at a time anyway, and a share's failed login is not repeated.
@@ -216,6 +218,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         if params.src and params.exclude and STAGING_NAME in dest.entries:
             postponed = await run_in_thread(partial(find_postponed, source, dest))
             goal = goal._replace(postponed=postponed)
+        goal = await reject_known_files(goal, dest, ctx)
         permissions = Permissions.of(params.mode, params.owner, params.group)
         found = await inspect_folder(goal, dest, permissions, ctx)
         if ignored and await ignored.holds_back_build(found, ctx):
@@ -247,12 +250,13 @@ class SyncModule(StateModule[SyncParams, SyncState]):
     ) -> Applied[SyncState]:
         if state.ignored:
             await state.ignored.announce(state.folder, ctx)
-        after, summary, revised = await _update(params, state.source, state.folder, ctx)
+        updated = await _update(params, state.source, state.folder, ctx)
+        after, summary, revised, has_closed_app = updated
         if state.ignored:
             await state.ignored.record(after, ctx)
         message = f"synced {params.dest}: {summary}"
         found = state._replace(folder=revised) if revised else None
-        changed = revised is None or bool(params.app or revised.plan.changes())
+        changed = revised is None or has_closed_app or bool(revised.plan.changes())
         now = state._replace(folder=after)
         return Applied(state=now, found=found, changed=changed, message=message)
 

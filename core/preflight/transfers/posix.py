@@ -292,6 +292,12 @@ class PosixFolders:
         script = f"enter {quote(staging)}; xargs -0 sh -c {quote(remove)} sh"
         await self._run(script, f"cannot clean {staging}", names)
 
+    async def rename(self, staging: str, names: Mapping[str, str]) -> None:
+        """Give staged files new names. This can be repeated after a lost connection."""
+        moves = ((quote(old), quote(new)) for old, new in names.items())
+        lines = [f"[ ! -e {old} ] || mv -f {old} {new} || exit" for old, new in moves]
+        await self._run("\n".join([f"enter {quote(staging)}", *lines]), f"cannot write {staging}")
+
     async def copy(self, staging: str, parts: Sequence[Part]) -> None:
         """Copy without truncating, so a script that outlives its connection damages nothing."""
         lines = [f"cat {quote(part.source)} 1<>{quote(part.name)} || exit" for part in parts]

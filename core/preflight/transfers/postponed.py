@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from preflight.sources.digests import DIGESTS, IGNORED_FOLDERS
-from preflight.transfers.staged_names import untagged
+from preflight.transfers.staged_names import is_rejected, untagged
 from preflight.transfers.staging import staged_name
 from preflight.transfers.tree import STAGING_NAME, Tree, parent_of
 
@@ -26,7 +26,7 @@ def find_postponed(source: Tree, dest: Tree) -> frozenset[str]:
         for name, entry in dest.entries.items()
         if parent_of(name) == STAGING_NAME and entry.kind == "file" and entry.size >= _MIN_BYTES
     }
-    orphans = set(map(untagged, staged))
+    orphans = {untagged(name) for name in staged if not is_rejected(name)}
     orphans -= {staged_name("", entry.sha256) for entry in source.entries.values()}
     if not orphans:
         return frozenset()

@@ -23,6 +23,7 @@ ABANDONED_S = 7 * 24 * 3600
 _TAG_CHARS = 4  # paths must stay short for tar and Windows, and equal tags lose only an upload
 _TAG = re.compile(rf"[0-9a-f]{{{_TAG_CHARS}}}-")
 _TRACE_PREFIX = "updated-"
+_REJECTED = re.compile(r"rejected-([0-9a-f]+)-(.+)")
 
 
 class StagedNames:
@@ -75,6 +76,20 @@ def new_trace() -> str:
 
 def is_trace(name: str) -> bool:
     return name.startswith(_TRACE_PREFIX)
+
+
+def rejected_name(key: str, verdict: str) -> str:
+    """Return the name for an upload that has failed its trial: see ``action_checks.py``."""
+    return f"rejected-{key}-{verdict}"
+
+
+def is_rejected(name: str) -> bool:
+    return bool(_REJECTED.fullmatch(name))
+
+
+def verdicts_among(names: Iterable[str]) -> dict[str, str]:
+    """Return the verdicts on the rejected uploads, by their keys."""
+    return {found[1]: found[2] for name in names if (found := _REJECTED.fullmatch(name))}
 
 
 def _tag_of(name: str) -> str:

@@ -238,7 +238,7 @@ def test_dates_work_without_poppler_and_with_shuffle(machine):
 
 
 @pytest.mark.tier("ci")
-def test_bad_pdf_stops_the_swap_although_it_is_due_later(tmp_path, machine):
+def test_bad_pdf_is_rejected_although_it_is_due_later(tmp_path, machine):
     machine.stand_in_for_systemd()
     init(tmp_path, sign=machine)
     add_picture(tmp_path, "good.pdf", "red")
@@ -252,9 +252,21 @@ def test_bad_pdf_stops_the_swap_although_it_is_due_later(tmp_path, machine):
     assert "films: 'cut [from 2099-01-01].pdf', 'locked.pdf' (damaged or locked" in output
     assert output.count("the kiosk will take over the screen, and") == 1
     assert "; 'long.pdf' (over 100 pages" in output
-    machine.run("rm /usr/bin/pdfinfo")
-    assert "package poppler-utils" in apply(tmp_path, media_folder="films", slideshow=True, code=1)
-    assert machine.run(f"ls {COPIES}/media") == ""
+    assert machine.run(f"ls {COPIES}/media") == "good.pdf"
+
+
+def test_pdf_that_lacked_poppler_is_tried_again_with_it(tmp_path, machine):
+    machine.stand_in_for_systemd()
+    init(tmp_path, sign=machine)
+    add_picture(tmp_path, "a.png", "red")
+    add_picture(tmp_path, "b.pdf", "red")
+    inputs = {"media_folder": "films", "slideshow": True, "flags": "--skip-tags packages"}
+    machine.run("mv /usr/bin/pdfinfo /root")
+    for _ in range(2):
+        assert "'b.pdf' (the machine needs the package poppler" in apply(tmp_path, **inputs, code=1)
+    machine.run("mv /root/pdfinfo /usr/bin")
+    apply(tmp_path, **inputs)
+    assert machine.run(f"ls -A {COPIES}/media").split() == ["a.png", "b.pdf"]
 
 
 def test_poster_appears_and_expires_on_the_screen(tmp_path, machine):

@@ -174,7 +174,14 @@ tasks:
     sync:
       src: "{{ media_folder }}"
       dest: /var/lib/preflight-kiosk/media
-      exclude: ["#recycle/", "@Recycle/"] # of Synology and QNAP
+      # Litter. Unlike other excluded files, it is deleted on the target.
+      exclude: [
+        "*Thumbs.db", "Thumbs.db:*", desktop.ini, "*Zone.Identifier", # Windows
+        .DS_Store, "._*", .AppleDouble/, .TemporaryItems/, .Trashes/, ".smbdelete*", # macOS
+        .directory, ".Trash-*/", # Linux
+        "~$*", "*.tmp", ".~lock.*", # Office and LibreOffice
+        "#recycle/", "@eaDir/", "@Recycle/", ".@__thumb/", # Synology and QNAP
+      ]
       app: player
       delete: true
       backup: true

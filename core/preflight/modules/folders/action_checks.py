@@ -1,39 +1,125 @@
-"""Let a built-in action judge the files of a folder that it fills."""
+"""Let a built-in action judge the files of a folder that it fills.
+
+If the trial's warning is an error, a bad file fails the task before the swap. But with the trial's
+switch on, the file is only *rejected*: the folder keeps what it has under that name, the rest of
+the task is done, and the run fails at its end.
+
+A rejected upload stays in the staging folder, under a name that holds the verdict. So the listing
+tells any later check, from any controller, that this content need not be sent again. Once the
+source lacks the content, the upload is cleared away like any unfinished one.
+"""
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Mapping
+from functools import partial
 
-from preflight.action_rules import Folder
+from preflight.action_rules import FileTrial, Folder
 from preflight.builtin_actions import folder_rules
 from preflight.interfaces.module import TaskContext
-from preflight.transfers.goal import Goal
+from preflight.modules.folders.undoing import is_forbidden
+from preflight.transfers.goal import Goal, Item
+from preflight.transfers.posix import PosixFolders
 from preflight.transfers.reconnecting import reconnecting
+from preflight.transfers.staged_names import StagedNames, rejected_name, verdicts_among
+from preflight.transfers.staging import staged_name
 from preflight.transfers.tree import Tree
 
 
+def without_litter(goal: Goal, ctx: TaskContext) -> Goal:
+    """Have litter deleted on the target. A user's own task for that folder keeps its excludes."""
+    if folder_rules(goal.path).excludes_litter and ctx.builtin_inputs is not None:
+        return goal._replace(exclude=(), skips_finder_files=False)
+    return goal
+
+
 def judge_names(goal: Goal, dest: Tree, ctx: TaskContext) -> None:
-    """Warn of what the source's names already show."""
-    if judge := folder_rules(goal.path).judge_names:
-        for warning in judge(_folder(goal, dest, ctx)):
-            ctx.warn(warning)
+    """Warn of what the source's names already show, unless :func:`reject_known_files` has."""
+    rules = folder_rules(goal.path)
+    if rules.judge_names:
+        folder = _folder(goal, dest, ctx)
+        named = rules.trial.warning if rules.trial and _rejects(rules.trial, folder, ctx) else None
+        for warning in rules.judge_names(folder):
+            if warning.name != named:
+                ctx.warn(warning)
+
+
+async def reject_known_files(goal: Goal, dest: Tree, ctx: TaskContext) -> Goal:
+    """Return the goal without the files that their name, or an earlier trial, rules out."""
+    trial = folder_rules(goal.path).trial
+    if not (trial and _rejects(trial, folder := _folder(goal, dest, ctx), ctx)):
+        return goal
+    reasons, uploads = trial.refused_names(folder), set[str]()
+    if verdicts := verdicts_among(StagedNames(dest=dest).listed):
+        lapsed = await trial.lapsed(verdicts.values(), partial(_run, ctx))
+        items = goal.select(dest)
+        for name in trial.candidates(folder):
+            verdict = verdicts.get(key := _content_key(name, items[name]), "")
+            if verdict in trial.reasons and verdict not in lapsed:
+                reasons[name] = trial.reasons[verdict]
+                uploads.add(rejected_name(key, verdict))
+    ctx.run.warning_gate.rejected(ctx.target.name, ctx.task).clear()  # the latest check counts
+    return _reject(trial, goal._replace(postponed=goal.postponed | uploads), dest, reasons, ctx)
 
 
 async def try_new_files(
     goal: Goal, dest: Tree, moves: Mapping[str, str], staged: Tree, ctx: TaskContext
-) -> None:
-    """Warn of the staged files that fail their trial. Raise if that is an error."""
-    if not (try_files := folder_rules(goal.path).try_files):
-        return
-
-    async def run(script: str) -> str:
-        return (await reconnecting(lambda connected: connected.exec(script), ctx)).text
-
-    paths = {name: f"{staged.root}/{staged.place_of(part)}" for name, part in moves.items()}
-    for warning in await try_files(_folder(goal, dest, ctx), paths, run):
-        ctx.warn(warning)
+) -> Goal:
+    """Try the staged files, and return the goal without the rejected ones, or raise."""
+    if not (trial := folder_rules(goal.path).trial):
+        return goal
+    folder = _folder(goal, dest, ctx)
+    places = {n: staged.place_of(moves[n]) for n in trial.candidates(folder) if n in moves}
+    paths = {name: f"{staged.root}/{place}" for name, place in places.items()}
+    verdicts = await trial.run(paths, partial(_run, ctx)) if paths else {}
+    reasons = {name: trial.reasons[verdict] for name, verdict in verdicts.items()}
+    if _rejects(trial, folder, ctx):
+        items = goal.select(dest)
+        renames = {
+            places[name]: rejected_name(_content_key(name, items[name]), verdict)
+            for name, verdict in verdicts.items()
+        }
+        if renames:
+            await reconnecting(lambda ctx: PosixFolders(ctx).rename(staged.root, renames), ctx)
+            staged.entries |= {new: staged.entries.pop(old) for old, new in renames.items()}
+            goal = goal._replace(postponed=goal.postponed.union(renames.values()))
+        # A source that was read again during the upload may have gained such names.
+        reasons |= {name: why for name, why in trial.refused_names(folder).items() if name in moves}
+        goal = _reject(trial, goal, dest, reasons, ctx)
+    elif reasons:
+        ctx.warn(trial.describe(folder, reasons))
     if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
         raise error
+    return goal
+
+
+def _reject(
+    trial: FileTrial, goal: Goal, dest: Tree, reasons: Mapping[str, str], ctx: TaskContext
+) -> Goal:
+    """Report the files, and leave them out. That stops the task only if nothing else would show."""
+    if not reasons:
+        return goal
+    goal, folder = goal._replace(kept=goal.kept.union(reasons)), _folder(goal, dest, ctx)
+    old = {name for name in goal.kept & dest.entries.keys() if dest.entries[name].kind == "file"}
+    candidates = trial.candidates(folder._replace(names=[*folder.names, *old]))
+    has_content = any(name in old or name not in goal.kept for name in candidates)
+    ctx.run.warning_gate.rejected(ctx.target.name, ctx.task).update(reasons)
+    ctx.warn(trial.describe(folder, reasons), stops=not has_content)
+    return goal
+
+
+def _rejects(trial: FileTrial, folder: Folder, ctx: TaskContext) -> bool:
+    return trial.switch in folder.switched_on and is_forbidden(trial.warning, ctx)
+
+
+def _content_key(name: str, item: Item) -> str:
+    """A verdict survives a rename, but not a new suffix, by which a decoder may be chosen."""
+    return staged_name(posixpath.splitext(name)[1].lower(), item.entry.sha256)
+
+
+async def _run(ctx: TaskContext, script: str) -> str:
+    return (await reconnecting(lambda connected: connected.exec(script), ctx)).text
 
 
 def _folder(goal: Goal, dest: Tree, ctx: TaskContext) -> Folder:

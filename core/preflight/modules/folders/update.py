@@ -45,7 +45,8 @@ class Updated(NamedTuple):
     after: Comparison
     summary: str
     revised: Comparison | None
-    """What was carried out, if a program has changed the folder since the check."""
+    """What was carried out, if the folder has changed since the check, or a file was rejected."""
+    has_closed_app: bool
 
 
 async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
@@ -54,6 +55,14 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
     removed = await _make_room(found.saved, ctx)
     staged = await _upload(found, stage, ctx)
     sent_bytes = staged.sent_bytes
+    goal = await try_new_files(goal, found.dest, found.plan.steps.moves, staged, ctx)
+    if goal.kept != found.goal.kept:
+        revised = await compare(goal, found.dest, found.permissions, found.installed, ctx)
+        # A file with the same content as a rejected one now has that one's name in the staging.
+        if not revised.plan.files.keys() <= found.plan.files.keys():
+            staged = await stage(revised)
+            sent_bytes = sent_bytes and sent_bytes + (staged.sent_bytes or 0)
+        found = revised
     app = goal.app if found.plan.changes_content else None
     if ctx.review.is_enforced and not app and found.plan.can_lose_edits:
         found.plan.expect_unedited(await scan_dest(goal, ctx))
@@ -101,7 +110,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         revised, names = found, first_few(sorted(written))
         left = f"; written on the target meanwhile, and left: {names}"
     left += "".join(f"; removed {change.path}" for change in removed or saved.changes)
-    return Updated(after, with_sent(found.plan.summary(), sent_bytes) + left, revised)
+    return Updated(after, with_sent(found.plan.summary(), sent_bytes) + left, revised, bool(app))
 
 
 async def _make_room(saved: BackupCleanup, ctx: TaskContext) -> list[Change]:
@@ -136,7 +145,6 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
     staged = await stage(found)
     if part := plan.steps.moves.get(program):
         await expect_startable(program, f"{staged.root}/{staged.place_of(part)}", ctx)
-    await try_new_files(found.goal, dest, plan.steps.moves, staged, ctx)
     return staged
 
 

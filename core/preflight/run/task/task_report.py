@@ -256,9 +256,8 @@ class TaskReport:
         has_fingerprint = self._context.dry_run and (
             self._spec.for_each is not None or not has_no_work
         )
-        held_back = self._context.run.warning_gate.held_back(
-            self._context.target.name, self._spec.key
-        )
+        gate = self._context.run.warning_gate
+        held_back = gate.held_back(self._context.target.name, self._spec.key)
         if held_back and status == "ok":
             message = "a change was held back"  # the module has found all else up to date
             facts = NO_FACTS
@@ -296,6 +295,7 @@ class TaskReport:
                 to_save_bytes=sum(self.to_save_bytes.values()),
                 sent_bytes=self._sent_bytes,
                 held_back=held_back,
+                rejected=gate.rejected_files(self._context.target.name, self._spec.key),
             )
         )
         return status
