@@ -117,7 +117,7 @@ class WireScreen(ConsoleScreen):
         self._show_flight()
         self._show_details()
 
-    def action_find(self) -> None:
+    def action_find(self, from_tab: str = "") -> None:
         """Frames are found by filtering them."""
         self.action_filter()
 
