@@ -88,8 +88,10 @@ class FileTrial(NamedTuple):
 class FolderRules(NamedTuple):
     """What ``sync`` does for a folder that an action fills."""
 
-    source: Callable[[Use], str] = lambda _use: ""
-    """Returns the user's folder, if ``validate`` can know it and should judge the files' names."""
+    source: Callable[[Use], object] = lambda _use: ""
+    """Returns the user's folders, if ``validate`` can know them and should judge their names."""
+    places: Callable[[object], dict[str, str]] | None = None
+    """Lets ``src`` be a list. Returns its folders by what precedes their files' names here."""
     switches: tuple[str, ...] = ()
     """The inputs that the rules depend on. Each is a bool that defaults to false."""
     judge_names: Callable[[Folder], Iterable[NamedWarning]] | None = None
@@ -114,6 +116,8 @@ class ActionRules(NamedTuple):
     """By their path on the target, which a stored bundle's copy of the action has too."""
     content_inputs: tuple[str, ...] = ()
     """For these, an empty value differs from none: it counts as given, and is never advised."""
+    list_inputs: tuple[str, ...] = ()
+    """These have no ``type``, and take a string or a list of strings."""
     is_later_input: Callable[[str], bool] = lambda _name: False
     """Whether projects may have had a variable of this name before the input existed."""
     recipe_variables: tuple[str, ...] = ()

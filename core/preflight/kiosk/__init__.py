@@ -17,6 +17,7 @@ RULES = ActionRules(
         "/var/lib/preflight-kiosk/site": FolderRules(guards_build=True),
     },
     content_inputs=inputs.CONTENT,
+    list_inputs=("media_folder",),
     is_later_input=inputs.is_later_input,
     recipe_variables=("resolution", "sound_output", "volume"),
     app_conflict="linux-kiosk shows its folder with an app of the same name",

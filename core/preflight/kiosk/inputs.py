@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from preflight.action_rules import BrokenRule, Use, Values
 from preflight.parsing.addresses import parse_address
-from preflight.parsing.nested import as_list, as_str
+from preflight.parsing.nested import as_list, as_str, texts_in
 from preflight.parsing.written_hours import read_hours
 
 KIOSK = "preflight/linux-kiosk"
@@ -86,7 +86,7 @@ def _content_problems(inputs: Values) -> _Problems:
     if len(chosen) > 1:
         yield chosen, f"a kiosk shows one thing, so set only one of {' and '.join(chosen)}"
     for name in ("site_folder", "media_folder"):
-        if re.match(r"[./]+$", as_str(inputs[name])):
+        if any(re.match(r"[./]+$", folder) for folder in texts_in(inputs[name])):
             yield (name,), f"{name} takes a folder of its own, and not the whole project"
     for name in ("allowed_urls", "forget_visitors", "refresh_seconds", "next_urls"):
         if inputs[name] and not (url or inputs["site_folder"]):

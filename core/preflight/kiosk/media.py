@@ -14,6 +14,7 @@ from shlex import quote
 
 from preflight.action_rules import FileTrial, Folder, FolderRules, RunScript, Use
 from preflight.kiosk.inputs import is_present
+from preflight.kiosk.places import media_places
 from preflight.kiosk.slide_names import read_brackets
 from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning, Warn
@@ -54,9 +55,9 @@ _NOT_FOR_SHOWING = re.compile(
 )
 
 
-def _source(kiosk: Use) -> str:
+def _source(kiosk: Use) -> object:
     given = kiosk.given.get("media_folder")
-    return str(given.value or "") if is_present(kiosk) and given and given.is_known else ""
+    return given.value if is_present(kiosk) and given and given.is_known else ""
 
 
 def _judge_names(folder: Folder) -> Iterator[NamedWarning]:
@@ -179,4 +180,6 @@ _TRIAL = FileTrial(
     lapsed=_lapsed,
     describe=_warning,
 )
-RULES = FolderRules(_source, ("slideshow",), _judge_names, _TRIAL, excludes_litter=True)
+RULES = FolderRules(
+    _source, media_places, ("slideshow",), _judge_names, _TRIAL, excludes_litter=True
+)

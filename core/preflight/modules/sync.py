@@ -75,8 +75,10 @@ from preflight.modules.folders.comparison import Comparison, compare, inspect_fo
 from preflight.modules.folders.ignored_files import IgnoredFiles
 from preflight.modules.folders.lfs import lacking_error
 from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
+from preflight.modules.folders.source_in_git import SourceInGit
 from preflight.modules.folders.update import Updated, update_folder
 from preflight.parsing.modes import RelativeMode, parse_mode
+from preflight.parsing.nested import as_list
 from preflight.sources.finder import FINDER_NAMES, has_finder_name, is_finder_file
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
@@ -98,6 +100,7 @@ from preflight.transfers.reconnecting import reconnecting
 from preflight.transfers.saved_source import REREADS
 from preflight.transfers.source_folder import (
     as_listed,
+    join_sources,
     linked_file,
     scan_source,
     unsupported_entry,
@@ -155,6 +158,22 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             raise ValueError(f"{problem}: {fix}")
 
 
+class JoinedSyncParams(SyncParams, frozen=True, kw_only=True):
+    """For a built-in action's folder whose ``src`` was a list. ``src`` is then only a label."""
+
+    places: dict[str, str]  # see FolderRules
+
+
+def _bind(args: Args) -> SyncParams:
+    places, folders = folder_rules(str(args.get("dest"))).places, as_list(args.get("src"))
+    if not (places and len(folders) > 1):
+        return bind(args, SyncParams)
+    for folder in folders:
+        bind({**args, "src": folder}, SyncParams)
+    label = ", ".join(map(str, folders))
+    return bind({**args, "src": label, "places": places(folders)}, JoinedSyncParams)
+
+
 class SyncState(NamedTuple):
     source: Tree
     folder: Comparison
@@ -166,7 +185,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
     """Compares by content, stages all new files, and only then changes the folder."""
 
     def bind(self, args: Args) -> SyncParams:
-        params = bind(args, SyncParams)
+        params = _bind(args)
         refuse_windows_path("dest", params.dest)
         refuse_windows_path("remote_src", params.remote_src or "")
         return params
@@ -201,7 +220,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         source, dest = reading.result(), listing.result()
         _refuse_dangerous(params, source, dest, ctx)
         if params.src and (names := list(filter(has_finder_name, dest.entries))):
-            in_source = (name for name in names if is_finder_file(f"{source.root}/{name}"))
+            in_source = (name for name in names if is_finder_file(source.path_of(name)))
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
         ignored = None
         if params.src and (not params.build or folder_rules(params.dest).guards_build):
@@ -213,7 +232,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
                 goal = goal._replace(has_excluded_placeholder=True)
         is_apply = ctx.run.is_first_check or not ctx.dry_run
         if params.src:
-            identify = partial(ctx.transfers.memory.checkout_of, source.root, create=is_apply)
+            identify = partial(SourceInGit(source, ctx.transfers.memory).checkout, create=is_apply)
             goal = goal._replace(checkout=await run_in_thread(identify))
         if params.src and params.exclude and STAGING_NAME in dest.entries:
             postponed = await run_in_thread(partial(find_postponed, source, dest))
@@ -346,7 +365,7 @@ def _select(params: SyncParams, source: Tree, dest: Tree) -> Items:
         entry, mode = source.entries[original], None
         if keeps_private and entry.kind == "file" and not entry.mode & stat.S_IROTH:
             mode = entry.mode & stat.S_IRWXU
-        items[spelling] = Item(entry, f"{source.root}/{original}", mode)
+        items[spelling] = Item(entry, source.path_of(original), mode)
     return items
 
 
@@ -362,19 +381,26 @@ def list_source(folder: Path, exclude: Sequence[str], args: Args) -> dict[str, s
     return {name: link for name, _, link in found}
 
 
+async def _read_folder(src: str, params: SyncParams, ctx: TaskContext) -> Tree:
+    try:
+        return await scan_source(
+            ctx.source_path(src),
+            params.exclude,
+            is_build=params.build,
+            finder_files=ctx.transfers.copies_finder_files,
+        )
+    except OSError as exc:
+        reason = f"{exc.filename}: {exc.strerror}"
+        raise invalid(f"cannot read src {src!r} on the controller: {reason}") from exc
+
+
 async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
-    excludes = Excludes(params.exclude)
+    if isinstance(params, JoinedSyncParams):
+        places = params.places.items()
+        return join_sources({place: await _read_folder(src, params, ctx) for place, src in places})
     if params.src is not None:
-        try:
-            return await scan_source(
-                ctx.source_path(params.src),
-                params.exclude,
-                is_build=params.build,
-                finder_files=ctx.transfers.copies_finder_files,
-            )
-        except OSError as exc:
-            reason = f"{exc.filename}: {exc.strerror}"
-            raise invalid(f"cannot read src {params.src!r} on the controller: {reason}") from exc
+        return await _read_folder(params.src, params, ctx)
+    excludes = Excludes(params.exclude)
     source = await folders_of(ctx).scan(params.remote_src or "", excludes)
     if not source.exists:
         hint = "check the path, and that this account may read it"
@@ -401,7 +427,8 @@ def _has_only_placeholder(source: Tree) -> bool:
     if any(is_content(name, entry.kind) for name, entry in source.entries.items()):
         return False
     with suppress(OSError):
-        return any(is_placeholder(entry.name) for entry in packed.scandir(source.root))
+        entries = (entry for root in source.roots for entry in packed.scandir(root))
+        return any(is_placeholder(entry.name) for entry in entries)
     return False
 
 
@@ -409,7 +436,8 @@ def _refuse_dangerous(params: SyncParams, source: Tree, dest: Tree, ctx: TaskCon
     if params.delete or params.build:
         expect_deletable(params.dest, dest)
     if params.remote_src or is_controller(ctx):
-        expect_apart(source.origin or source.root, dest)
+        for folder in source.joined.values() or [source.origin or source.root]:
+            expect_apart(folder, dest)
 
 
 def expect_apart(source: str, dest: Tree) -> None:
@@ -448,7 +476,8 @@ def _effects(args: Args) -> Effects:
 
 
 def _intent(args: Args) -> str:
-    intent = f"copy {args.get('src') or args.get('remote_src')} to {args.get('dest')}"
+    source = ", ".join(map(str, as_list(args.get("src")))) or args.get("src")
+    intent = f"copy {source or args.get('remote_src')} to {args.get('dest')}"
     deletion = " and delete the rest there" if args.get("delete") else ""
     backup = ", with a backup" if args.get("backup") else ""
     return with_permissions(intent + deletion + backup, args)
@@ -462,6 +491,7 @@ BUILTIN = Builtin(
     SyncParams,
     ByRuntime(SyncModule(), "sync"),
     Requirements(runtimes=EVERYWHERE),
+    validate=_bind,
     stages=True,
     sources=("src",),
     list_folder=list_source,

@@ -9,6 +9,8 @@ from typing import Literal
 
 import msgspec
 
+from preflight.parsing.nested import as_list
+
 _INT = re.compile(r"-?[0-9]{1,18}")
 _TYPE_NAMES = {
     "string": "a string",
@@ -27,6 +29,13 @@ class Input(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     default: object = None
     description: str = ""
     choices: list[str | int] | msgspec.UnsetType = msgspec.UNSET
+
+
+_TEXT = Input(type="string")
+
+
+class TextOrList(Input, frozen=True, kw_only=True):
+    """An input of a built-in action that takes one text or several: see ``ActionRules``."""
 
 
 class Inputs(msgspec.Struct, frozen=True, kw_only=True):
@@ -54,10 +63,28 @@ class Inputs(msgspec.Struct, frozen=True, kw_only=True):
 
 def coerce(value: object, declaration: Input) -> object:
     """Convert ``value`` to the declared type and check its choices, or raise ``ValueError``."""
+    if isinstance(declaration, TextOrList):
+        return _text_or_list(value)
     value, choices = _convert(value, declaration), declaration.choices
     if value is None or not choices or str(value) in map(str, choices):
         return value
     raise ValueError(f"must be one of {', '.join(map(repr, choices))}, got {value!r}")
+
+
+def _text_or_list(value: object) -> object:
+    """A list of one entry becomes that text, and an empty list becomes ""."""
+    entries = as_list(value)
+    if isinstance(value, dict):
+        raise ValueError("must be a string or a list, got a map")
+    if not isinstance(value, list):
+        return _convert(value, _TEXT)
+    for number, entry in enumerate(entries, 1):
+        if entry in (None, ""):  # as from an empty variable, which must not pass for a removal
+            raise ValueError(f"has an empty entry {number}: fill it in, or leave it out")
+        if isinstance(entry, dict | list):
+            raise ValueError(f"takes only strings in its list, but entry {number} is {entry!r}")
+    texts = [_convert(entry, _TEXT) for entry in entries] or [""]
+    return texts if len(texts) > 1 else texts[0]
 
 
 def _convert(value: object, declaration: Input) -> object:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import chain
 
 from preflight.sources.digests import DIGESTS, IGNORED_FOLDERS
 from preflight.transfers.staged_names import is_rejected, untagged
@@ -44,10 +45,12 @@ def find_postponed(source: Tree, dest: Tree) -> frozenset[str]:
 
 
 def _large_excluded(source: Tree) -> Iterator[tuple[str, os.stat_result]]:
-    for folder, subfolders, names in os.walk(source.origin):
+    listed = {os.path.normpath(source.path_of(name)) for name in source.entries}
+    walks = map(os.walk, source.joined.values() or [source.origin])
+    for folder, subfolders, names in chain.from_iterable(walks):
         subfolders[:] = set(subfolders) - IGNORED_FOLDERS
         for path in (os.path.join(folder, name) for name in names):
-            if os.path.relpath(path, source.root).replace(os.sep, "/") not in source.entries:
+            if path not in listed:
                 with suppress(OSError):
                     if (status := os.stat(path)).st_size >= _MIN_BYTES:
                         yield path, status

@@ -11,7 +11,7 @@ import os
 import posixpath
 import stat
 import threading
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -148,10 +148,29 @@ def _scan(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bool)
     return tree
 
 
+def join_sources(sources: Mapping[str, Tree]) -> Tree:
+    """Return one source that has each of these as a subfolder. The keys end with a slash."""
+    joined = {place.rstrip("/"): source.root for place, source in sources.items()}
+    entries: dict[str, Entry] = {}
+    for place, source in sources.items():
+        entries[place.rstrip("/")] = Entry(kind="directory", mode=stat.S_IFDIR | source.mode)
+        entries |= {place + name: entry for name, entry in source.entries.items()}
+    return Tree(root=", ".join(joined.values()), entries=entries, joined=joined)
+
+
+def names_at(source: Tree, path: str) -> list[str]:
+    """Return the entries that are read at a full path: several, if joined folders overlap."""
+    if not source.joined:
+        return [path.removeprefix(f"{source.root}/")]
+    inside = ((top, root) for top, root in source.joined.items() if path.startswith(f"{root}/"))
+    names = (top + path.removeprefix(root) for top, root in inside)
+    return [name for name in names if name in source.entries]
+
+
 def as_listed(source: Tree, paths: Iterable[str]) -> Iterator[ListedFile]:
     """Yield what :func:`scan_source` has found at these full paths."""
     for path in paths:
-        entry = source.entries[path.removeprefix(f"{source.root}/")]
+        entry = source.entries[names_at(source, path)[0]]
         yield ListedFile(path, entry.identity, (entry.pointer or entry).sha256)
 
 

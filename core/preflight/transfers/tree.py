@@ -78,6 +78,17 @@ class Tree(msgspec.Struct, kw_only=True):
     unreadable: set[str] = set()  # folders whose entries are missing from the listing
     sent_bytes: int | None = None  # what it took to fill a staging folder, if worth reporting
     places: dict[str, str] = {}  # where a staging folder has the files that are in groups
+    joined: dict[str, str] = {}  # the real path of each subfolder, if a source is made of several
+
+    @property
+    def roots(self) -> list[str]:
+        """The real paths of the folders that a source is read from."""
+        return list(self.joined.values()) or [self.root]
+
+    def path_of(self, name: str) -> str:
+        """Return where an entry is read. The ``root`` of a ``joined`` source is only a label."""
+        top, slash, rest = name.partition("/")
+        return self.joined[top] + slash + rest if top in self.joined else f"{self.root}/{name}"
 
     def place_of(self, staged_name: str) -> str:
         """Return where a staging folder has the file for which a plan has this name."""

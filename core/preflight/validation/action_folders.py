@@ -25,7 +25,8 @@ def folder_warnings(playbook: Path, plans: Sequence[TargetPlan]) -> Iterator[Nam
         for _, calls in calls_of_each(plans)
         for call in calls
         for dest, rules in rules_of(call.ref).folders.items()
-        if rules.judge_names and (folder := rules.source(call))
+        if rules.judge_names and rules.places
+        for folder in rules.places(rules.source(call)).values()
         if (on := _switched_on(call, rules.switches)) is not None
         for task in call.tasks
         if task.params.get("dest") == dest

@@ -55,3 +55,33 @@ def test_brackets_and_pdfs_are_judged_by_slideshow(site, slideshow, named, spare
     output = " ".join(site.run("validate", "site.yml").split())
     assert named in output
     assert not [name for name in spared if name in output]
+
+
+def test_each_folder_of_a_list_is_judged(site):
+    site.write("2027/own.pptx", "x")
+    site.playbook(KIOSK | {"with": {"media_folder": ["slides", 2027]}})
+    output = " ".join(site.run("validate", "site.yml").split())
+    assert "out of 2027: 'own.pptx'" in output
+    assert "sale.PDF" in output
+
+
+@pytest.mark.parametrize(
+    ("folders", "problem"),
+    [
+        (["slides", "gone"], "'gone' is not a folder on the controller"),
+        (["slides", "."], "takes a folder of its own"),
+        (["slides", "{{ '' }}"], "'media_folder' has an empty entry 2"),
+        (["slides", ["slides"]], "but entry 2 is ['slides']"),
+        ({"city": "slides"}, "must be a string or a list, got a map"),
+    ],
+)
+def test_bad_list_is_named(site, folders, problem):
+    site.write("preflight.yml", "inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
+    site.playbook(KIOSK | {"with": {"media_folder": folders}}, become=True)
+    code = 0 if "gone" in folders else 2  # as for a single folder, which a clone may lack
+    assert problem in " ".join(site.run("validate", "site.yml", code=code).split())
+
+
+def test_a_sync_of_the_users_takes_no_list(site):
+    site.playbook({"sync": {"src": "{{ ['slides', 'slides'] }}", "dest": "/srv/slides"}})
+    assert "src must be a string" in " ".join(site.run("validate", "site.yml", code=2).split())

@@ -4,7 +4,7 @@ description: Shows a page, a folder or an app with no desktop behind it, so that
 inputs:
   url: {type: string, default: "", description: "the address of the page to show; for your own app, set no url and no folder"}
   site_folder: {type: string, default: "", description: "a folder on your computer with an index.html, to show as a website"}
-  media_folder: {type: string, default: "", description: "a folder on your computer with films and pictures, to play in a loop"}
+  media_folder: {default: "", description: "a folder on your computer with films and pictures, or a list of folders, to play in a loop"}
   slideshow: {type: bool, default: false, description: "with media_folder: PDFs play, and square brackets in a name say when and how long it shows"}
   screen_hours: {default: [], description: "when picture and sound are on, such as ['tue-sun 09:30-18:00']; defaults to always"}
   username: {type: string, default: kiosk, description: "the account that runs the kiosk; it is created if it is missing"}
@@ -76,7 +76,8 @@ tasks:
     debug:
       msg: >-
         the kiosk will take over the screen, and {{
-        'play the folder ' ~ media_folder if media_folder
+        'play the folder ' ~ media_folder if media_folder and media_folder is string
+        else 'play the folders ' ~ media_folder | join(', ') if media_folder
         else 'show the website in ' ~ site_folder if site_folder
         else 'show only your own app, as it has no url or folder' if not url
         else 'show ' ~ (url | _address).without_login if (url | _address).scheme in ['http', 'https', 'file']

@@ -20,7 +20,6 @@ A source that Git ignores as a whole has a rule of its own, in ``ignored_folder.
 
 from __future__ import annotations
 
-import os
 from collections.abc import Collection, Iterator
 from copy import copy
 from functools import partial
@@ -33,6 +32,7 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.folders.comparison import Comparison, find_differing
 from preflight.modules.folders.ignored_folder import IgnoredFolder
 from preflight.modules.folders.saving import SavedFolder
+from preflight.modules.folders.source_in_git import SourceInGit
 from preflight.modules.folders.undoing import (
     holds_back_files,
     kept_remark,
@@ -54,7 +54,7 @@ from preflight.notes.folders import (
     write_folder_note,
 )
 from preflight.sources.digests import DIGESTS
-from preflight.sources.git_ignored import ANY_NAME, Ignored, find_in_lfs
+from preflight.sources.git_ignored import ANY_NAME, Ignored
 from preflight.sources.sync_memory import SyncedFolder, bundled_origin
 from preflight.system.threads import run_in_thread
 from preflight.transfers.deletion import is_content, is_placeholder
@@ -80,6 +80,7 @@ class IgnoredFiles:
         self._dest = dest
         self._target_name = ctx.target.name
         self._memory = ctx.transfers.memory
+        self._git = SourceInGit(source, self._memory)
         self._folder = self._fold(dest.root)
         self._synced = SyncedFolder()
         self._ignored: Ignored | None = None  # of the source, folded; None if Git does not have it
@@ -107,7 +108,7 @@ class IgnoredFiles:
         is_whole = self._ignored is None
         if self._goal.build and self._ignored:  # a build is never held back file by file
             is_whole, self._ignored = bool(self._ignored.names), None
-        if is_whole and await run_in_thread(self._comes_from_git):
+        if is_whole and not self._source.joined and await run_in_thread(self._comes_from_git):
             own = await self._checkout_id(create=True)
             self._whole = IgnoredFolder(self._source, self._dest, own, self._synced)
 
@@ -220,7 +221,7 @@ class IgnoredFiles:
         """Return those that Git would now store in LFS, so that the commit decides about them."""
         if not names:
             return frozenset()
-        in_lfs = await run_in_thread(partial(find_in_lfs, self._source.root, list(names)))
+        in_lfs = await run_in_thread(partial(self._git.in_lfs, names))
         ignored = await self._ask_git(in_lfs) if in_lfs else None
         return frozenset(in_lfs - ignored.names if ignored else ())
 
@@ -388,14 +389,11 @@ class IgnoredFiles:
             self._fold(name): version_of(sha256)
             for name, (_, sha256) in known.items()
             if name not in self._source.entries or self._is_ignored(name)
-            if DIGESTS.last_stored(os.path.join(self._source.root, name)) == sha256
+            if DIGESTS.last_stored(self._source.path_of(name)) == sha256
         }
 
     def _ignored_in_source(self) -> Ignored | None:
-        if origin := bundled_origin(self._source.root):
-            found = None if origin.ignored is None else Ignored(origin.ignored)
-        else:
-            found = self._memory.ignored(self._source.root, list(_files(self._source)))
+        found = self._git.ignored(list(_files(self._source)), as_staged=True)
         return found and found._replace(names=frozenset(map(self._fold, found.names)))
 
     def _comes_from_git(self) -> bool:
@@ -415,12 +413,12 @@ class IgnoredFiles:
         return (name for name in _files(self._dest) if self._fold(name) not in in_source)
 
     async def _checkout_id(self, *, create: bool) -> str:
-        if origin := await run_in_thread(partial(bundled_origin, self._source.root)):
+        if origin := await run_in_thread(self._git.bundled_origin):
             return origin.checkout
         return await run_in_thread(partial(self._memory.checkout_id, create=create))
 
     async def _ask_git(self, names: Collection[str]) -> Ignored | None:
-        return await run_in_thread(partial(self._memory.ignored, self._source.root, names))
+        return await run_in_thread(partial(self._git.ignored, names))
 
     async def _save(self, synced: SyncedFolder) -> None:
         self._synced = synced

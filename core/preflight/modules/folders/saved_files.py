@@ -23,6 +23,7 @@ from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.system.listing import first_few
 from preflight.transfers.listed_files import ListedFile, current_identity, identity_of
 from preflight.transfers.saved_source import come_to_rest
+from preflight.transfers.source_folder import names_at
 from preflight.transfers.tree import Tree, parent_of
 
 
@@ -47,8 +48,8 @@ def read_again(
         return None
     entries, has_new_content = dict(source.entries), False
     vanished: list[str] = []
-    for file in changed:
-        name = file.path.removeprefix(f"{source.root}/")
+    named = {name: file for file in changed for name in names_at(source, file.path)}
+    for name, file in named.items():
         try:
             status = os.stat(file.path)
             if status.st_size >= LARGE_BYTES:
@@ -85,7 +86,7 @@ def _can_do_without(name: str, source: Tree, *, deletes: bool) -> bool:
     An update that ``deletes`` also needs an untouched file in that folder, or it has been remade.
     """
     others = {
-        other: current_identity(f"{source.root}/{other}")
+        other: current_identity(source.path_of(other))
         for other, entry in source.entries.items()
         if entry.kind == "file" and other != name
     }

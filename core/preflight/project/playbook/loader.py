@@ -10,6 +10,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
+from preflight.builtin_actions import rules_of
 from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.parsing.nested import as_dict, as_list, as_str
 from preflight.parsing.source import Source, read_source
@@ -43,7 +44,7 @@ from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.schema import convert as as_type
 from preflight.project.variables import merge_into
 from preflight.system.paths import case_hint, resolve_path
-from preflight.templating.inputs import Input, coerce
+from preflight.templating.inputs import Input, TextOrList, coerce
 from preflight.templating.template import has_template
 
 _MAX_DEPTH = 100  # nesting of 'import' or 'uses'
@@ -331,6 +332,9 @@ class _Loader:
             ("defaults", "become"), as_dict(document.get("defaults")).get("become")
         )
         inputs = {} if errors else as_type(document, RawAction).inputs
+        for name in inputs.keys() & rules_of(self._action_stack[-1]).list_inputs:
+            if inputs[name].type is None:  # an older bundle's copy takes only a string
+                inputs[name] = TextOrList(**msgspec.structs.asdict(inputs[name]))
         for name, declaration in inputs.items():
             path = ("inputs", name, "default")
             reader.check_templates(path, declaration.default)

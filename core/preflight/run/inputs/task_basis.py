@@ -20,11 +20,12 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from itertools import islice, product
+from itertools import islice
 from pathlib import Path
 
 from msgspec.structs import replace
 
+from preflight.builtin_actions import folder_rules
 from preflight.errors import PreflightError
 from preflight.events.types import Basis
 from preflight.interfaces.effects import CONTENT, Effects, Touch
@@ -154,8 +155,8 @@ class BasisDigests:
             return
         with suppress(PreflightError, OSError):  # the basis notices a source that has gone
             for _, args in islice(inputs.items.runnable(), _MAX_ITEMS):
-                folders = [inputs.resolve(name) for _, name in inputs.sources(args)]
-                for folder, change in product(folders, inputs.effects(args).changes):
+                sources = [name for _, name in inputs.sources(args)]
+                for folder, change in _copies_of(sources, inputs, inputs.effects(args).changes):
                     if (folder, change) not in self._copies:
                         names = list_folder(folder, change.exclude, args)
                         files = [name for name in names if not (folder / name).is_dir()]
@@ -229,6 +230,19 @@ def _ansible_names(
     if ansible_names.ALL_FACTS in values:
         values[ansible_names.ALL_FACTS] = None  # a later version may know more facts
     return values
+
+
+def _copies_of(
+    sources: list[str], inputs: TaskInputs, changes: Iterable[Touch]
+) -> Iterator[tuple[Path, Touch]]:
+    """Pair each source folder with the change at the place where its files go."""
+    for change in changes:
+        places = folder_rules(change.path).places
+        if places and len(sources) > 1:
+            for place, name in places(sources).items():
+                yield inputs.resolve(name), change._replace(path=f"{change.path}/{place[:-1]}")
+        else:
+            yield from ((inputs.resolve(name), change) for name in sources)
 
 
 def _item_effects(inputs: TaskInputs) -> Iterator[Effects]:

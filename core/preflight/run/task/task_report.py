@@ -135,7 +135,8 @@ class TaskReport:
         """Return whether a failure is due to files that no task of this target can change."""
         if not isinstance(exc, SourceError) or self._scope.target.get("transport") == "local":
             return False
-        return any(exc.source in names for names in self._inputs.source_names().values())
+        lists = self._inputs.source_names().values()
+        return any(exc.source in (*names, ", ".join(names)) for names in lists)  # as sync joins
 
     def note_change(self) -> None:
         """Record that the target has changed, whatever the task's status will be."""

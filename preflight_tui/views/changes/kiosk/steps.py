@@ -3,8 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from pathlib import PureWindowsPath
+
+import msgspec
 
 from preflight.events import Change
+from preflight.kiosk.places import media_places
 from preflight_tui.views.changes.description import VERBS, Description, File, Setting, sign_of
 from preflight_tui.views.changes.differences import ActionSteps, Difference
 from preflight_tui.views.changes.kiosk.inputs import (
@@ -92,7 +97,7 @@ def _content(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> Iterat
         yield Setting("site_folder" if had_browser else "media_folder", "removed")
     elif _REMOVE_PAGE in changed and steps.is_off(_REMOVE_APP):
         yield Setting("url", "removed")
-    source = next((source for source, _ in steps.folders.values()), "changed")
+    source = next((", ".join(_folders(src)) for src, _ in steps.folders.values()), "changed")
     yield from (Setting(name, source) for path, name in _FOLDER_INPUTS.items() if path in new_files)
 
 
@@ -134,6 +139,13 @@ def _effect(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> str:
     return effect[steps.is_apply]
 
 
+def _folders(source: str) -> list[str]:
+    """Read the ``src`` of a step, as its event shows it: a list is JSON there."""
+    with suppress(msgspec.DecodeError):
+        return [each.rstrip("/\\") for each in msgspec.json.decode(source, type=list[str])]
+    return [source]
+
+
 def _files(
     changes: Iterable[Change], source: str = "", dest: str = "", former: str | None = None
 ) -> Iterator[File]:
@@ -142,16 +154,49 @@ def _files(
     A removed file came from the ``former`` source, if there was another. If that one's name is
     unknown, the file keeps its path on the machine.
     """
-    origin = source if former is None else former or dest
+    places = media_places(_folders(source))
+    former_places = places if former is None else media_places(former.split("\n"))
+    by_path = {each.path: each for each in changes if not each.omitted}
+    moved = _moved_with_folder(by_path, dest, former_places, places)
+    arrived = set(moved.values())
 
-    def renamed(path: str, folder: str = source) -> str:
-        is_inside = path == dest or path.startswith((f"{dest}/", f"{dest} ("))
-        return folder + path.removeprefix(dest) if is_inside else path
+    def renamed(path: str, folders: Mapping[str, str] = places) -> str:
+        return "".join(_locate(path, dest, folders))
 
-    for path, change in {each.path: each for each in changes if not each.omitted}.items():
-        kept = ""
-        if change.moved_to:  # a backup is outside the folder
-            is_backup = not change.moved_to.startswith(f"{dest}/")
-            kept = "backup kept" if is_backup else f"renamed to {renamed(change.moved_to)}"
-        sign = sign_of(change)
-        yield File(sign, renamed(path, origin if sign == "-" else source), kept)
+    for path, change in by_path.items():
+        if path in arrived:
+            yield File("~", renamed(path), "its folder has a new place")
+        elif path not in moved:
+            kept = ""
+            if change.moved_to:  # a backup is outside the folder
+                is_backup = not change.moved_to.startswith(f"{dest}/")
+                kept = "backup kept" if is_backup else f"renamed to {renamed(change.moved_to)}"
+            sign = sign_of(change)
+            yield File(sign, renamed(path, former_places if sign == "-" else places), kept)
+
+
+def _locate(path: str, dest: str, places: Mapping[str, str]) -> tuple[str, str]:
+    """Split a path on the machine into the user's folder, if it has one, and the rest."""
+    for place, folder in places.items():
+        top = f"{dest}/{place}".removesuffix("/")
+        if path == top or path.startswith((f"{top}/", f"{top} (")):
+            return folder, path.removeprefix(top)
+    return "", path
+
+
+def _moved_with_folder(
+    changes: Mapping[str, Change], dest: str, former: Mapping[str, str], now: Mapping[str, str]
+) -> dict[str, str]:
+    """Return the new path of each file that is only removed because its folder's number changes.
+
+    The machine's note has just the last part of a full path, so folders are compared by that.
+    """
+    if max(len(former), len(now)) <= 1:
+        return {}
+
+    def paths(sign: str, places: Mapping[str, str]) -> dict[tuple[str, str], str]:
+        found = {p: _locate(p, dest, places) for p, c in changes.items() if sign_of(c) == sign}
+        return {(PureWindowsPath(top).name, rest): p for p, (top, rest) in found.items() if top}
+
+    added = paths("+", now)
+    return {path: added[key] for key, path in paths("-", former).items() if key in added}

@@ -114,6 +114,12 @@ def test_each_input_is_covered():
     assert action["inputs"].keys() - EDITS.keys() == {"state"}, f"add it to EDITS in {__file__}"
 
 
+async def test_a_list_of_folders_is_named(edit):
+    listed = {"media_folder": ["./films/", "/mnt/signs/hall"]}
+    assert await edit(FILMS, listed) == ["media_folder: films → films, .../hall"]
+    assert await edit(FILMS, {"media_folder": ["films"]}) == []
+
+
 @pytest.mark.parametrize("name", EDITS)
 async def test_an_input_is_named_when_added_edited_and_removed(edit, name):
     base, first, second, text = EDITS[name]
