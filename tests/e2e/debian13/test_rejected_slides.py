@@ -84,6 +84,9 @@ def test_bad_files_and_litter_hold_nothing_back(tmp_path, machine):
     write_tree(films, dict.fromkeys(LITTER, b"somebody has browsed the share"))
     assert changed_tasks(tmp_path, "apply", 1) == []
     assert (machine.run(state), rejected(tmp_path)) == (before, bad)
+    assert (
+        "$(cut).mp4" in run(tmp_path, "preflight slides --exit-code", 1).split("CANNOT SHOW", 1)[1]
+    )
 
     for name in ("a.png", "new.png"):
         (films / name).unlink()
