@@ -81,13 +81,14 @@ def run(args: Namespace) -> int:
     screens, problems = run_until_signal(slide_screens(playbooks, targets, name, at))
     if not screens:
         where = f"in {name}" if name else "of this project"
-        raise ConfigError(problems or f"no kiosk {where} has a media_folder: see 'help slideshow'")
+        advice = "see 'preflight help slideshow'"
+        raise ConfigError(problems or f"no kiosk {where} has a media_folder: {advice}")
     for problem in problems:
         show_warning(problem)
     if args.output == "json":
         print_json(list(map(_fields, screens)))
     else:
-        _print_text(screens, now)
+        _print_text(screens, now, is_whole=not problems)
     return _exit_code(screens) if args.exit_code else EXIT_OK
 
 
@@ -98,12 +99,14 @@ def _exit_code(screens: Sequence[SlideScreen]) -> int:
     return EXIT_OK if all(screen.delivery == "present" for screen in screens) else EXIT_PENDING
 
 
-def _print_text(screens: Sequence[SlideScreen], now: datetime) -> None:
+def _print_text(screens: Sequence[SlideScreen], now: datetime, *, is_whole: bool) -> None:
     groups: dict[SlideList, list[SlideScreen]] = {}
     for screen in screens:
         groups.setdefault(screen.shows, []).append(screen)
     written = now.astimezone()
     print_line(f"This list was made on {_when(written)} ({written.tzname()}).")
+    if not is_whole:
+        print_line("SOME SCREENS MAY BE MISSING, because their settings have an error.")
     for shows, group in groups.items():
         for line in (*_heading(shows, group), *_slide_lines(shows)):
             print_line(line)

@@ -87,7 +87,8 @@ def _judge(name: str, rules: Sequence[_SlideRule], hours: Calendar | None, at: d
     last = min((rule.last for rule in rules), default=_LAST_DAY)
     start = max(first, today)
     # After the hours' last date and its night, every week is the same.
-    usual_from = max([start, *(day.toordinal() for day in (hours.dates if hours else ()))]) + 2
+    dates = hours.dates if hours else []
+    usual_from = max(start, dates[-1].toordinal() if dates else start) + 2
     ahead = range(start, min(usual_from + 7, last + 1, _LAST_DAY) + 1)
     for day in ahead:
         passed = minute if day == today else 0

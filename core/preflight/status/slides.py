@@ -19,6 +19,7 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from preflight.action_rules import Folder
 from preflight.errors import ConfigError, ModuleError, Problem
+from preflight.history.evidence import Evidence, Ledger
 from preflight.history.findings import Cause
 from preflight.kiosk import media
 from preflight.kiosk.inputs import KIOSK, is_present, screen_periods
@@ -30,7 +31,7 @@ from preflight.plan.action_calls import Call, calls_of
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec, resolve_source
 from preflight.status.assessment import judge_tasks
-from preflight.status.playbooks import BrokenPlaybook, LoadedPlaybook, Playbooks
+from preflight.status.playbooks import BrokenPlaybook, LoadedPlaybook, Playbooks, masked_scopes
 from preflight.status.targets import TargetStatus
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.source_folder import walk_source
@@ -38,6 +39,7 @@ from preflight.transfers.source_folder import walk_source
 Delivery = Literal["present", "outdated", "replaced", "unknown"]
 """Whether a machine has the folder's present files. Another playbook may have ``replaced`` them."""
 
+_NOTED_INPUTS = "/etc/preflight/kiosk/inputs.json"  # changes with whatever a kiosk shows
 _EARLIER_VERSION = "If the screen had an earlier version of this file, it keeps that one"
 
 
@@ -108,8 +110,11 @@ def _players(playbook: LoadedPlaybook, target: str) -> Iterator[_Player]:
     for call in calls_of(playbook.plans[target]):
         folder = call.given.get("media_folder") if call.ref == KIOSK and is_present(call) else None
         if folder and (folder.value or not folder.is_known):
-            copy = next(task for task in call.tasks if task.params.get("dest") == media.DEST)
-            yield _Player(playbook, call, copy)
+            yield _Player(playbook, call, _step(call, media.DEST))
+
+
+def _step(kiosk: Call, dest: str) -> TaskSpec:
+    return next(task for task in kiosk.tasks if task.params.get("dest") == dest)
 
 
 def _last_applied(players: Sequence[_Player], status: TargetStatus) -> _Player:
@@ -123,15 +128,16 @@ async def _screen(
 ) -> SlideScreen:
     playbook, target = player.playbook, status.host.name
     verdicts = await judge_tasks(status, playbook)
-    causes = (verdicts[task.key].uncertainty for task in player.kiosk.tasks)
-    evidence = status.history.read_ledger().evidence.values()
+    ledger = status.history.read_ledger()
+    evidence = ledger.evidence.values()
     copies = [e for e in evidence if (e.playbook, e.key) == (playbook.name, player.copy.key)]
     present = verdicts[player.copy.key].evidence  # that is, for the files as they are now
     latest = present or (copies[-1] if copies else None)
     delivery: Delivery = "outdated" if latest else "unknown"
-    if any(each and each.cause is Cause.OVERWRITTEN for each in causes):
+    note = _step(player.kiosk, _NOTED_INPUTS)
+    if _is_set_by_another(playbook, target, note, verdicts[note.key].evidence, ledger):
         delivery = "replaced"
-    elif present and not present.differs and present.incomplete is None:
+    elif present and _has_arrived(present):
         delivery = "present"
     checked_at = datetime.fromisoformat(latest.at) if latest else None
 
@@ -148,6 +154,27 @@ async def _screen(
         shows = shows._replace(problem=str(error))
     checked_at = checked_at.astimezone(zone) if checked_at and delivery == "present" else None
     return SlideScreen(target, playbook.name, shows, delivery, checked_at)
+
+
+def _is_set_by_another(
+    playbook: LoadedPlaybook, target: str, step: TaskSpec, found: Evidence | None, ledger: Ledger
+) -> bool:
+    """Return whether another playbook wrote a step's file last, and it is not known to be right."""
+    if found is None or found.basis is None:
+        return False
+    inputs = playbook.inputs(step, masked_scopes(playbook.plans[target]).of(step))
+    claims = playbook.bases.claims(inputs, found.basis)  # those without a value are only marks
+    writes = (ledger.writes[key] for key in claims.keys() & ledger.writes.keys() if claims[key])
+    return any(
+        write.playbook != playbook.name and (found.differs or found.step < write.step)
+        for write in writes
+    )
+
+
+def _has_arrived(copy: Evidence) -> bool:
+    """A copy that has only kept out files is stored as failed, but without ``waits``."""
+    has_only_rejected = copy.rejected and copy.incomplete is Cause.FAILED and copy.waits is None
+    return not copy.differs and (copy.incomplete is None or bool(has_only_rejected))
 
 
 def _time_zone(plan: TargetPlan, kiosk: Call) -> ZoneInfo | None:
@@ -193,8 +220,9 @@ class _SlideLister:
         files = self._files(roots, tuple(texts_in(player.copy.params.get("exclude"))))
         rejected = {
             name: reason
-            for name, reason in rejected.items()
-            if name in files and (since is None or files[name] <= since.timestamp())
+            for name, changed_at in files.items()
+            if (reason := rejected.get(name.encode("utf-8", "backslashreplace").decode()))
+            and (since is None or changed_at <= since.timestamp())
         }
         key = roots, slideshow, hours, shows.at, frozenset(rejected.items())
         if key not in self._lists:

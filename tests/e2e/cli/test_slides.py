@@ -138,6 +138,15 @@ def test_named_playbook_has_only_its_own_screens(site):
     assert (screen["target"], states(screen)) == ("south", {"a.mp4": "showing"})
 
 
+def test_list_says_that_a_broken_playbook_may_hide_screens(site):
+    site.playbook(kiosk(), targets="north")
+    site.write("films.yml", "{targets: south, tasks: [{whit: 1}]}")
+    output = site.run("slides")
+    assert "SOME SCREENS MAY BE MISSING" in output
+    assert "Screen: north" in output
+    assert "films.yml:1" in output
+
+
 def test_bad_input_gets_one_error(site):
     assert "write it like '2027-03-02 14:30'" in site.run("slides", "--at", "3/2", code=2)
     assert "playbook not found" in site.run("slides", "gone.yml", code=2)
@@ -145,3 +154,22 @@ def test_bad_input_gets_one_error(site):
     assert "has a media_folder" in site.run("slides", code=2)
     site.write("site.yml", "tasks: [{uses: preflight/linux-kiosk, whit: {}}]")
     assert "whit" in site.run("slides", "site.yml", code=2)
+
+
+def test_list_of_folders_is_judged_as_one_and_keeps_its_order(site):
+    for name in ("share/town/b.png", "share/town/c [sat].png", "north/b.png", "old/north/a.png"):
+        site.write(name, "x")
+    site.playbook(kiosk(media_folder=["share/town", "north", "slides"]))
+    assert [*states(screens(site)[0]).items()][::2] == [
+        ("town/b.png", "showing"),
+        ("north/b.png", "showing"),
+    ]
+    assert states(screens(site)[0])["slides/Welcome [otherwise].png"] == "fallback"
+    site.playbook(kiosk(media_folder=["old/north", "north"]))
+    assert [*states(screens(site)[0])] == ["old/north/a.png", "north/b.png"]
+
+
+def test_name_that_is_not_utf_8_is_listed(site):
+    site.write("slides/caf\udce9.png", "x")
+    assert "  caf\\udce9.png" in site.run("slides")
+    assert len(screens(site)[0]["files"]) == 2
