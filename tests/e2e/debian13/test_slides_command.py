@@ -154,3 +154,16 @@ def test_history_says_who_has_the_files_and_which_were_rejected(tmp_path, machin
     assert slides(4)[0] == "replaced"
     apply(tmp_path, **inputs)
     assert slides(0)[0] == "present"
+
+
+def test_file_that_was_rejected_from_a_list_is_named_with_its_own_folder(tmp_path, machine):
+    machine.stand_in_for_systemd()
+    init(tmp_path, sign=machine)
+    for name in ("town/a.png", "branch/b.png"):
+        add_picture(tmp_path, name, "red")
+    (tmp_path / "films/branch/a.png").write_text("x")
+    apply(tmp_path, media_folder=["films/town", "films/branch"], slideshow=True, code=1)
+    text = run(tmp_path, "preflight slides")
+    assert "sign: Has these files" in text
+    assert "CANNOT SHOW:\n  branch/a.png\n" in text
+    assert text.endswith("Showing:\n  town/a.png\n  branch/b.png")
