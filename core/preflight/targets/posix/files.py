@@ -73,8 +73,15 @@ done 2>/dev/null
 """
 )
 
-# The shell's printf does not say why it failed, so cat repeats the attempt.
-WRITE = (
+# On Linux, the position in the open file says how much has been written, which saves the process of
+# wc. count_written must follow the writer within the same redirection, and may find nothing.
+_COUNT_WRITTEN = """\
+written=
+count_written() { read -r _ written </proc/self/fdinfo/1 || written=; } 2>/dev/null
+"""
+_CHECK_WRITTEN = '[ "$written" = "$S" ] || ' + CHECK_SIZE
+
+_BEGIN_WRITE = (
     "text=${TEXT:-}; unset TEXT\n"
     + RESOLVE
     + _SWEEP
@@ -82,7 +89,23 @@ WRITE = (
 trap '[ ! -e "$temporary" ] || rm -f -- "$temporary"' EXIT
 trap 'exit 94' HUP INT TERM
 trap : XFSZ
-umask 077
+umask 077"""
+)
+
+# The usual decoder is tried directly, which saves cat and the search for one. After a failure, the
+# work shell's function searches, and cat says why a write fails.
+_DECODE = r"""
+true >"$temporary" || exit 95
+if ! { printf %s "$text" | base64 -d && count_written; } >>"$temporary" 2>/dev/null ||
+  ! [ "${written:-$(wc -c <"$temporary")}" -eq "$S" ]; then
+  pf_find_decoder || exit 126
+  printf %s "$text" | $pf_decode | cat >"$temporary" || exit 95
+"""
+
+# The shell's printf does not say why it failed, so cat repeats the attempt.
+WRITE = (
+    _BEGIN_WRITE
+    + r"""
 if [ -z "$text" ] || ! { printf %s "$text" >"$temporary"; } 2>/dev/null; then
   if [ -z "$text" ]; then GZIP= ${Z:-cat}; else printf %s "$text" | cat; fi >"$temporary" || exit 95
 """
@@ -96,6 +119,9 @@ ONLY_WRITTEN = 97
 _THEN = f"\ntrap '[ $? = 0 ] || exit {ONLY_WRITTEN}' EXIT\n\n"
 WRITE_THEN = WRITE + _THEN
 """Like :data:`WRITE`, before another script. If that fails, the exit code is ``ONLY_WRITTEN``."""
+
+DECODE_THEN = f"{_BEGIN_WRITE}\n{_COUNT_WRITTEN}{_DECODE}{CHECK_SIZE}fi\n{REPLACE}{_THEN}"
+"""Like :data:`WRITE_THEN`, for a ``$TEXT`` in base64. It must run in a work shell."""
 
 _SKIP_IF_SAME = r"""
 if [ -n "$old" ] && [ "${stat_size:-$(wc -c <"$path")}" -eq "$S" ]; then
@@ -163,8 +189,10 @@ If the data ends after ``$DEADLINE``, it exits with ``LATE``, and leaves that fi
 NO_HEAD = 99
 _TAKE = rf"""
 true >"$temporary" || exit 95
-pf_ready
-if [ -z "$Z" ]; then head -c "$N"; else head -c "$N" | GZIP= $Z; fi >>"$temporary" || {{
+{_COUNT_WRITTEN}pf_ready
+{{
+  if [ -z "$Z" ]; then head -c "$N"; else head -c "$N" | GZIP= $Z; fi && count_written
+}} >>"$temporary" || {{
   head -c 1 </dev/null >/dev/null 2>&1 && exit 95
   exit {NO_HEAD}
 }}
@@ -178,7 +206,7 @@ TAKE_THEN = (
     + _SKIP_IF_SAME
     + _GUARD_TEMPORARY
     + _TAKE
-    + CHECK_SIZE
+    + _CHECK_WRITTEN
     + _STOP_IF_LATE
     + "\n"
     + REPLACE

@@ -9,6 +9,7 @@ small file that is read, and a large one is streamed.
 from __future__ import annotations
 
 import asyncio
+import base64
 import os
 import posixpath
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
@@ -38,6 +39,7 @@ from preflight.targets.posix.facts import Probe
 from preflight.targets.posix.files import (
     COMMIT_FOLDER,
     COMMIT_THEN,
+    DECODE_THEN,
     DISCARD,
     DISCARD_SCRATCH,
     FILL_SCRATCH,
@@ -110,7 +112,10 @@ class Files:
     ) -> ExecResult | None:
         content = await upload.next_block(MAX_INLINE_BYTES)
         env["TEXT"] = plain_text(content) if self._shell.has_printf else ""  # saves four processes
-        command = Command(WRITE_THEN + then, env, b"" if env["TEXT"] else content, short=True)
+        script = WRITE_THEN
+        if content and self._shell.has_printf and not (env["TEXT"] or env["Z"]):
+            script, env["TEXT"] = DECODE_THEN, base64.encodebytes(content).decode()
+        command = Command(script + then, env, b"" if env["TEXT"] else content, short=True)
         return await self._replace(command, upload.path, checks)
 
     async def _replace(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import random
 import shutil
 import subprocess
@@ -10,7 +11,7 @@ from secrets import token_hex
 
 import pytest
 
-from preflight.targets.posix.files import WRITE
+from preflight.targets.posix.files import DECODE_THEN, WRITE
 from preflight.targets.posix.shell import boot_text, new_token, operation_text
 from tests.support.bare import BUSYBOX, bare_path, needs_busybox
 from tests.support.waiting import TIMEOUT_S
@@ -29,10 +30,14 @@ TOOLS = {
 }
 
 
-def run(path: str, script: str, stdin: bytes, **env: str) -> tuple[bytes, str]:
+def run(
+    path: str, script: str, stdin: bytes, *, short: bool = False, **env: str
+) -> tuple[bytes, str]:
     """Run one operation in a work shell, and return its exit code and stderr."""
     token = new_token()
-    text = boot_text(new_token()) + operation_text(token, OP, script, stdin=stdin, env=env)
+    text = boot_text(new_token()) + operation_text(
+        token, OP, script, stdin=stdin, env=env, short=short
+    )
     result = subprocess.run(
         [BUSYBOX, "sh"],
         input=text,
@@ -84,3 +89,40 @@ def test_a_decoder_that_dies_in_the_middle_leaves_the_old_file(tmp_path: Path) -
     assert "the transfer is incomplete" in message
     assert destination.read_bytes() == b"old"
     assert sorted(entry.name for entry in tmp_path.iterdir()) == ["bin", "f"]
+
+
+def decode(path: str, dest: Path, data: bytes, script: str = DECODE_THEN) -> tuple[bytes, str]:
+    text, size = base64.encodebytes(data).decode(), str(len(data))
+    return run(path, script, b"", short=True, P=str(dest), M="", T=".new", S=size, TEXT=text)
+
+
+WITHOUT_PROC = DECODE_THEN.replace("/proc/", "/missing/")
+with_and_without_proc = pytest.mark.parametrize(
+    "script", [DECODE_THEN, WITHOUT_PROC], ids=["proc", "no proc"]
+)
+
+
+@with_and_without_proc
+@pytest.mark.parametrize("tools", [*TOOLS, "base64 that ignores -d"])
+def test_every_decoder_delivers_a_file_from_a_variable(tmp_path, tools, script):
+    applets, own = TOOLS.get(tools, (("awk",), {"base64": f"exec {BUSYBOX} base64"}))
+    path, data = bare_path(tmp_path / "bin", *applets, own=own), random.Random(0).randbytes(5000)
+    assert decode(path, tmp_path / "f", data, script)[0] == b"0"
+    assert (tmp_path / "f").read_bytes() == data
+
+
+@with_and_without_proc
+def test_a_decoder_that_loses_data_silently_leaves_the_old_file(tmp_path, script):
+    path = bare_path(tmp_path / "bin", own={"base64": f"{BUSYBOX} base64 -d | {BUSYBOX} head -c 9"})
+    (tmp_path / "f").write_bytes(b"old")
+    code, message = decode(path, tmp_path / "f", bytes(10), script)
+    assert code == b"90"
+    assert "the transfer is incomplete" in message
+    assert (tmp_path / "f").read_bytes() == b"old"
+    assert sorted(entry.name for entry in tmp_path.iterdir()) == ["bin", "f"]
+
+
+def test_a_new_file_needs_neither_cat_nor_wc(tmp_path):
+    path = bare_path(tmp_path / "bin", "base64", own={"cat": "exit 1", "wc": "exit 1"})
+    script = f"cat() {{ false; }}; wc() {{ false; }}\n{DECODE_THEN}"  # BusyBox prefers its applets
+    assert decode(path, tmp_path / "f", bytes(10), script)[0] == b"0"

@@ -10,7 +10,7 @@ import pytest
 
 from preflight.errors import TargetError
 from preflight.scripting.posix import COMMIT, TRY_CHMOD
-from preflight.targets.posix.files import STREAM_THEN, WRITE, check_exit
+from preflight.targets.posix.files import STREAM_THEN, TAKE_THEN, WRITE, check_exit
 from tests.support.acl import acl_of, set_acl
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.waiting import wait_until
@@ -76,7 +76,14 @@ def test_mount_point_is_written_in_place(tmp_path: Path) -> None:
     assert sorted(os.listdir(tmp_path)) == ["hosts", "source"]
 
 
-@pytest.mark.parametrize("script", [WRITE, STREAM_THEN, COMMIT], ids=["inline", "stream", "staged"])
+FED = f"pf_ready() {{ :; }}; N=9\n{TAKE_THEN}"
+
+
+@pytest.mark.parametrize(
+    "script",
+    [WRITE, STREAM_THEN, COMMIT, FED, FED.replace("/proc/self/", "/missing/")],
+    ids=["inline", "stream", "staged", "fed", "fed without proc"],
+)
 def test_incomplete_transfer_replaces_nothing(tmp_path: Path, script: str) -> None:
     path, temporary = tmp_path / "f", tmp_path / "temporary"
     path.write_text("old")
