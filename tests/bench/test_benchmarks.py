@@ -16,6 +16,7 @@ SMALL_RUNS = {
     "delta": "--scale 0.02",
     "downtime": "",
     "extensions": "--items 3 --tasks 3 --rounds 1",
+    "first_apply": "--targets 2 --rounds 1",
     "fleet": "--only preflight-tui --workloads mixed --targets 2 --delays 0 --rounds 1",
     "flood": ". 1000",
     "forward": "--megabytes 2 --requests 20 --rounds 1",
