@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import io
+import os
 import time
 from collections import deque
 from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
+from functools import cached_property
 from typing import BinaryIO, NamedTuple, Protocol
 
 import msgspec
 
 from preflight.errors import Reason
 from preflight.interfaces.target import Become, KillReport, OnKill, Target
+from preflight.sources.small_sources import SmallSources
 from preflight.sources.sync_memory import SyncMemory
 from preflight.warnings import NamedWarning
 
@@ -63,6 +66,19 @@ class Hashed:
         self.sha256 = sha256
         self.read, self.seek = file.read, file.seek
         self.fileno, self.close = file.fileno, file.close
+
+
+class Preloaded(Hashed):
+    """An open file whose verified content is in memory. ``status`` is from before that was known.
+
+    The file is not read. It only shows whether it is written to during the upload.
+    """
+
+    def __init__(self, file: BinaryIO, status: os.stat_result, data: bytes, sha256: str) -> None:
+        super().__init__(file, len(data), sha256)
+        self.status = status
+        content = io.BytesIO(data)
+        self.read, self.seek = content.read, content.seek
 
 
 class StagingTarget(Protocol):
@@ -119,6 +135,10 @@ class Transfers:
         self.estimates = estimates
         self._bytes_per_s = bytes_per_s
         self._busy_until = 0.0
+
+    @cached_property
+    def sources(self) -> SmallSources:
+        return SmallSources()
 
     @property
     def is_limited(self) -> bool:

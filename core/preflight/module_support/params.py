@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 import shlex
 from collections.abc import Generator, Mapping
@@ -99,7 +98,7 @@ async def source_text(param: str, name: str, ctx: TaskContext) -> str:
     """Return the text of the file on the controller that a param names."""
     try:
         with source_file(param, name, ctx) as path:
-            return decode(await asyncio.to_thread(read_limited, path))
+            return decode(await ctx.transfers.sources.read(path, read_limited))
     except UnicodeDecodeError as exc:
         raise invalid(f"{param} {name} is not UTF-8: save it as UTF-8") from exc
 

@@ -77,7 +77,6 @@ argument, as in `[sh, -c, 'test -s "$1"', sh, "%s"]`. Do not put `%s` inside the
 
 from __future__ import annotations
 
-import asyncio
 import re
 from abc import abstractmethod
 from collections.abc import Iterator, Sequence
@@ -151,12 +150,12 @@ from preflight.transfers.content import (
     Content,
     Digest,
     Side,
-    content_at,
     content_change,
     content_of,
     display_content,
     display_digest,
     put_content,
+    shared_content_at,
 )
 from preflight.transfers.digests import known_digest, remember_digest
 from preflight.transfers.listed_files import ListedFile
@@ -634,12 +633,12 @@ async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | No
     """Return the desired content, or ``None`` if the task does not specify any."""
     if params.src is not None:
         with source_file("src", params.src, ctx, templates=BUILTIN.templates) as source:
-            return await content_at(source)
+            return await shared_content_at(source, ctx.transfers.sources)
     if params.remote_src is not None:
         return await remote_content(params.remote_src, ctx)
     if params.content_template is not None:
         with source_file("content_template", params.content_template, ctx) as source:
-            template = await asyncio.to_thread(read_limited, source)
+            template = await ctx.transfers.sources.read(source, read_limited)
             mode = packed.stat(source).st_mode
         rendered = _render_template(params.content_template, template, ctx)
         return content_of(rendered).with_source_mode(mode)

@@ -104,6 +104,10 @@ class SourceDigests:
                 self._current[path] = signature, digest
             return digest
 
+    def is_known(self, path: str, status: os.stat_result) -> bool:
+        """Return whether :meth:`of` would read nothing."""
+        return self._current.get(path, ("", ""))[0] == _signature(status)
+
     def save(self) -> None:
         """Store the new digests for later runs. Blocks."""
         for folder in self._unsaved.copy():
@@ -217,7 +221,7 @@ async def hash_source(
     path: Path, coverage: Coverage = NAMES_AND_CONTENT, files: dict[str, str] | None = None
 ) -> str:
     """Return :func:`source_digest`, using a thread for folders and large files."""
-    if _is_large(path):
+    if _is_slow_to_hash(path):
         return await run_in_thread(partial(source_digest, path, coverage, files))
     return source_digest(path, coverage)
 
@@ -245,10 +249,11 @@ async def last_saved(path: Path) -> float:
     return saved_at(current_signature(path))
 
 
-def _is_large(path: Path) -> bool:
+def _is_slow_to_hash(path: Path) -> bool:
     with suppress(OSError, ValueError):
         status = packed.stat(path)
-        return stat.S_ISDIR(status.st_mode) or status.st_size > _SMALL_BYTES
+        is_large = status.st_size > _SMALL_BYTES and not DIGESTS.is_known(str(path), status)
+        return stat.S_ISDIR(status.st_mode) or is_large
     return False
 
 

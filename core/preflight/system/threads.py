@@ -1,18 +1,22 @@
 """Run long blocking work, such as hashing or a transfer, in a thread that a cancel can stop.
 
 Python cannot interrupt a thread, so the work calls :func:`stop_if_cancelled` between its steps. A
-short call that needs no such steps can use ``asyncio.to_thread``.
+short call that needs no such steps can use ``asyncio.to_thread``, or :func:`run_briefly` if a share
+that has gone away could make it hang.
 """
 
 from __future__ import annotations
 
 import asyncio
 import os
+import queue
+import sys
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from contextvars import ContextVar, copy_context
+from functools import partial
 from typing import TypeVar
 
 from preflight.system.cancellation import run_shielded
@@ -21,8 +25,11 @@ T = TypeVar("T")
 
 _CLEANUP_S = 3.0  # for a thread to finish its current step
 _POLL_S = 0.001
+_IDLE_S = 0.5  # until an unused thread of run_briefly ends
 
 _cancelled: ContextVar[threading.Event] = ContextVar("cancelled")
+_brief_jobs = queue.SimpleQueue[Callable[[], None]]()
+_idle_threads = threading.Semaphore(0)  # those that no job in the queue counts on
 
 
 async def run_in_thread(
@@ -61,6 +68,53 @@ async def run_in_thread(
     while before_fork and _is_listed(thread):  # noqa: ASYNC110  # join() returns earlier than this
         await asyncio.sleep(_POLL_S)
     return outcome.result()
+
+
+async def run_briefly(work: Callable[[], T]) -> T:
+    """Return the result of short ``work``, from a thread that is used again, which costs less.
+
+    Unlike with ``asyncio.to_thread``, work that hangs delays neither other work nor the program's
+    exit. A cancel returns at once, and the work is not told.
+    """
+    loop = asyncio.get_running_loop()
+    outcome: asyncio.Future[T] = loop.create_future()
+
+    def deliver(report: Callable[[], None]) -> None:
+        if not outcome.cancelled():
+            report()
+
+    def run() -> None:
+        try:
+            report = partial(outcome.set_result, work())
+        except BaseException as exc:
+            report = partial(outcome.set_exception, exc)
+        _idle_threads.release()  # first, so that the caller's next job finds this thread
+        with suppress(RuntimeError):  # the loop has closed
+            loop.call_soon_threadsafe(deliver, report)
+
+    if not _idle_threads.acquire(blocking=False):
+        threading.Thread(target=_serve_brief_jobs, daemon=True).start()
+    _brief_jobs.put(run)
+    return await outcome
+
+
+def _serve_brief_jobs() -> None:
+    while True:
+        try:
+            _brief_jobs.get(timeout=_IDLE_S)()
+        except queue.Empty:
+            if _idle_threads.acquire(blocking=False):  # otherwise, a job is on its way
+                return
+
+
+def _forget_idle_threads() -> None:
+    """A forked child has none of its parent's threads."""
+    global _brief_jobs, _idle_threads
+    _brief_jobs, _idle_threads = queue.SimpleQueue[Callable[[], None]](), threading.Semaphore(0)
+
+
+if sys.platform != "win32":
+    os.register_at_fork(after_in_child=_forget_idle_threads)
 
 
 def _is_listed(thread: threading.Thread) -> bool:

@@ -11,7 +11,7 @@ from contextlib import suppress
 
 from preflight.errors import TargetError
 from preflight.interfaces.target import Sink, Source
-from preflight.interfaces.transfers import Compressible, Hashed, Part, current_meter
+from preflight.interfaces.transfers import Compressible, Hashed, Part, Preloaded, current_meter
 from preflight.system import packed
 
 BLOCK_BYTES = 1024 * 1024
@@ -35,7 +35,10 @@ class Upload:
             self._source.seek(0)
         except (OSError, ValueError) as exc:
             raise self._read_error(exc) from exc
-        self._version = _file_version(self._source)
+        self._is_preloaded = isinstance(data, Preloaded)
+        self._version = (
+            _version_of(data.status) if isinstance(data, Preloaded) else _file_version(self._source)
+        )
         self._expected_digest = data.sha256 if isinstance(data, Hashed) else ""
         self._hash = hashlib.sha256()
         if isinstance(data, Hashed) and data.size != self.size:
@@ -73,14 +76,17 @@ class Upload:
         self._source.seek(0)
         self._remaining, self._hash = self.size, hashlib.sha256()
 
+    async def read_without_blocking(self, size: int) -> bytes:
+        """Like :meth:`read`, in a thread unless it only copies a little memory."""
+        if self._is_preloaded or (type(self._source) is io.BytesIO and self.size <= BLOCK_BYTES):
+            return self.read(size)
+        return await asyncio.to_thread(self.read, size)
+
     async def next_block(self, size: int) -> bytes:
         """Read without blocking the event loop. A bandwidth limit may shorten a large block."""
         meter = current_meter()
         size = meter.transfers.block_bytes(size)
-        if type(self._source) is io.BytesIO and self.size <= BLOCK_BYTES:
-            block = self.read(size)
-        else:
-            block = await asyncio.to_thread(self.read, size)
+        block = await self.read_without_blocking(size)
         self.announce_size()
         await meter.admit(len(block))
         return block
@@ -103,7 +109,7 @@ class Upload:
         return self._expected_digest
 
     def _digest_differs(self, block: bytes) -> bool:
-        if not self._expected_digest:
+        if self._is_preloaded or not self._expected_digest:
             return False
         self._hash.update(block)
         return not self._remaining and self._hash.hexdigest() != self._expected_digest
@@ -134,9 +140,12 @@ def _file_version(source: Source) -> tuple[int, int, int] | None:
     """Return values that change with every write, or ``None`` if the source is not a file."""
     with suppress(OSError, ValueError):
         if fileno := getattr(source, "fileno", None):
-            status = os.fstat(fileno())
-            return status.st_size, status.st_mtime_ns, status.st_ctime_ns
+            return _version_of(os.fstat(fileno()))
     return None
+
+
+def _version_of(status: os.stat_result) -> tuple[int, int, int]:
+    return status.st_size, status.st_mtime_ns, status.st_ctime_ns
 
 
 class Download:

@@ -5,9 +5,10 @@ from __future__ import annotations
 import errno
 import hashlib
 import io
+import os
 import stat
 import threading
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import BinaryIO, NamedTuple
@@ -19,13 +20,21 @@ from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events.types import Change, SideKind
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Answer, Query
-from preflight.interfaces.transfers import CONNECTION_LOST, LARGE_BYTES, Compressible, Hashed, Part
+from preflight.interfaces.transfers import (
+    CONNECTION_LOST,
+    LARGE_BYTES,
+    Compressible,
+    Hashed,
+    Part,
+    Preloaded,
+)
 from preflight.module_support.by_runtime import is_windows
 from preflight.module_support.paths.inspection import MAX_SHOWN_BYTES, PathState
 from preflight.redaction import is_private_mode
 from preflight.sources.digests import file_digest
+from preflight.sources.small_sources import SmallSources
 from preflight.system import packed
-from preflight.system.threads import run_in_thread
+from preflight.system.threads import run_briefly, run_in_thread
 from preflight.transfers.delta.bases import is_worth_patching
 from preflight.transfers.delta.compression import is_compressible, shrinks
 from preflight.transfers.listed_files import (
@@ -113,6 +122,12 @@ def content_of(data: bytes) -> Content:
 async def content_at(path: Path) -> Content:
     """Hash a file on the controller, loading it only if it is small. Raises ``OSError``."""
     return await run_in_thread(partial(_content_at, path))
+
+
+async def shared_content_at(path: Path, sources: SmallSources) -> Content:
+    """Like :func:`content_at`, but read a small file once for all targets."""
+    get = partial(sources.get, path, _small_content_at, _bytes_held)
+    return await run_briefly(get) or await content_at(path)
 
 
 class Side(NamedTuple):
@@ -206,7 +221,7 @@ async def _put_plain(
     is_notable = ctx.is_remote and content.path is not None
     try:
         if ctx.is_remote and (content.size > MAX_SHOWN_BYTES or ctx.transfers.is_limited):
-            source = await run_in_thread(partial(_open_to_compress, content))
+            source = await run_briefly(partial(_open_to_compress, content, ctx.transfers.sources))
         else:
             source = _open(content)
     except OSError as exc:
@@ -227,7 +242,7 @@ def _open(content: Content) -> BinaryIO | Hashed:
     return file if content.path is None else Hashed(file, content.size, content.sha256)
 
 
-def _open_to_compress(content: Content) -> BinaryIO | Hashed:
+def _open_to_compress(content: Content, sources: SmallSources) -> BinaryIO | Hashed:
     """Like :func:`_open`, but tell the transport if the content shrinks. Blocks."""
     if content.size >= LARGE_BYTES:
         return _open(content)
@@ -235,10 +250,47 @@ def _open_to_compress(content: Content) -> BinaryIO | Hashed:
         return (
             Compressible(content.data) if content.data and shrinks(content.data) else _open(content)
         )
-    with _loading:  # the targets of a run share the work and the memory
-        if _file_shrinks(content.path, content.size, content.sha256):
-            return Compressible(_load(content.path, content.size, content.sha256))
-    return _open(content)
+    path, size, sha256 = content.path, content.size, content.sha256
+    with _loading:  # the targets of a run share the work
+        does_shrink = _file_shrinks(path, size, sha256)
+    if not does_shrink:
+        return _open_preloaded(content, path, sources)
+    if (data := _kept_bytes(content, path, sources)) is not None:
+        return Compressible(data)
+    with _loading:
+        return Compressible(_load(path, size, sha256))
+
+
+def _open_preloaded(content: Content, path: Path, sources: SmallSources) -> Hashed:
+    """Like :func:`_open`, but with the bytes that the run has kept, if any. Blocks."""
+    with ExitStack() as on_error:
+        file = on_error.enter_context(content.open())
+        status = None if packed.find(path) else os.fstat(file.fileno())
+        data = _kept_bytes(content, path, sources)
+        on_error.pop_all()
+    if status is None or data is None:
+        return Hashed(file, content.size, content.sha256)
+    return Preloaded(file, status, data, content.sha256)
+
+
+def _kept_bytes(content: Content, path: Path, sources: SmallSources) -> bytes | None:
+    """Return the bytes of ``content``, if its file still has them and may be kept. Blocks."""
+    whole = sources.kept(path, _whole_content_at, _bytes_held)
+    return whole.data if whole and whole.sha256 == content.sha256 else None
+
+
+def _whole_content_at(path: Path) -> Content:
+    with packed.open_file(path) as file:
+        return content_of(file.read(LARGE_BYTES))
+
+
+def _small_content_at(path: Path) -> Content | None:
+    """Leave a large file to a thread that a cancel can stop."""
+    return _content_at(path) if packed.stat(path).st_size < LARGE_BYTES else None
+
+
+def _bytes_held(content: Content | None) -> int:
+    return len(content.data or b"") if content else 0
 
 
 @lru_cache(maxsize=1024)

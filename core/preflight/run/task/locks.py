@@ -73,8 +73,8 @@ def _locks_for(machine: str, resources: Sequence[Resource]) -> list[_Lock]:
     def offset_of(resource: Resource) -> int:  # a collision only causes a needless wait
         return zlib.crc32(ascii((machine, resource)).encode()) >> 1
 
-    exclusive = {offset_of(resource) for resource in resources}
-    shared = {offset_of(outer) for resource in resources for outer in containers(resource)}
+    exclusive = set(map(offset_of, set(resources)))
+    shared = set(map(offset_of, {outer for one in set(resources) for outer in containers(one)}))
     return [_Lock(offset, offset not in exclusive) for offset in sorted(exclusive | shared)]
 
 

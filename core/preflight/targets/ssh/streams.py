@@ -227,7 +227,7 @@ class ShellFeeder:
             return 0
         meter, upload = current_meter(), self._upload
         if not self._unsent:
-            self._unsent = memoryview(await asyncio.to_thread(upload.read, BLOCK_BYTES))
+            self._unsent = memoryview(await upload.read_without_blocking(BLOCK_BYTES))
         if not channel.writable.is_set():
             async with asyncio.timeout(_STALL_S):
                 await channel.writable.wait()
