@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Literal
@@ -40,11 +39,12 @@ from preflight.project.root import project_folder
 from preflight.records.run_folders import PastRun
 from preflight.run.rollout.outcome import follow_rollout
 from preflight.system.atomic import atomic_write
+from preflight.system.patterns import lazy_pattern
 
 _MAX_REVIEW_BYTES = 256 * 1024 * 1024
 REQUEST_NAME = "request.json"
 
-_PROGRESS_EVENT = re.compile(
+_PROGRESS_EVENT = lazy_pattern(
     rb'\{"type":"(run_started|target_started|task_started|task_finished|item_finished'
     rb'|health_checked|target_judged|wave_changed|rollout_planned|rollout_changed)"'
 )

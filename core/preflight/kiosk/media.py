@@ -17,6 +17,7 @@ from preflight.kiosk.inputs import is_present
 from preflight.kiosk.places import media_places
 from preflight.kiosk.slide_names import read_brackets
 from preflight.system.listing import first_few
+from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn
 
 DEST = "/var/lib/preflight-kiosk/media"
@@ -38,13 +39,13 @@ _VERDICTS = {  # of try_media.sh
 }
 _SPELLINGS = "[from 2027-03-01 until 2027-03-14], [mon-fri 11.00-14.00], [30s] or [otherwise]"
 # player.sh leaves out these files, and these folders with all that is in them.
-_LEFT_OUT = re.compile(
+_LEFT_OUT = lazy_pattern(
     r"\..*|.*thumbs\.db|.*\.thm|@eaDir|[#@]recycle|\$RECYCLE\.BIN|System Volume Information",
     re.IGNORECASE | re.DOTALL,
 )
 # slide_names.lua has these two lists too. They hold for a file's own name, and not for a folder's.
-_SOUND = re.compile(r"\.(aac|ac3|aiff|dts|eac3|flac|m4a|mka|mp3|oga|ogg|opus|wav|wma)")
-_NOT_FOR_SHOWING = re.compile(
+_SOUND = lazy_pattern(r"\.(aac|ac3|aiff|dts|eac3|flac|m4a|mka|mp3|oga|ogg|opus|wav|wma)")
+_NOT_FOR_SHOWING = lazy_pattern(
     r"""
     .*\.(srt|vtt|ass|ssa|sub|idx|sup|smi|lrc|sbv|scc|ttml|dfxp|stl)  # subtitles
     | .*\.(txt|md|nfo|rtf|csv|json|xml|log) | README | LICEN[CS]E  # notes

@@ -9,10 +9,12 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
+from preflight.system.patterns import lazy_pattern
+
 _DEFAULT_PORTS = {"http": 80, "https": 443}
 # In "localhost:8080/a", the first word is a host.
-_SCHEME = re.compile(r"(?ai)(?:https?|file):|[a-z][a-z0-9+-]*:(?![0-9]+(?:[/?#]|\Z))")
-_HOST_AND_PORT = re.compile(r"(\[[0-9A-Fa-f:.]+\]|[^\s:<>^|\[\]]+)(?::([0-9]{0,5}))?")
+_SCHEME = lazy_pattern(r"(?ai)(?:https?|file):|[a-z][a-z0-9+-]*:(?![0-9]+(?:[/?#]|\Z))")
+_HOST_AND_PORT = lazy_pattern(r"(\[[0-9A-Fa-f:.]+\]|[^\s:<>^|\[\]]+)(?::([0-9]{0,5}))?")
 _MAX_PORT = 65535
 
 

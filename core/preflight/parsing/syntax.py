@@ -8,12 +8,13 @@ import yaml
 
 from preflight.errors import Problem
 from preflight.parsing.text_file import BACKSLASH_HINT, COMMENT_HINT, paste_error_hint
+from preflight.system.patterns import lazy_pattern
 
 MAX_DEPTH = 200
 TOO_DEEP = f"nested too deeply; the limit is {MAX_DEPTH} levels"
 
 _BARE_TEMPLATE = re.compile(r":\s+\{\{|^\s*-\s+\{\{")
-_COMMENT = re.compile(r":\s+#[^\s#]")
+_COMMENT = lazy_pattern(r":\s+#[^\s#]")
 # (fragment of libyaml's message, pattern for the line, hint). The first match wins.
 _HINTS: tuple[tuple[str, str, str], ...] = (
     ("cannot start any token", r"^\s*\t", "tabs cannot be used for indentation: use spaces"),
@@ -29,8 +30,8 @@ _HINTS: tuple[tuple[str, str, str], ...] = (
     ("did not find expected key", r"", "check the indentation and the quotes here"),
     ("expected '-' indicator", r"", "indent this line like the other list items"),
 )
-_MERGE = re.compile(r"^<{7} .*\n(?s:.*?)^>{7} ", re.MULTILINE)
-_FIRST_KEY = re.compile(r"\s*(- +)?[^\s:]+\s*")
+_MERGE = lazy_pattern(r"^<{7} .*\n(?s:.*?)^>{7} ", re.MULTILINE)
+_FIRST_KEY = lazy_pattern(r"\s*(- +)?[^\s:]+\s*")
 # Malformed keys, which the parser only notices on the following line.
 _MALFORMED_KEYS = (
     (re.compile(r"\s*-[A-Za-z_]\w*:(\s|$)"), "add a space after the -"),

@@ -5,11 +5,11 @@ from __future__ import annotations
 import codecs
 import errno
 import os
-import re
 from pathlib import Path
 from typing import BinaryIO
 
 from preflight.system import packed
+from preflight.system.patterns import lazy_pattern
 
 MAX_FILE_BYTES = 16 * 1024 * 1024
 """The default size limit of a file that is read into memory."""
@@ -36,8 +36,8 @@ DOS_END = "\x1a"
 
 # Zero-width characters, and whitespace other than spaces, tabs and line endings.
 _INVISIBLE = "[^\\S \\t\\r\\n]|[\u200b\u2060\ufeff]"
-_OTHER_DASH = re.compile(r"^\s*[\u2010-\u2015\u2212\u2022]\s*[\w.]+:(\s|$)")
-_BESIDE_KEY = re.compile(rf"^[\s-]*[^\s:=#]+ *(?:[:=](?:{_INVISIBLE})|(?:{_INVISIBLE})+ *[:=])")
+_OTHER_DASH = lazy_pattern(r"^\s*[\u2010-\u2015\u2212\u2022]\s*[\w.]+:(\s|$)")
+_BESIDE_KEY = lazy_pattern(rf"^[\s-]*[^\s:=#]+ *(?:[:=](?:{_INVISIBLE})|(?:{_INVISIBLE})+ *[:=])")
 
 
 def read_limited(path: Path, limit: int = MAX_FILE_BYTES) -> bytes:

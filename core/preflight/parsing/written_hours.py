@@ -15,10 +15,11 @@ from preflight.parsing.periods import (
     is_dated,
     parse_period,
 )
+from preflight.system.patterns import lazy_pattern
 
 # A comma ends a period only after its times or "closed". Others are between days or dates.
 _LAST_WORDS = (r"[\dm]", r"m\.", "noon", "midnight", "hours", "closed", "off")
-_COMMA = re.compile(f"(?i)(?:{'|'.join(f'(?<={word})' for word in _LAST_WORDS)})(?<!{DATE}),")
+_COMMA = lazy_pattern(f"(?i)(?:{'|'.join(f'(?<={word})' for word in _LAST_WORDS)})(?<!{DATE}),")
 _SPELLINGS = {
     r"\s+": " ",
     r" ?[-\u2010-\u2014\u2212] ?| (to|through|until) ": "-",
@@ -47,9 +48,9 @@ _ADVICE = {  # the first that matches a text which is not a period
 }
 _DAYS = ("mondays", "tuesdays", "wednesdays", "thursdays", "fridays", "saturdays", "sundays")
 _SHORT_DAYS = {day[:length]: day[:3] for day in _DAYS for length in range(2, len(day) + 1)}
-_TWELVE_HOUR_TIME = re.compile(r"(?<![\d:])(0?[1-9]|1[0-2])(:\d\d)?([ap])m")
-_EITHER_HALF_OF_DAY = re.compile(r"\b(0?[1-9]|1[0-2]):\d\d\b")
-_DOOR_SIGN = re.compile(r"\b(0?\d|1[0-2]):\d\d ?- ?\d:")
+_TWELVE_HOUR_TIME = lazy_pattern(r"(?<![\d:])(0?[1-9]|1[0-2])(:\d\d)?([ap])m")
+_EITHER_HALF_OF_DAY = lazy_pattern(r"\b(0?[1-9]|1[0-2]):\d\d\b")
+_DOOR_SIGN = lazy_pattern(r"\b(0?\d|1[0-2]):\d\d ?- ?\d:")
 
 
 def read_hours(hours: str | list[str]) -> list[str]:

@@ -9,8 +9,9 @@ from typing import NamedTuple
 import msgspec
 
 from preflight.plan.review_formats import VERSION, Format
+from preflight.system.patterns import lazy_pattern
 
-_FINGERPRINT = re.compile(
+_FINGERPRINT = lazy_pattern(
     r"(\w*)\.(\w+)\.(\w+)\.([0-9a-f]+)(?:\.v(\d+))?(w?)(b?)(?::([\w-]*):([\w-]*):?(\w*))?"
     r"(?::([0-9a-f]+))?((?:\+\w+=\w+)*)"
 )

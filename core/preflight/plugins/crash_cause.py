@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
 from preflight.errors import ErrorParts, Reason
+from preflight.system.patterns import lazy_pattern
 
-_CAUSE = re.compile(
+_CAUSE = lazy_pattern(
     r"(panic|fatal error): "  # Go
     r"|[\w.]*(Error|Exception)( \[\w+\])?: "  # Python and Node
     r"|Exception in thread \"|Unhandled exception\. "  # Java and .NET
 )
-_RUST_PANIC = re.compile(r"thread .* panicked at .*:$")  # the message follows
+_RUST_PANIC = lazy_pattern(r"thread .* panicked at .*:$")  # the message follows
 
 
 def find_cause(stderr: Sequence[str]) -> str:

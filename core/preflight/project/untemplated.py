@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from preflight.parsing.nested import texts_with_paths
 from preflight.project.schema import Violation
+from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import REFERENCE
 
 CREDENTIAL_FIELDS = ("password", "private_key", "private_key_passphrase")
@@ -19,9 +20,9 @@ SECRET_CALL = re.compile(
     r"""\{\{-?\s*secret\s*\(\s*['"]([^'"]+)['"]\s*\)\s*(?:\|\s*trim\s*)?-?\}\}"""
 )
 
-_ANY_TEMPLATE = re.compile(r"\{\{.*\}\}")
-_OUR_TEMPLATE = re.compile(r"\{\{\s*(secret\b|lookup\(|(vars|env|target|facts|preflight)[.\[])")
-_TEMPLATE_AS_PASSWORD = re.compile(r"\{\{ +[A-Za-z_].* \}\}|^\{\{\s*[A-Za-z_][\w.]*\s*\}\}$")
+_ANY_TEMPLATE = lazy_pattern(r"\{\{.*\}\}")
+_OUR_TEMPLATE = lazy_pattern(r"\{\{\s*(secret\b|lookup\(|(vars|env|target|facts|preflight)[.\[])")
+_TEMPLATE_AS_PASSWORD = lazy_pattern(r"\{\{ +[A-Za-z_].* \}\}|^\{\{\s*[A-Za-z_][\w.]*\s*\}\}$")
 
 
 def as_reference(text: str) -> str:

@@ -12,6 +12,7 @@ from preflight.errors import PreflightError, Reason
 from preflight.parsing.text_file import DOS_END, read_limited, strip_bom
 from preflight.secrets.lazy_pyrage import pyrage
 from preflight.secrets.prompts import Ask
+from preflight.system.patterns import lazy_pattern
 
 T = TypeVar("T")
 
@@ -25,7 +26,7 @@ AGE_HEADERS = (b"age-encryption.org/v1", _ARMOUR)
 """The first bytes of an age file, binary or armoured."""
 
 _MAX_ATTEMPTS = 3
-_AGE_KEY = re.compile(r"AGE-SECRET-KEY-1[0-9A-Z]+", re.IGNORECASE)
+_AGE_KEY = lazy_pattern(r"AGE-SECRET-KEY-1[0-9A-Z]+", re.IGNORECASE)
 _MAX_BYTES = 1024 * 1024
 
 

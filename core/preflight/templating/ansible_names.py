@@ -9,12 +9,12 @@ Text between backticks in a hint is valid as it stands, which the tests check.
 from __future__ import annotations
 
 import ipaddress
-import re
 from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple, cast
 
 from preflight.parsing.suggest import did_you_mean
+from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import TargetNames
 
 PREFIX = "ansible_"
@@ -147,7 +147,7 @@ NAMES = {
 }
 """The names that work here. The manual's table is generated from them."""
 
-ANY_NAME = re.compile("|".join([ALL_FACTS, *NAMES]))
+ANY_NAME = lazy_pattern("|".join([ALL_FACTS, *NAMES]))
 FACTS = tuple(name.removeprefix(PREFIX) for name, entry in NAMES.items() if not entry.of_host)
 """The keys of ``ansible_facts``."""
 
@@ -192,7 +192,7 @@ HINTS = {name: hint for names, hint in _OTHERS.items() for name in names.split()
 """What to write for the common names that do not work here."""
 
 # Ansible has these too, so they are no typos, however much they resemble one of NAMES.
-_RARE_NAMES = re.compile(
+_RARE_NAMES = lazy_pattern(
     r"ansible_(architecture2|apparmor|cmdline|devices|dns|fips|kernel_version|lvm|machine_id"
     r"|memory_mb|netbios_name|os_name|proc_cmdline|selinux|swap(free|total)_mb|uptime_seconds"
     r"|version|hostnqn|user_(gecos|gid|shell|sid|uid)|processor_(cores|threads_per_core)"
@@ -201,7 +201,7 @@ _RARE_NAMES = re.compile(
     r"|userspace|virtualization|windows)_\w+|python|become(_user|_method)?|password)"
 )
 
-_MENTION = re.compile(
+_MENTION = lazy_pattern(
     r"""\bansible_(?:facts(?:\.get\(\s*['"]|\.|\[\s*['"])(\w+)\b(?!['"]\s*[~+])|(\w*))"""
 )
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable
 
+from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import REFERENCE, SECRET_NAME
 
 # A group matches only if the whole argument is one plain string.
-_CALL = re.compile(r"""\bsecret[\s)]*\((?:\s*(?:"([^"\\]+)"|'([^'\\]+)')\s*\))?""")
+_CALL = lazy_pattern(r"""\bsecret[\s)]*\((?:\s*(?:"([^"\\]+)"|'([^'\\]+)')\s*\))?""")
 
 
 def secret_names(texts: Iterable[str], known: Collection[str] = ()) -> set[str]:

@@ -30,15 +30,16 @@ from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.plan.offline import OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
+from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import Scope
 from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _WORDS = ("no", "off", "false")
 # An "if" or "elif" tag, and the text up to the next tag.
-_BRANCH = re.compile(r"(?s)(\{%\W*(?:el)?if\b.*?%\})\s*(.*?)(?=\{%)")
+_BRANCH = lazy_pattern(r"(?s)(\{%\W*(?:el)?if\b.*?%\})\s*(.*?)(?=\{%)")
 # A whole "for" loop, or a {{ }} that chooses with "if" or "ternary".
-_LOOP_OR_CHOICE = re.compile(r"(?s)\{%\W*for\b.*?endfor.*?%\}|\{\{[^}]*\b(?:if|ternary)\b.*?\}\}")
+_LOOP_OR_CHOICE = lazy_pattern(r"(?s)\{%\W*for\b.*?endfor.*?%\}|\{\{[^}]*\b(?:if|ternary)\b.*?\}\}")
 _Swap = Callable[[str, str], object]  # from a variable's name and word to its replacement
 
 

@@ -14,27 +14,30 @@ from preflight.parsing.text_file import BACKSLASH_HINT
 from preflight.project.inventory.hosts import PROCESSORS, Host
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
 from preflight.project.playbook.used_vars import Text
+from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import REFERENCE
 from preflight.warnings import NamedWarning, Warn
 
 # "C:\temp" and "\\nas\films" in double quotes, where \t is a tab and \f a form feed.
 _ESCAPED = r"[\x07-\x09\x0b-\x0d\x1b\x85\xa0\u2028\u2029]"
-_LOST_BACKSLASH = re.compile(
+_LOST_BACKSLASH = lazy_pattern(
     rf"(?:^(?:[A-Za-z]:|\\[\w.-]+)\n|(?<![A-Za-z0-9])[A-Za-z]:{_ESCAPED}"
     rf"|(?<![^\s'\"=])\\[\w.-]+{_ESCAPED})(?=\w)"
 )
 _OWN_FACT = re.compile(r"\bfacts\.own\.(\w+)(?!\w|\s*\|\s*d(?:efault)?\b|\s+is\s)")
 _ONE_BRACE = re.compile(r"(?<![{$%])\{\s*((?:vars|facts|target)\.[\w.]+)\s*\}")
-_BLOCK_TAG = re.compile(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b.*?%\}", re.DOTALL)
+_BLOCK_TAG = lazy_pattern(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b.*?%\}", re.DOTALL)
 _COMPARED = re.compile(r"\bfacts\.os\.(\w+)\s*[!=]=\s*(['\"])(.+?)\2")
-_CURLY_QUOTED = re.compile("[\u2018\u201a\u201c\u201e][^\u2018-\u201e]*[\u2018\u2019\u201c\u201d]")
+_CURLY_QUOTED = lazy_pattern(
+    "[\u2018\u201a\u201c\u201e][^\u2018-\u201e]*[\u2018\u2019\u201c\u201d]"
+)
 _FACT_VALUES = {
     "family": ("windows", "linux", "darwin", "unknown"),
     "package_manager": ("apt", "dnf"),
     "init": ("systemd",),
 }
-_TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
-_ACCOUNT_VARIABLE = re.compile(
+_TEMPLATE = lazy_pattern(r"\{\{.*?\}\}", re.DOTALL)
+_ACCOUNT_VARIABLE = lazy_pattern(
     r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
     r"(HOME|USER|LOGNAME|USERNAME|USERPROFILE|APPDATA|LOCALAPPDATA)\b"
 )

@@ -18,11 +18,12 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from preflight.system.patterns import lazy_pattern
 from preflight_tui.views.changes.own_names import OwnNames, Pattern
 
-_WORD = re.compile(r"([^\W_]+)")
-_VALUE = re.compile(r"\w[\w -]*")  # "east-wing" has the shape of "lobby"
-_BLANKS = re.compile(r"\0(?:[ _-]\0)+")
+_WORD = lazy_pattern(r"([^\W_]+)")
+_VALUE = lazy_pattern(r"\w[\w -]*")  # "east-wing" has the shape of "lobby"
+_BLANKS = lazy_pattern(r"\0(?:[ _-]\0)+")
 _OWN_NAME = "OwnName"
 _MAX_CHARS = 200_000  # on all machines together; more would stall the console
 

@@ -14,11 +14,12 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.events import Outlook
+from preflight.system.patterns import lazy_pattern
 from preflight_tui.views.changes.differences import UserTask
 
-_LIST_PARAM = re.compile(r"^\w+: \[.*", re.MULTILINE)
-_JSON_STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
-_SCRIPT_PARAM = re.compile(r"^(\w*script|unless):((?:\n+ .*)+)", re.MULTILINE)
+_LIST_PARAM = lazy_pattern(r"^\w+: \[.*", re.MULTILINE)
+_JSON_STRING = lazy_pattern(r'"(?:[^"\\]|\\.)*"')
+_SCRIPT_PARAM = lazy_pattern(r"^(\w*script|unless):((?:\n+ .*)+)", re.MULTILINE)
 
 
 class ScriptListing:

@@ -12,6 +12,7 @@ from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple, TypeAlias
 
+from preflight.system.patterns import lazy_pattern
 from preflight.text import escape_controls
 
 TAB_CELLS = 4
@@ -39,10 +40,10 @@ Run: TypeAlias = "tuple[str, Sgr]"
 _CSI = r"(?:\x1b\[|\x9b)(?P<params>[0-?]*)[ -/]*(?P<final>[@-~])"
 _STRING = r"(?:\x1b[\]PX^_]|[\x90\x98\x9d\x9e\x9f])[^\x07\x1b\x9c]*(?:\x07|\x1b\\|\x9c)"
 _SHORT = r"\x1b[ -/]*[0-Z\\^-~]"
-_SEQUENCE = re.compile(f"{_CSI}|{_STRING}|{_SHORT}")
-_SGR = re.compile(r"\x1b\[[0-9;]*m")
-_VARIATION = re.compile("[︀-️]")  # terminals disagree on the width of variation selectors
-_LINE_END = re.compile(r"\r?\n")
+_SEQUENCE = lazy_pattern(f"{_CSI}|{_STRING}|{_SHORT}")
+_SGR = lazy_pattern(r"\x1b\[[0-9;]*m")
+_VARIATION = lazy_pattern("[︀-️]")  # terminals disagree on the width of variation selectors
+_LINE_END = lazy_pattern(r"\r?\n")
 
 _FLAGS = {1: "bold", 2: "dim", 3: "italic", 4: "underline", 7: "reverse", 9: "strike"}
 _RESETS = {

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from preflight.events.masking import MASK
+from preflight.system.patterns import lazy_pattern
 
 # A setting whose name ends in the word "pass", up to its value. The word has other meanings, so
 # this leaves out nginx's fastcgi_pass and uwsgi_pass, and a URL, a small number or a switch.
@@ -12,7 +13,7 @@ _PASS_SETTING = (
     r"""(?:(?<!gi)[_-]|(?-i:[a-z](?=P))|\b(?=pass *=))pass["']?[ \t]*[=:][ \t]*+"""
     r"""(?!["']?(?:\w+://|(?:\d{1,5}(?:[.:]\d+)*|true|false|yes|no|on|off)(?![^\s"',;])))"""
 )
-_CREDENTIAL = re.compile(
+_CREDENTIAL = lazy_pattern(
     r"""(pass(word|wd|phrase)|secret|token|psk|api[_-]?key)["']?[ \t]*[=:>][ \t]*\S"""
     r"""|(pass(word|wd|phrase)|secret|token|psk|api[_-]?key)["']\s+value=["'][^"']"""
     r"|PRIVATE KEY-----|AGE-SECRET-KEY-|://[^\s/:@]+:[^\s/@]+@"

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import re
 
+from preflight.system.patterns import lazy_pattern
+
 # A key whose value is hidden, and causes a warning if it is plain text.
 _PASSWORD = re.compile(
     r"(^|[_-])(password|passwd|passphrase|secret|token|credentials?|api[_-]?key)$"
@@ -17,26 +19,26 @@ _PASSWORD = re.compile(
 # Enough to hide a value, but too often no plain password to warn about it.
 _MAYBE_PASSWORD = re.compile(r"(^|[_-])(pass|psk|password[_-]hash|authorization)$", re.IGNORECASE)
 
-HIDDEN_IN_REGISTRY_DIFF = re.compile(
+HIDDEN_IN_REGISTRY_DIFF = lazy_pattern(
     r"pass(word|wd|phrase|$)|secret|token|credential", re.IGNORECASE
 )
 """A registry value's name, such as DefaultPassword. Stored reviews depend on what this matches."""
 
-HIDDEN_IN_COMMAND_LINE = re.compile(
+HIDDEN_IN_COMMAND_LINE = lazy_pattern(
     r"passw|passphrase|secret|token|credential|(pass|pwd?|key|psk)$|(^|[_.-])(pin|auth)($|[_.-])",
     re.IGNORECASE,
 )
 """A variable whose value is left out of a command that we print."""
 
-HIDDEN_IN_SOURCE_EXCERPT = re.compile(
+HIDDEN_IN_SOURCE_EXCERPT = lazy_pattern(
     r"((?:pas+w|pass|secret|token|credential|key)\w*\W).+", re.IGNORECASE
 )
 """A name (group 1), even a misspelt one, and the rest of its line in a file that may not parse."""
 
-WARNED_IN_SAVED_REVIEW = re.compile(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
+WARNED_IN_SAVED_REVIEW = lazy_pattern(r"(^|[_.-])(pass|pwd?)$", re.IGNORECASE)
 """A variable that ``--save`` warns of, besides those that :mod:`.credentials` recognises."""
 
-PASSWORD_HASH = re.compile(
+PASSWORD_HASH = lazy_pattern(
     r"!*\$(1|2[abxy]?|[567]|g?y|apr1|md5|sha1|argon2\w+)[$,]\S*\$[./+=A-Za-z0-9]{22,}"
 )
 """A hash as in /etc/shadow, which may be locked."""

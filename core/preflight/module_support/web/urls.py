@@ -8,10 +8,12 @@ from base64 import b64encode
 from typing import NamedTuple
 from urllib.parse import quote, unquote_to_bytes, urlsplit
 
+from preflight.system.patterns import lazy_pattern
+
 _PORTS = {"http": 80, "https": 443}
 _SAFE = string.punctuation.replace("\\", "")
 # urljoin would drop empty segments and an empty query, which a signed URL needs.
-_REFERENCE = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*:)?(//[^/?#]*)?([^?#]*)(\?[^#]*)?")
+_REFERENCE = lazy_pattern(r"([A-Za-z][A-Za-z0-9+.-]*:)?(//[^/?#]*)?([^?#]*)(\?[^#]*)?")
 
 
 class Url(NamedTuple):

@@ -10,13 +10,14 @@ from typing import NamedTuple
 from preflight.errors import ConfigError
 from preflight.project.actions.integrity import difference
 from preflight.project.actions.lock import Kind, pins
+from preflight.system.patterns import lazy_pattern
 
 ACTION_NAME = "action.yml"
-COMMIT = re.compile(r"[0-9a-f]{40}")
-_HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+(:\d+)?")
-_PART = re.compile(r"[\w+~.-]+")
+COMMIT = lazy_pattern(r"[0-9a-f]{40}")
+_HOST = lazy_pattern(r"[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+(:\d+)?")
+_PART = lazy_pattern(r"[\w+~.-]+")
 # Text that Git rejects in a ref name, or would read as an option or refspec.
-_INVALID_REVISION = re.compile(r"^[-+/]|[\s\x00-\x1f\x7f~^:?*\[\\]|\.\.|@\{|[/.]$")
+_INVALID_REVISION = lazy_pattern(r"^[-+/]|[\s\x00-\x1f\x7f~^:?*\[\\]|\.\.|@\{|[/.]$")
 
 
 class Remote(NamedTuple):

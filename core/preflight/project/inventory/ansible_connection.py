@@ -12,6 +12,7 @@ from preflight.parsing.nested import texts_in
 from preflight.project.inventory.hosts import MAC_NAME
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.project.untemplated import as_reference
+from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn
 
 _TRANSPORTS = {
@@ -59,9 +60,9 @@ _SSH_FIELDS = {
 }
 _SSH_FLAGS = {"-J": "ProxyJump", "-i": "IdentityFile", "-p": "Port", "-l": "User", "-F": "-F"}
 _ROUTE_OPTIONS = ("proxycommand", "hostname", "-f")
-_PROXY_COMMAND = re.compile(r"ssh((?: -q| -W \[?%h\]?:%p| -p \d+| [^\s-]\S*)+)")
-_PLATFORM = re.compile(r"(windows|linux|darwin)/(amd64|arm64|x86_64|aarch64|armv6l|armv7l)")
-_LOOKUP = re.compile(r"\{\{\s*(\w+)\s*\}\}")
+_PROXY_COMMAND = lazy_pattern(r"ssh((?: -q| -W \[?%h\]?:%p| -p \d+| [^\s-]\S*)+)")
+_PLATFORM = lazy_pattern(r"(windows|linux|darwin)/(amd64|arm64|x86_64|aarch64|armv6l|armv7l)")
+_LOOKUP = lazy_pattern(r"\{\{\s*(\w+)\s*\}\}")
 _MAX_LOOKUPS = 50
 
 

@@ -12,6 +12,7 @@ from msgspec import UNSET, Meta, UnsetType
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import Duration, parse_duration
 from preflight.project.untemplated import CREDENTIAL_FIELDS, as_reference
+from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import TargetNames
 from preflight.warnings import NamedWarning
 
@@ -22,12 +23,12 @@ PROCESSORS = {"x86_64": "amd64", "aarch64": "arm64"}
 """Kernel architecture names, mapped to the names used in facts and platforms."""
 HOST_PREFIX = "host:"
 """Marks a name in a selector as that of a host rather than a group."""
-MAC_NAME = re.compile(r"mac([ _-]?address)?", re.IGNORECASE)
+MAC_NAME = lazy_pattern(r"mac([ _-]?address)?", re.IGNORECASE)
 """The names of a column or variable that holds a host's MAC address."""
 
 _Port = Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")]
 
-_HOP = re.compile(
+_HOP = lazy_pattern(
     r"(?:(?P<user>[^@\s,]+)@)?(?:\[(?P<ipv6>[0-9A-Fa-f:.%\w]+)\]|(?P<name>[^\[\]@:\s,]+))"
     r"(?::(?P<port>[0-9]{1,5}))?"
 )

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 import sys
 from collections.abc import Callable, Sequence, Set
@@ -12,6 +11,7 @@ from preflight.events.masking import truncate
 from preflight.parsing.nested import texts_in
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
+from preflight.system.patterns import lazy_pattern
 
 PASSWORD_VARIABLE = "become_password"
 """The variable, of a host or from ``--secret-var``, with the password for sudo."""
@@ -25,8 +25,8 @@ _ESCAPED_BRACES = "{{ '{{' }}"
 _IS_WINDOWS = "facts.os.family == 'windows'"
 _NO_USER_ON_WINDOWS = "--become-user is not for Windows: use a task with become: {user, password}"
 _MAX_NAME_CHARS = 60
-_BARE_WORD = re.compile(r"-[A-Za-z]\w*|[\w/\\.][\w/\\.:-]*")  # a bare -a.b would be split
-_SINGLE_QUOTE = re.compile("['\u2018-\u201b]")  # PowerShell also accepts typographic quotes
+_BARE_WORD = lazy_pattern(r"-[A-Za-z]\w*|[\w/\\.][\w/\\.:-]*")  # a bare -a.b would be split
+_SINGLE_QUOTE = lazy_pattern("['\u2018-\u201b]")  # PowerShell also accepts typographic quotes
 
 
 def implies_windows(transport: str) -> bool | None:

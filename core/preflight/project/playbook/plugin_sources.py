@@ -14,7 +14,6 @@ The host, reviews and bundles all look a name up here, so that they mean the sam
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeGuard
@@ -27,12 +26,15 @@ from preflight.project.playbook.model import (
     without_role_folders,
 )
 from preflight.system import packed
+from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn
 
-SOURCE_PARAM = re.compile(r"(^|_)(src|sources?|from|template)($|_)")
+SOURCE_PARAM = lazy_pattern(r"(^|_)(src|sources?|from|template)($|_)")
 """Params that may well name a source."""
-DESTINATION_PARAM = re.compile(r"^(path|dir|folder)$|(^|_)(dest\w*|target|to|out|output|log)($|_)")
-PATH_PARAM = re.compile(r"(?!remote_)(\w+_)?(src|sources?|template)(_(dir|folder|file|path)s?)?$")
+DESTINATION_PARAM = lazy_pattern(
+    r"^(path|dir|folder)$|(^|_)(dest\w*|target|to|out|output|log)($|_)"
+)
+PATH_PARAM = lazy_pattern(r"(?!remote_)(\w+_)?(src|sources?|template)(_(dir|folder|file|path)s?)?$")
 """Params that a plugin may open as a source without declaring them."""
 PATH_FORMAT = "controller-path"
 """The ``format`` with which a schema declares a path on the controller."""

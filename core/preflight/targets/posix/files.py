@@ -26,13 +26,14 @@ from preflight.scripting.posix import (
     compact,
     without_errno,
 )
+from preflight.system.patterns import lazy_pattern
 from preflight.targets.posix.lease import CLOCK
 from preflight.targets.transfer import Download, Upload
 
 _TEMPORARY_GLOB = ".preflight-*-*-*-*-*.tmp"
 _LARGE_BYTES = 1024 * 1024  # a work shell prints this much in the time that a stream needs to start
-_REFUSED_CHMOD = re.compile(r"chmod: .*(permitted|denied|supported|implemented)")
-_CONTROL = re.compile(rb"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]")
+_REFUSED_CHMOD = lazy_pattern(r"chmod: .*(permitted|denied|supported|implemented)")
+_CONTROL = lazy_pattern(rb"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]")
 
 
 def temporary_name(pid_scope: str, pid: int) -> str:
@@ -283,7 +284,7 @@ exec 3<"$P"
 tell() { read -r label position </proc/self/fdinfo/3 && [ "$label" = pos: ] || position=0; }
 """
 _PRINT = _OPEN + 'cat <&3 || exit\ntell 2>/dev/null\necho "position=$position" >&2\n'
-_POSITION = re.compile(rb"^position=(\d+)$", re.MULTILINE)
+_POSITION = lazy_pattern(rb"^position=(\d+)$", re.MULTILINE)
 
 READ = _CHECK_READ + _PRINT
 """Print a file. Fail if it exceeds ``$L`` bytes, unless that is empty."""

@@ -9,37 +9,38 @@ from collections.abc import Awaitable, Callable
 from preflight.errors import PreflightError, Reason, TargetError
 from preflight.interfaces.sudo import ALLOW_SUDO, INSTALL_SUDO, PasswordSource
 from preflight.interfaces.target import Become
+from preflight.system.patterns import lazy_pattern
 from preflight.targets.posix.shell import new_token
 
 _AUTH_S = 60.0  # sudo may wait 30 s for a fingerprint before it asks for the password
 _MAX_STDERR_BYTES = 64 * 1024
 
-_PASSWORD_REQUIRED = re.compile(
+_PASSWORD_REQUIRED = lazy_pattern(
     r"""password\ is\ required | terminal\ is\ required\ to\ (read\ the\ password|authenticate)
     |interactive\ authentication\ is\ required | interaction\ is\ required
     |authentication\ required\ but\ not\ attempted""",
     re.VERBOSE | re.IGNORECASE,
 )
-_WRONG_PASSWORD = re.compile(
+_WRONG_PASSWORD = lazy_pattern(
     r"incorrect (password|authentication) attempt|authentication failed, try again", re.IGNORECASE
 )
 # For a locked account, sudo may also claim that a password is required.
-_ACCOUNT_LOCKED = re.compile(
+_ACCOUNT_LOCKED = lazy_pattern(
     r"account validation failure|account management error|(account|password) (is )?expired",
     re.IGNORECASE,
 )
 # Warnings after which sudo continues, for example about a full disk or a wrong clock.
-_WARNING = re.compile(
+_WARNING = lazy_pattern(
     r"""unable\ to\ (resolve\ host|send\ audit\ message|read\ the\ clock|mkdir\b|lock\ time\ stamp)
     |unable\ to\ (open|write)\ (log\ file|\S*/ts/) | [gs]etrlimit\(""",
     re.VERBOSE,
 )
-_MISSING = re.compile(
+_MISSING = lazy_pattern(
     r"""(^|[\s:])['‘"]?sudo['’"]?:\ (command\ )?(not\ found|No\ such\ file)
     |command\ not\ found:\ sudo | can't\ execute\ 'sudo'""",
     re.VERBOSE | re.MULTILINE | re.IGNORECASE,
 )
-_RS_PROMPT = re.compile(r"\[sudo: [^\]\n]*\] [^:\n]*: ?")
+_RS_PROMPT = lazy_pattern(r"\[sudo: [^\]\n]*\] [^:\n]*: ?")
 
 
 def parse_refusal(user: str, stderr: str, *, answered: bool = False) -> TargetError:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import re
 import sys
 import time
 from collections.abc import Callable
@@ -16,13 +15,14 @@ from contextlib import suppress
 from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
 from preflight.system import terminal
+from preflight.system.patterns import lazy_pattern
 from preflight_tui.command.shared.terminal.live_lines import paused_live_lines
 from preflight_tui.views.run_screens.sudo_question import STORE_LOGIN, QuestionText, describe
 
 _POLL_S = 0.03
 _FIRST_KEY_S = 45  # a scheduled job may have a terminal, and one refused key must not stall it
-_ESCAPE_SEQUENCE = re.compile(rb"\x1b(\[[0-9;]*[@-~]|O.)")  # such as an arrow key
-_LAST_CHARACTER = re.compile(rb"[^\x80-\xbf]?[\x80-\xbf]*\Z")
+_ESCAPE_SEQUENCE = lazy_pattern(rb"\x1b(\[[0-9;]*[@-~]|O.)")  # such as an arrow key
+_LAST_CHARACTER = lazy_pattern(rb"[^\x80-\xbf]?[\x80-\xbf]*\Z")
 _ENTER, _ERASE, _ERASE_ALL, _TAB = b"\r\n", b"\x7f\x08", b"\x15", b"\t"
 _ERASE_LINE = "\x1b[K"
 _DECLINE = b"\x1b\x04"  # Escape and Ctrl-D

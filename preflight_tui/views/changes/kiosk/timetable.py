@@ -7,10 +7,11 @@ from contextlib import suppress
 from datetime import date
 from itertools import groupby
 
+from preflight.system.patterns import lazy_pattern
 from preflight_tui.views.changes.description import Setting
 
-_SPAN = re.compile(r"^([A-Za-z]+) (\d\d:\d\d) (\d\d:\d\d)$", re.MULTILINE)
-_DATED = re.compile(r"^([\d-]{10}) (\d\d:\d\d \d\d:\d\d|closed)$", re.MULTILINE)
+_SPAN = lazy_pattern(r"^([A-Za-z]+) (\d\d:\d\d) (\d\d:\d\d)$", re.MULTILINE)
+_DATED = lazy_pattern(r"^([\d-]{10}) (\d\d:\d\d \d\d:\d\d|closed)$", re.MULTILINE)
 _DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 
 
