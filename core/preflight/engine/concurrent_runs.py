@@ -19,7 +19,6 @@ import msgspec
 from preflight.events import TargetFinished, decode
 from preflight.records.run_folders import PastRun, RecordReader, is_pass, list_runs, read_run
 from preflight.request import REQUEST_NAME
-from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import SOCKET_NAME, exited_cleanly, is_listening
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
@@ -166,6 +165,8 @@ def without_released(active_runs: Sequence[ActiveRun]) -> list[ActiveRun]:
 
 async def wait_for_runs(active_runs: Sequence[ActiveRun]) -> None:
     """Wait until all the runs have finished or died."""
+    from preflight.run.link.client import LinkClient, LinkError
+
     for active in active_runs:
         try:
             link = await LinkClient.connect(active.run.folder)

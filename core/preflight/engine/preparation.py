@@ -22,7 +22,7 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import cached_property, partial
 from pathlib import Path
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 import msgspec
 
@@ -35,13 +35,6 @@ from preflight.history.past_applies import past_applies
 from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.parsing.source import pause_collector
 from preflight.plan.planner import TargetPlan, plan
-from preflight.plan.retry import (
-    Retry,
-    keep_run_targets,
-    plan_retry,
-    renamed_tasks,
-    with_watched_targets,
-)
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -105,6 +98,9 @@ from preflight.validation.variables import (
     unknown_groups,
 )
 from preflight.warnings import NamedWarning, Warn, WarningPolicy
+
+if TYPE_CHECKING:
+    from preflight.plan.retry import Retry
 
 T = TypeVar("T")
 
@@ -466,6 +462,13 @@ def _narrow_to_retry(
     plans: list[TargetPlan], retry: Retry
 ) -> tuple[list[TargetPlan], list[NamedWarning]]:
     """Return what a retry has left to do, and its warnings. Raises :class:`ConfigError`."""
+    from preflight.plan.retry import (
+        keep_run_targets,
+        plan_retry,
+        renamed_tasks,
+        with_watched_targets,
+    )
+
     selected = {plan.host.name for plan in plans}
     remaining, warnings = keep_run_targets(plan_retry(plans, retry), selected, retry)
     warnings += renamed_tasks(remaining, retry)

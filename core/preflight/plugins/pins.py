@@ -19,7 +19,6 @@ from preflight.plugins.descriptors import digest
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery, platform_of
 from preflight.plugins.exec_errors import command_for, describe_start_error
 from preflight.plugins.own_files import own_digests
-from preflight.plugins.python import needs_our_python
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.system.atomic import atomic_write
 
@@ -136,6 +135,8 @@ def unpinned_files(plugin: DiscoveredPlugin) -> list[str]:
 def command_of(plugin: DiscoveredPlugin) -> list[str]:
     if plugin.launcher:
         return [*plugin.launcher, str(plugin.path)]
+    from preflight.plugins.python import needs_our_python
+
     if needs_our_python(plugin.path):
         return [sys.executable, str(plugin.path)]
     return command_for(plugin.path)

@@ -7,7 +7,7 @@ import posixpath
 import shlex
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import Change
@@ -22,7 +22,6 @@ from preflight.module_support.paths.inspection import (
     path_script,
 )
 from preflight.module_support.script_output import expect
-from preflight.module_support.web.http import Request, Response, send_with_curl
 from preflight.system.cancellation import run_shielded
 from preflight.transfers.content import Content
 from preflight.transfers.digests import known_digest, remember_digest
@@ -33,6 +32,9 @@ from preflight.transfers.staging import (
     staging_name,
 )
 from preflight.transfers.tree import Tree
+
+if TYPE_CHECKING:
+    from preflight.module_support.web.http import Request, Response
 
 _CLEANUP_S = 15
 
@@ -73,6 +75,8 @@ class _PosixFiles(TargetFiles):
         return await ctx.exec(f"PATH=$PATH:/usr/sbin:/sbin\n{shlex.join(argv)}", stream=True)
 
     async def send(self, request: Request, ctx: TaskContext) -> Response:
+        from preflight.module_support.web.http import send_with_curl
+
         return await send_with_curl(request, ctx)
 
 

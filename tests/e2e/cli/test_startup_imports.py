@@ -25,6 +25,22 @@ UNUSED_MODULES = (
     "preflight.run.rollout.driver",
     "preflight_tui.views.tasks.grid",
 )
+UNUSED_BY_A_CHECK = (
+    "preflight.module_support.web.http",
+    "preflight.plan.retry",
+    "preflight.plugins.python",
+    "preflight.project.actions.integrity",
+    "preflight.run.inputs.unnamed_deletions",
+    "preflight.run.link.client",
+    "preflight.run.review.enforcing",
+    "preflight.run.rollout.turn",
+    "preflight.run.target.ansible_facts.posix",
+    "preflight.run.target.rehearsal",
+    "preflight.run.task.loop_reporter",
+    "preflight_tui.views.run_screens.sudo_question",
+)
+MAX_OWN_MODULES = 490
+"""A little above today's count. Before you raise it, defer the imports that a check never uses."""
 REPORT_IMPORTS = f"""
 import sys
 from preflight_tui.command.main import run
@@ -59,6 +75,20 @@ def run_python(folder: Path, code: str) -> list[str]:
 def test_headless_local_run_skips_slow_imports(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text("{}")
     assert run_python(tmp_path, REPORT_IMPORTS)[-1] == "LOADED 0"
+
+
+def test_check_of_one_local_task_loads_only_what_it_needs(tmp_path: Path) -> None:
+    (tmp_path / "preflight.yml").write_text("{}")
+    (tmp_path / "one.yml").write_text("tasks: [{name: A, file: {dest: a.txt, content: a}}]")
+    code = """if True:
+        import sys
+        from preflight_tui.command.main import run
+        print(run(["--no-ui", "check", "one.yml"]), *sys.modules)
+    """
+    exit_code, *loaded = run_python(tmp_path, code)[-1].split()
+    assert exit_code == "0"
+    assert {*LIBRARIES, *UNUSED_MODULES, *UNUSED_BY_A_CHECK}.intersection(loaded) == set()
+    assert len([name for name in loaded if name.startswith("preflight")]) <= MAX_OWN_MODULES
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import NamedTuple
 
 from preflight.errors import ConfigError
-from preflight.project.actions.integrity import difference
 from preflight.project.actions.lock import Kind, pins
 from preflight.system.patterns import lazy_pattern
 
@@ -100,5 +99,7 @@ def cache_problem(remote: Remote, commit: str) -> str:
     folder = remote.folder(commit)
     if not os.path.isdir(folder):
         return f"is pinned to {commit[:12]}, which has not been fetched yet"
+    from preflight.project.actions.integrity import difference
+
     mismatch = difference(folder, commit, remote.path)
     return f"differs from the pinned commit: {mismatch}" if mismatch else ""

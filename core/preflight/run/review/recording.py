@@ -20,7 +20,6 @@ from preflight.plan.review_formats import CURRENT, Format
 from preflight.run.context import TargetContext
 from preflight.run.inputs.intent import as_written, describe_in_full, describe_intent
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.inputs.unnamed_deletions import UNLISTED, pruned_folders, unnamed_deletions
 from preflight.run.review.bound_inputs import BoundInputs
 from preflight.run.review.findings import Findings
 from preflight.run.review.forecast import PendingChanges, TaskForecast
@@ -134,6 +133,12 @@ class RecordingReview(TaskReview):
 
     async def _list_unnamed_deletions(self, ctx: TaskContext) -> None:
         """If a result that is not final names what the task deletes, list what it may name."""
+        from preflight.run.inputs.unnamed_deletions import (
+            UNLISTED,
+            pruned_folders,
+            unnamed_deletions,
+        )
+
         reads, has_failed = self._inputs.spec.reads, self._findings.has_failed
         unsettled = [reads[key] for key in reads if has_failed or self._pending.awaited_by([key])]
         if deletions := unnamed_deletions(self._inputs, unsettled, self._context.scope):

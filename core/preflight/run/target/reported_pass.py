@@ -12,7 +12,6 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.review.enforcing import EnforcingReview
 from preflight.run.review.recording import RecordingReview
 from preflight.run.review.target_review import TargetReview
 from preflight.run.review.task_review import TaskReview
@@ -60,6 +59,8 @@ class ReportedPass(TaskPass):
         if context.dry_run:
             return RecordingReview(context, inputs, self._target_review.pending)
         if context.review:
+            from preflight.run.review.enforcing import EnforcingReview
+
             return EnforcingReview(context, inputs, self._target_review)
         return TaskReview()
 

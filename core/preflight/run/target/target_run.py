@@ -16,7 +16,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
-from typing import cast
+from typing import TYPE_CHECKING, cast
 
 from msgspec.structs import asdict, replace
 
@@ -34,8 +34,6 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.requirements import RequirementChecker
 from preflight.run.review.health_review import health_difference, health_digest
 from preflight.run.review.target_review import TargetReview
-from preflight.run.rollout.gate import Gate, Stage
-from preflight.run.rollout.turn import Turn
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.scheduling.offline_targets import connect_when_online
@@ -45,7 +43,6 @@ from preflight.run.target.custom_facts import collect_facts
 from preflight.run.target.first_check import FirstCheck
 from preflight.run.target.halt_guard import HaltGuard
 from preflight.run.target.health import evaluate_health
-from preflight.run.target.rehearsal import Rehearsal
 from preflight.run.target.render_ahead import FailingPass, RenderingError, render_ahead
 from preflight.run.target.reported_pass import ReportedPass
 from preflight.run.target.resumption import finished_changes, obstacles_to_retry
@@ -54,6 +51,10 @@ from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.retries import retry_delays
 from preflight.templating.derived import DerivedSecrets
 from preflight.templating.scope import Scope
+
+if TYPE_CHECKING:
+    from preflight.run.rollout.gate import Gate, Stage
+    from preflight.run.rollout.turn import Turn
 
 Ending = Callable[[], str]
 """Reports the target's end and returns its status, once the connection is closed."""
@@ -83,6 +84,8 @@ class TargetRun:
         """
         self.report.started()
         if gate is not None and self._plan.in_waves:
+            from preflight.run.rollout.turn import Turn
+
             self._turn = Turn(self._plan, gate, slot, barriers, self._note)
         async with self._context.connection_scope(self._plan):
             if ending := await self._visit(slot, barriers, is_first=True):
@@ -155,6 +158,8 @@ class TargetRun:
         if context.dry_run:
             report.health_digest = await health_digest(plan, context)
         if context.review is not None:
+            from preflight.run.target.rehearsal import Rehearsal
+
             review.finished = finished_changes(plan, context)
             if differences := await Rehearsal(plan, context, review).differences():
                 return report.objected if report.objection else partial(report.refused, differences)

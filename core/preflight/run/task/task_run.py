@@ -59,7 +59,6 @@ from preflight.run.task.item_reporter import ItemReporter, SingleReporter
 from preflight.run.task.item_scheduler import ItemScheduler
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources, machine_id
-from preflight.run.task.loop_reporter import LoopReporter
 from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.plugin_loop import PluginLoopScheduler
@@ -389,6 +388,8 @@ class TaskRun:
         spec, items = self._spec, self._inputs.items
         reporter: ItemReporter
         if items.is_loop:
+            from preflight.run.task.loop_reporter import LoopReporter
+
             reporter = LoopReporter(spec, items, ctx, self.report)
         else:
             reporter = SingleReporter(items, ctx, self.report)

@@ -11,13 +11,16 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from typing import TYPE_CHECKING
 
 from preflight.run.sudo.messages import SudoAnswer
 from preflight.run.sudo.questions import Question
 from preflight.system import terminal
 from preflight.system.patterns import lazy_pattern
 from preflight_tui.command.shared.terminal.live_lines import paused_live_lines
-from preflight_tui.views.run_screens.sudo_question import STORE_LOGIN, QuestionText, describe
+
+if TYPE_CHECKING:
+    from preflight_tui.views.run_screens.sudo_question import QuestionText
 
 _POLL_S = 0.03
 _FIRST_KEY_S = 45  # a scheduled job may have a terminal, and one refused key must not stall it
@@ -41,6 +44,8 @@ class TerminalPrompt:
     async def ask(self, question: Callable[[], Question]) -> SudoAnswer | None:
         if not terminal.owns_input():  # the job has been sent to the background
             return None
+        from preflight_tui.views.run_screens.sudo_question import STORE_LOGIN, describe
+
         asked, restore = describe(question()), terminal.save_settings()
         login = "Tab uses the login password, " if asked.offers_login else ""
         share = "Tab before typing: for all machines, " if asked.is_login else ""

@@ -17,7 +17,6 @@ from preflight.events.bus import Sink
 from preflight.events.codec import decode_as_stored
 from preflight.records.run_folders import PastRun
 from preflight.request import stored_overrides
-from preflight.run.link.client import LinkClient, LinkError
 from preflight.system.terminal import supports_fullscreen
 from preflight_tui.command.shared.credentials.secret_vars import hiding_plain_secrets
 from preflight_tui.command.shared.formats.event_text import TextView
@@ -131,6 +130,8 @@ def follow(run: PastRun, args: Namespace) -> int:
 
 
 async def _follow(run: PastRun, args: Namespace) -> int:
+    from preflight.run.link.client import LinkClient, LinkError
+
     sink = _sink_for_record(run, args, is_replay=False)
     try:
         link = await LinkClient.connect(run.folder)

@@ -13,14 +13,15 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from preflight.interfaces.target import NO_SHELL, Target
-from preflight.run.target.ansible_facts import posix, windows
-from preflight.run.target.ansible_facts.report import Report, unknown
 
 
 async def collect_ansible_facts(target: Target, wanted: Collection[str]) -> dict[str, object]:
     """Return the ``wanted`` facts, which are named without ``ansible_``."""
     if not wanted or target.info.runtime_kind == NO_SHELL:
         return {}
+    from preflight.run.target.ansible_facts import posix, windows
+    from preflight.run.target.ansible_facts.report import Report, unknown
+
     system = windows if target.info.family == "windows" else posix
     result = await target.exec(system.script(wanted))
     if result.exit_code != 0:
