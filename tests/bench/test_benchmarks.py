@@ -33,6 +33,7 @@ SMALL_RUNS = {
     "picture": "--delay 20",
     "plugin_tasks": ". 2",
     "small_files": "--files 20",
+    "start": "1",
     "sync": "--scale 0.02 --rounds 1",
     "validate": ". 2",
     "watch_alert": "--targets 4 --hung 1 --off 1 --every 10 --concurrency 4",
