@@ -16,7 +16,7 @@ from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_json, print_line, show_warning
 
 if TYPE_CHECKING:
-    from preflight.status.slides import SlideList, SlideScreen
+    from preflight.slides import SlideList, SlideScreen
 
 _HEADINGS = {
     "cannot_show": "CANNOT SHOW",
@@ -68,8 +68,8 @@ def run(args: Namespace) -> int:
     from preflight.history.past_runs import project_runs  # slow imports
     from preflight.history.target_history import playbook_name
     from preflight.project.inventory.loader import find_project, select
+    from preflight.slides import slide_screens
     from preflight.status.playbooks import Playbooks
-    from preflight.status.slides import slide_screens
     from preflight.status.targets import fleet_status
     from preflight_tui.command.shared.running.preparation import plugin_search
 

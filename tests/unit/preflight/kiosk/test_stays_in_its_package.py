@@ -20,6 +20,7 @@ REGISTRIES = {
     ENGINE / "warnings/names.py",
     TUI / "views/changes/describers.py",
 }
+OWN_COMMAND = ENGINE / "slides.py"  # it is about kiosks alone, but reads the status, a higher layer
 
 
 def mentions(source):
@@ -53,7 +54,7 @@ def test_a_branch_is_noticed(source):
 def test_generic_code_does_not_know_the_kiosk(root):
     found = {
         str(file.relative_to(root)): names
-        for file in set(root.rglob("*.py")) - REGISTRIES
+        for file in set(root.rglob("*.py")) - REGISTRIES - {OWN_COMMAND}
         if "kiosk" not in file.relative_to(root).parts and file.name != "demo_tour.py"
         if (names := set(mentions(file.read_text(encoding="utf-8"))))
     }
