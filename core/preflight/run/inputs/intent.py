@@ -13,8 +13,7 @@ from preflight.events import NO_FACTS, MessageFacts
 from preflight.events.masking import truncate
 from preflight.events.masking.credentials import without_credentials
 from preflight.interfaces.module import Args
-from preflight.parsing.nested import as_str, texts_in
-from preflight.project.playbook.model import TaskSpec
+from preflight.parsing.nested import texts_in
 from preflight.run.inputs.displayed_params import whole_params
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.templating.template import has_template
@@ -78,17 +77,13 @@ def as_written(inputs: TaskInputs, mask: _Mask) -> list[str]:
     spec = inputs.spec
     conditions = [each.when for each in (*spec.actions, spec) if spec.reads]
     texts: list[Args] = [{"when": when} for when in conditions if isinstance(when, str)]
-    if inputs.module.public_content is not None and not _installs_our_script(spec):
+    if inputs.module.public_content is not None:
         content = inputs.module.public_content(spec.params)
         files = [str(content[param]) for param in inputs.module.templates if param in content]
+        if spec.builtin_action and not files and not has_template(content):
+            content = {}  # our own text, such as the launcher, holds nothing of the user's
         texts += [content, {name: text for name in files if (text := inputs.template_text(name))}]
     return [line for text in texts for line in _param_lines(text, mask)]
-
-
-def _installs_our_script(spec: TaskSpec) -> bool:
-    """Return whether the content is an inlined script, which holds nothing of the user's."""
-    content = as_str(spec.params.get("content"))
-    return bool(spec.builtin_action) and content.startswith("#!") and not has_template(content)
 
 
 def _intent(inputs: TaskInputs, args: Args, mask: _Mask) -> str:
