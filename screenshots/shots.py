@@ -91,7 +91,7 @@ SHOTS: dict[str, Shot] = {
     "run-too-small": Shot("running", (50, 12)),
     "output-find": Shot("running", MEDIUM, ("2", "slash", *"img", "enter")),
     "output-selection": Shot("running", SMALL, ("8", "v", "up", "shift+up", "shift+up")),
-    "output-typing": Shot("running", SMALL, ("slash", *"inactive|refused")),
+    "output-typing": Shot("running", SMALL, ("2", "slash", *"inactive|refused")),
     "output-filter": Shot("running", MEDIUM, ("2", "m", "ampersand", *"img !0001", "enter")),
     "output-filter-none": Shot("running", SMALL, ("2", "ampersand", *"err", "enter")),
     "output-hostile": Shot("hostile", MEDIUM, ("2", "tab", "g")),

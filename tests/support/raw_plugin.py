@@ -21,6 +21,7 @@ EXTENSIONS = (
     "run-data",
     "run-token",
     "mask",
+    "forward",
 )
 BATCH = "preflight-tui/batch"
 RECHECK = "preflight-tui/recheck"

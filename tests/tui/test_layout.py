@@ -36,7 +36,7 @@ async def test_toast_covers_neither_key_bar_nor_match(console: Opener) -> None:
     for size in ((80, 24), (120, 36)):
         async with console(scene_lines("running"), size=size, keys=("2",)) as ui:
             await ui.press("slash", *"img", "enter", "s")
-            await ui.sees("Machines: worst first", "? help", "q quit", "0003.png")
+            await ui.sees("Machines: worst first", "move  esc back", "? help", "0003.png")
 
 
 async def test_long_toast_is_shown_whole_below_the_tabs(console: Opener) -> None:
