@@ -1,7 +1,10 @@
 """The guide's units under a real systemd, with two real players. Only the waits are shortened."""
 
 import json
+import os
+import re
 import shutil
+import time
 
 import pytest
 import yaml
@@ -12,9 +15,9 @@ from tests.e2e.debian13.test_browser_recipes import RED, recipe, share_of
 from tests.e2e.debian13.test_kiosk_folders import COPIES, wait_for_colour
 from tests.e2e.debian13.test_kiosk_media import init
 from tests.support.debian13 import TIMEOUT_S, Debian13
-from tests.support.pages import blocks
+from tests.support.pages import ROOT, blocks
 from tests.support.readme import run
-from tests.support.shared_folder import GUIDE, SERVICE, TIMER, open_inbox, write_units
+from tests.support.shared_folder import GUIDE, LIST, SERVICE, TIMER, open_inbox, write_units
 from tests.support.user_systemd import user_systemd
 from tests.support.waiting import wait_until
 
@@ -110,6 +113,71 @@ def test_dropped_file_reaches_every_screen_and_trouble_is_reported(tmp_path, tur
         turn("failed")
         assert str(slides) in inbox.messages.get(timeout=TIMEOUT_S)
         assert slides_on(first, second) == [["b.png"]] * 2
+
+
+def listed(share):
+    """Return the lines under each heading of the list, for each screen."""
+    parts = re.split(r"(?m)^Screen: (.*)\n=+$", (share / LIST).read_text())
+    return {
+        screen: dict(re.findall(r"(?m)^(\S.*):\n((?:  .*\n)+)", text)) | {"all": text}
+        for screen, text in zip(parts[1::2], parts[2::2], strict=True)
+    }
+
+
+def test_damaged_film_in_one_branch_stops_no_poster_and_no_deletion(tmp_path, turn, inbox):
+    project, share = tmp_path / "museum", tmp_path / "share"
+    slides = share / "slides"
+    project.mkdir()
+    for name in ("city/Old.png", "north/Old talk.png", "south/Old quiz.png"):
+        (slides / name).parent.mkdir(parents=True)
+        Image.new("RGB", (160, 90), "blue").save(slides / name)
+    folders = re.search(r"`(\[/mnt/signs.*\])`", (ROOT / GUIDE).read_text())[1]
+    text = blocks(GUIDE, "yaml")[0].replace("/mnt/signs/slides", folders)
+    playbook = yaml.safe_load(text.replace("/mnt/signs", str(share)))
+    del playbook["tasks"][0]  # the lab has no service for the time zone
+    (project / "site.yml").write_text(json.dumps(playbook))
+
+    with Debian13(tmp_path / "north") as north, Debian13(tmp_path / "south") as south:
+        machines = north, south
+
+        def on_each(command):
+            return [sorted(machine.run(command).splitlines()) for machine in machines]
+
+        for machine in machines:
+            machine.stand_in_for_systemd()
+        init(project, north=north, south=south)
+        run(project, "preflight apply site.yml")
+
+        for old in list(slides.glob("*/Old*")):
+            old.unlink()
+        poster = slides / "city/Fair [1.1.2020 to 31.12.2099].png"
+        Image.new("RGB", (160, 90), "lime").save(poster)
+        os.utime(poster, (time.time() + 365 * 86400,) * 2)
+        (slides / "north/Tour.mp4").write_bytes(bytes(500))  # north is the first wave
+        turn("failed")
+        assert "Tour.mp4" in inbox.messages.get(timeout=TIMEOUT_S)
+        files = f"find {COPIES}/media/ -name '.*' -prune -o -type f -printf '%f\\n'"
+        assert on_each(files) == [[poster.name]] * 2
+        for machine in machines:
+            wait_for_colour(machine, "#0f0")
+
+        players = on_each("pgrep -x mpv")
+        for is_idle in (False, True):
+            if is_idle:
+                turn("failed")
+            screens = listed(share)
+            assert re.search(r"Tour.mp4\n +Damaged", screens["north"]["CANNOT SHOW"])
+            assert "CANNOT SHOW" not in screens["south"]
+            for name in ("north", "south"):
+                assert poster.name in screens[name]["Showing"]
+                assert f"{name}: Has these files" in screens[name]["all"]
+                assert "Old" not in screens[name]["all"]
+        assert on_each("pgrep -x mpv") == players
+        assert on_each(files) == [[poster.name]] * 2
+
+        (slides / "north/Tour.mp4").unlink()
+        turn()
+        assert "Tour" not in (share / LIST).read_text()
 
 
 def test_notice_stays_up_until_the_pause_ends(tmp_path, turn, inbox):
