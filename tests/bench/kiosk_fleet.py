@@ -1,8 +1,8 @@
 """Measure the controller's CPU time for each further machine, with the README's playbook.
 
-Run ``python -m tests.bench.kiosk_fleet [OLD]`` as root, where OLD is a checkout of another release.
-A fleet is many names for one Debian 13 lab. The lowest time for one name is subtracted from the
-lowest for the fleet, which leaves out the start-up.
+Run ``python -m tests.bench.kiosk_fleet [OLD]`` as root, where OLD is a version or a checkout.
+A fleet is many names for one Debian 13 lab. The releases take turns. The median time for one name
+is subtracted from that for the fleet, which leaves out the start-up.
 """
 
 from __future__ import annotations
@@ -11,11 +11,15 @@ import argparse
 import json
 import resource
 import shutil
+from collections import defaultdict
+from contextlib import ExitStack
+from itertools import product
 from pathlib import Path
+from statistics import median
 
 from tests.bench.kiosk import ROOT, Bench, open_bench, preflight
 
-STATUS_RUNS = 3  # for each check, because a status is short
+COMMANDS = {"check": "check site.yml --processes 1", "status": "status"}
 
 
 def write_inventory(bench: Bench, names: int) -> None:
@@ -34,37 +38,42 @@ def cpu_seconds(bench: Bench, arguments: str) -> float:
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
 
-def lowest_times(bench: Bench, names: int, runs: int) -> dict[str, float]:
+def measure(bench: Bench, names: int) -> dict[str, float]:
     write_inventory(bench, names)
-    checks, statuses = [], []
-    for _ in range(runs):
-        shutil.rmtree(bench.project / ".preflight")  # so that status reads one record
-        checks.append(cpu_seconds(bench, "check site.yml --processes 1"))
-        statuses += [cpu_seconds(bench, "status") for _ in range(STATUS_RUNS)]
-    return {"check": min(checks), "status": min(statuses)}
+    shutil.rmtree(bench.project / ".preflight")  # so that status reads one record
+    return {name: cpu_seconds(bench, arguments) for name, arguments in COMMANDS.items()}
 
 
 def main() -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("old", nargs="*", type=Path)
-    parser.add_argument("--names", type=int, default=20, help="the size of the fleet")
-    parser.add_argument("--runs", type=int, default=2, help="how often to check")
+    parser.add_argument("--names", type=int, default=12, help="the size of the fleet")
+    parser.add_argument("--runs", type=int, default=3, help="how often to check")
     args = parser.parse_args()
     if args.names < 2 or args.runs < 1:
         parser.error("it takes at least two names and one run")
-    for checkout in (ROOT, *args.old):
-        with open_bench(checkout.resolve()) as bench:
+    checkouts = [ROOT, *args.old]
+    runs: dict[tuple[int, int], list[dict[str, float]]] = defaultdict(list)
+    with ExitStack() as stack:
+        # Each release has its own lab, where its check finds nothing to change.
+        benches = [stack.enter_context(open_bench(checkout)) for checkout in checkouts]
+        for bench in benches:
             write_inventory(bench, 1)
             bench.run(preflight("apply site.yml --soak 0"))
-            one, fleet = (lowest_times(bench, names, args.runs) for names in (1, args.names))
-        print(checkout)
-        for command in one:
-            further = (fleet[command] - one[command]) / (args.names - 1)
+        for _, names in product(range(args.runs), (1, args.names)):
+            for index, bench in enumerate(benches):
+                runs[index, names].append(measure(bench, names))
+    for command in COMMANDS:
+        print(f"{command}: CPU time for each further machine")
+        costs = []
+        for index, checkout in enumerate(checkouts):
+            one, fleet = (median(run[command] for run in runs[index, n]) for n in (1, args.names))
+            costs.append((fleet - one) / (args.names - 1))
+            share = f"; ours is {costs[0] / costs[-1]:.2f} of it" if index and costs[-1] > 0 else ""
             print(
-                f"  {command:<7} {further * 1000:6.1f} ms for each further machine"
-                f" ({one[command]:.2f} s for 1, {fleet[command]:.2f} s for {args.names})",
-                flush=True,
+                f"  {costs[-1] * 1000:6.1f} ms ({one:.2f} s for 1, {fleet:.2f} s for {args.names})"
+                f"  {checkout}{share}"
             )
 
 
