@@ -70,7 +70,9 @@ def main() -> None:
         for index, checkout in enumerate(checkouts):
             one, fleet = (median(run[command] for run in runs[index, n]) for n in (1, args.names))
             costs.append((fleet - one) / (args.names - 1))
-            share = f"; ours is {costs[0] / costs[-1]:.2f} of it" if index and costs[-1] > 0 else ""
+            share = (
+                f"; ours is {costs[0] / costs[-1]:.2f} of it" if index and min(costs) > 0 else ""
+            )
             print(
                 f"  {costs[-1] * 1000:6.1f} ms ({one:.2f} s for 1, {fleet:.2f} s for {args.names})"
                 f"  {checkout}{share}"
