@@ -83,6 +83,7 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
                     if staged.sent_bytes:
                         sent_bytes = (sent_bytes or 0) + staged.sent_bytes
                 found = now
+                revised = revised and now  # the report needs the plan that learns of the backups
             saved = await plan_saving(now, found.plan, ctx)
             if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
                 raise error  # nothing is swapped yet, so the old build starts again with its data
