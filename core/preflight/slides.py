@@ -40,6 +40,7 @@ Delivery = Literal["present", "outdated", "replaced", "unknown"]
 """Whether a machine has the folder's present files. Another playbook may have ``replaced`` them."""
 
 _NOTED_INPUTS = "/etc/preflight/kiosk/inputs.json"  # changes with whatever a kiosk shows
+_GIVE_VALUE = "to get a list, give it a plain value in the playbook or inventory"
 _EARLIER_VERSION = "If the screen had an earlier version of this file, it keeps that one"
 
 
@@ -148,7 +149,8 @@ async def _screen(
         rejected = latest.rejected if latest else {}
         shows = lister.fill(shows, player, rejected, None if present else checked_at)
     except OSError as error:
-        problem = f"{error.filename} cannot be read: {error.strerror}"
+        fix = "check that it exists, and that this account may open it"
+        problem = f"{error.filename} cannot be read ({error.strerror}): {fix}"
         shows = shows._replace(problem=problem)
     except (ModuleError, ValueError) as error:
         shows = shows._replace(problem=str(error))
@@ -194,7 +196,7 @@ def _input(kiosk: Call, name: str, default: object) -> object:
     if (given := kiosk.given.get(name)) is None:
         return default
     if not given.is_known:
-        raise ValueError(str(given.error or f"{name} is known only during an apply"))
+        raise ValueError(str(given.error or f"{name} is known only during an apply: {_GIVE_VALUE}"))
     return kiosk.action.inputs.coerce(name, given.value)
 
 

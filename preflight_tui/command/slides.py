@@ -32,6 +32,11 @@ _DELIVERIES = {
     "unknown": "NOT KNOWN to have these files",
     "present": "Has these files",
 }
+_NEXT_STEPS = {
+    "outdated": "To send the changes, wait for the next update, or ask your technician to apply",
+    "replaced": "To show these files again, ask your technician to apply",
+    "unknown": "To send the files, wait for the next update, or ask your technician to apply",
+}
 _YEARS = range(1971, 3000)  # which every system can convert between zones
 
 
@@ -81,8 +86,8 @@ def run(args: Namespace) -> int:
     screens, problems = run_until_signal(slide_screens(playbooks, targets, name, at))
     if not screens:
         where = f"in {name}" if name else "of this project"
-        advice = "see 'preflight help slideshow'"
-        raise ConfigError(problems or f"no kiosk {where} has a media_folder: {advice}")
+        advice = "To set one up, see: preflight help slideshow"
+        raise ConfigError(problems or f"no kiosk {where} has a media_folder. {advice}")
     for problem in problems:
         show_warning(problem)
     if args.output == "json":
@@ -107,6 +112,7 @@ def _print_text(screens: Sequence[SlideScreen], now: datetime, *, is_whole: bool
     print_line(f"This list was made on {_when(written)} ({written.tzname()}).")
     if not is_whole:
         print_line("SOME SCREENS MAY BE MISSING, because their settings have an error.")
+        print_line("Ask your technician to correct it. The command's warning says where it is.")
     for shows, group in groups.items():
         for line in (*_heading(shows, group), *_slide_lines(shows)):
             print_line(line)
@@ -123,20 +129,28 @@ def _heading(shows: SlideList, screens: Sequence[SlideScreen]) -> Iterator[str]:
     if shows.problem:
         return
     for delivery, words in _DELIVERIES.items():
-        for screen in (each for each in screens if each.delivery == delivery):
+        group = [screen for screen in screens if screen.delivery == delivery]
+        for screen in group:
             checked = f" (checked on {_when(screen.checked_at)})" if screen.checked_at else ""
             yield f"  {screen.target}: {words}{checked}."
+        if group and delivery in _NEXT_STEPS:
+            playbooks = " and ".join(sorted({screen.playbook for screen in group}))
+            yield f"      {_NEXT_STEPS[delivery]} {playbooks}."
 
 
 def _slide_lines(shows: SlideList) -> Iterator[str]:
     if shows.problem:
         yield from ("", f"THE SLIDES CANNOT BE LISTED: {shows.problem}")
     elif not shows.slides:
-        yield from ("", "THE FOLDER HAS NO SLIDES.")
+        yield from ("", "THE FOLDER HAS NO SLIDES. Put pictures or films into it.")
     elif not shows.is_on:
         yield from ("", "The screen is off at this time.")
     elif not any(slide.state == "showing" for slide in shows.slides):
         yield from ("", "NOTHING SHOWS at this time.")
+        if any(slide.state == "cannot_show" for slide in shows.slides):
+            yield "Correct the files that cannot show, as it says below."
+        else:  # only the brackets of a slideshow keep a good file off a lit screen
+            yield "To fill such gaps, add a picture with a name like 'Welcome [otherwise].png'."
     for state, heading in _HEADINGS.items():
         if slides := [slide for slide in shows.slides if slide.state == state]:
             yield from ("", f"{heading}:")

@@ -21,10 +21,11 @@ from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn
 
 DEST = "/var/lib/preflight-kiosk/media"
+_EXPORT_PAGES, _EXPORT_SLIDES = "export each page as PNG or JPEG", "export the slides as PNG or MP4"
 _FORMATS = {
     "export each page as PNG or JPEG, or set slideshow: true": ".pdf",
-    "export each page as PNG or JPEG": ".doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
-    "export the slides as PNG or MP4": ".ppt .pptx .pps .ppsx .odp .key",
+    _EXPORT_PAGES: ".doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
+    _EXPORT_SLIDES: ".ppt .pptx .pps .ppsx .odp .key",
     "export as JPEG": ".heic .heif",
     "only a shortcut: put the file itself there, or a picture of the page": (
         ".url .lnk .website .webloc .desktop"
@@ -32,12 +33,11 @@ _FORMATS = {
 }
 _ADVICE = {suffix: advice for advice, suffixes in _FORMATS.items() for suffix in suffixes.split()}
 _VERDICTS = {  # of try_media.sh
-    "unplayable": "damaged, or no film or picture: copy it again, or export as MP4, JPEG or PNG",
+    "unplayable": "damaged, or not a film or picture: copy it again, or export as MP4, JPEG or PNG",
     "bad-pdf": "damaged or locked: copy it again, or export it without a password",
     "long-pdf": "over 100 pages: split it",
     "no-poppler": "the machine needs the package poppler-utils",
 }
-_SPELLINGS = "[from 2027-03-01 until 2027-03-14], [mon-fri 11.00-14.00], [30s] or [otherwise]"
 # player.sh leaves out these files, and these folders with all that is in them.
 _LEFT_OUT = lazy_pattern(
     r"\..*|.*thumbs\.db|.*\.thm|@eaDir|[#@]recycle|\$RECYCLE\.BIN|System Volume Information",
@@ -87,19 +87,23 @@ def _judge_brackets(folder: Folder, names: Iterable[str]) -> Iterator[NamedWarni
             unreadable.append(f"{path!r} ({error})")
     if unreadable and "slideshow" in folder.switched_on:
         yield Warn.SLIDE_RULE_UNREAD.saying(
-            f"in {folder.source}, these stay off the screen: {', '.join(unreadable)}; "
-            f"remove the brackets, or write them like {_SPELLINGS}"
+            f"in {folder.source}, these stay off the screen until you correct or remove the "
+            f"square brackets in their names: {'; '.join(unreadable)}"
         )
     if dated and "slideshow" not in folder.switched_on:
         yield Warn.SLIDE_RULE_UNREAD.saying(
             f"in {folder.source}, the player ignores the dates of {first_few(dated)}: "
-            "set slideshow: true"
+            "to show them only on those dates, set slideshow: true"
         )
 
 
 def _format_advice(name: str, folder: Folder) -> str:
-    is_drawn = _suffix(name) == ".pdf" and "slideshow" in folder.switched_on
-    return "" if is_drawn else _ADVICE.get(_suffix(name), "")
+    advice = _ADVICE.get(_suffix(name), "")
+    if "slideshow" not in folder.switched_on:  # only a slideshow plays PDFs
+        return advice
+    if advice in (_EXPORT_PAGES, _EXPORT_SLIDES):
+        return f"save it as PDF, or {advice}"
+    return "" if _suffix(name) == ".pdf" else advice
 
 
 def _candidates(folder: Folder) -> list[str]:

@@ -89,15 +89,15 @@ def _own_file(machines: str, place: str) -> NamedWarning:
 
 def _ends_early(hours: str, machines: str, place: str) -> NamedWarning:
     return Warn.KIOSK_HOURS_AMBIGUOUS.saying(
-        f"on {machines}, {hours!r} ends in the morning, by the 24-hour "
-        f"clock: write {place or 'screen_hours'} like 09:00-17:00 or 9am-5pm"
+        f"on {machines}, {hours!r} has no am or pm, so it ends in the morning: "
+        f"write {place or 'screen_hours'} like 09:00-17:00 or 9am-5pm"
     )
 
 
 def _is_daily(hours: str, machines: str, place: str) -> NamedWarning:
     return Warn.KIOSK_HOURS_AMBIGUOUS.saying(
-        f"on {machines}, {hours!r} holds every day, not just on the days before it: "
-        f"in {place or 'screen_hours'}, begin it with its days, its date or 'daily'"
+        f"on {machines}, {hours!r} names no days, so it applies to every day: "
+        f"in {place or 'screen_hours'}, begin it with its days, such as 'mon-fri' or 'daily'"
     )
 
 

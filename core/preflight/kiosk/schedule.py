@@ -22,8 +22,14 @@ _WEEK = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 _DAY_MINUTES = 1440
 _WHOLE_DAY = (1 << _DAY_MINUTES) - 1
 _LAST_DAY = date.max.toordinal()
-_NEVER_ON = "the screen is off on all its days and times: change those, or the screen's hours"
-_NEVER_DUE = "its dates, days and times never meet: change them in the name, or in its folder's"
+_NEVER_ON = (
+    "the screen is off whenever this file should show: change the days or times in the square "
+    "brackets, or ask for other screen hours"
+)
+_NEVER_DUE = (
+    "its dates, days and times rule each other out: correct the square brackets in its name, "
+    "or in its folder's name"
+)
 
 
 class Slide(NamedTuple):

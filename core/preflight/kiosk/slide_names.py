@@ -42,14 +42,30 @@ _UNIT_SECONDS = {
 _TIME = "([0-9][0-9]?)[.:]([0-5][0-9])"
 _TWELVE_HOUR_TIME = "(0?[1-9]|1[0-2])(?:[.:]([0-5][0-9]))?([ap])m"
 _EITHER_HALF_OF_DAY = "(0?[1-9]|1[0-2])[.:][0-9][0-9]"
-_DATE_ADVICE = "a real date with its year, such as 2027-03-14 or 14.03.2027"
+_DATE_ADVICE = (
+    "a real date in digits, with the whole year, as in [2027-03-14], [until 14.03.2027] "
+    "or [from 2027-03-01 until 2027-03-14]"
+)
+_DATE_SIGN = r"[0-9]([-./])[0-9]+\1|[0-9]/[0-9]"
+_MONTH = (
+    r"\b(jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|july?|aug(ust)?|sep(t|tember)?"
+    r"|oct(ober)?|(nov|dec)(ember)?)\b"
+)
+_REPEATS = {
+    "seconds": "it has two durations: keep one, as in [90s]",
+    "otherwise": "it has 'otherwise' twice: remove one",
+    "days": "its days are split up: put them side by side, as in [mon, tue 9am-11am], "
+    "and copy the file for days with other times",
+    "times": "its times are split up: put them side by side, as in [mon 9am-11am, 2pm-4pm], "
+    "and copy the file for days with other times",
+}
 _DAY_MINUTES = 1440
 
 
 def read_brackets(name: str) -> list[Part]:
     """Return the parts of all its brackets. Raise ``ValueError`` with the cause."""
     if re.search(r"[][]", _BRACKETS.sub("", name)):
-        raise ValueError("a bracket lacks its partner")
+        raise ValueError("a [ or ] is missing: use them in pairs, as in [mon-fri]")
     if not (brackets := _BRACKETS.findall(name)):
         return []
     text = f" {' '.join(brackets).lower()} "
@@ -77,7 +93,7 @@ def _parts(words: deque[str]) -> Iterator[Part]:
         elif part := _read_word(word):
             yield part
         else:
-            raise ValueError(_cause(word))
+            raise ValueError(_cause(word, following))
 
 
 def _read_word(word: str) -> Part | None:
@@ -101,12 +117,27 @@ def _on_24_hour_clock(text: str) -> str:
     return f"{int(time[1]) % 12 + (12 if time[3] == 'p' else 0):02}:{time[2] or '00'}"
 
 
-def _cause(word: str) -> str:
-    if re.search(r"[0-9]([-./])[0-9]+\1|[0-9]/[0-9]", word):
-        return f"cannot read {word!r}: write {_DATE_ADVICE}"
-    if re.search("[0-9]([ap]m|[-.:][0-9])", word):
-        return f"cannot read {word!r}: write two times, such as 9am-5pm or 09.00-17.00"
-    return f"cannot read {word!r}" if word else "the brackets are empty"
+def _cause(word: str, following: str) -> str:
+    """The next word may show that a date was meant, as in ``12 jan`` or ``til 31.1.27``."""
+    if not word:
+        return "the brackets are empty: remove them"
+    is_time = re.search("[0-9]([ap]m|[-.:][0-9])", word)
+    pair = f"{word} {following}"
+    if re.search(_MONTH, pair) or re.search(_DATE_SIGN, word if is_time else pair):
+        fix = f"write {_DATE_ADVICE}"
+    elif is_time:
+        fix = (
+            "write a start and an end that both have am or pm, as in [10am-11am], "
+            "or use the 24-hour clock, as in [09.00-17.00]"
+        )
+    elif re.search("week|&|^and$", word):
+        fix = "name the days, as in [mon-fri] or [sat, sun]"
+    else:
+        fix = (
+            "write dates, days, times or a duration, as in [until 2027-03-14 sat 9am-5pm 30s], "
+            "and put other text in round brackets"
+        )
+    return f"cannot read {word!r}: {fix}"
 
 
 def _is_date(word: str) -> bool:
@@ -130,13 +161,14 @@ def _expect_one_meaning(parts: list[Part]) -> None:
     runs = Counter(kind for kind, _ in groupby(kinds))
     for kind, count in Counter(kinds).items():
         if kind in ("from", "until") and count > 1:
-            raise ValueError("give one date or one range of dates, and copy the file for another")
-        if kind not in ("days", "times") and count > 1:
-            raise ValueError(f"it gives {kind!r} twice")
-        if runs[kind] > 1:
             raise ValueError(
-                f"keep its {kind} together, as in [mon, tue 9am-11am, 2pm-4pm], or copy the file"
+                "it has too many dates: keep one date or one range, as in "
+                "[from 2027-03-01 until 2027-03-14], and copy the file for other dates"
             )
+        if (runs[kind] if kind in ("days", "times") else count) > 1:
+            raise ValueError(_REPEATS[kind])
     values = dict(parts)
     if "until" in values and values.get("from", "") > values["until"]:
-        raise ValueError("it ends before it starts")
+        raise ValueError(
+            "it ends before it starts: check the years, and put the earlier date first"
+        )

@@ -131,9 +131,11 @@ def _dates(first: str, last: str) -> list[date]:
     start = _date(first)
     count = (_date(last) - start).days + 1
     if count < 1:
-        raise ValueError(f"'{first} to {last}' ends before it starts: correct the years or order")
+        fix = "check the years, and put the earlier date first"
+        raise ValueError(f"'{first} to {last}' ends before it starts: {fix}")
     if count > _MAX_RANGE_DAYS:
-        raise ValueError(f"'{first} to {last}' is over a year long: correct the years, or split it")
+        fix = "check the years, or split it into ranges of at most a year"
+        raise ValueError(f"'{first} to {last}' is over a year long: {fix}")
     return [start + timedelta(step) for step in range(count)]
 
 
@@ -141,7 +143,8 @@ def _date(text: str) -> date:
     try:
         return date.fromisoformat(text)
     except ValueError:
-        raise ValueError(f"{text} is not a date: write the year, the month, then the day") from None
+        fix = "write a day that exists, as year-month-day, such as 2027-12-24"
+        raise ValueError(f"{text} is not a date: {fix}") from None
 
 
 def _time(minutes: int) -> str:

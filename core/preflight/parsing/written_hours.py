@@ -36,15 +36,15 @@ _SPELLINGS = {
     r"^closed:? (?:on )?(.+)": r"\1 closed",
 }
 _ADVICE = {  # the first that matches a text which is not a period
-    r"\b(ph|sh|holidays?)\b": "holidays are not known, so list their dates, as in "
+    r"\b(ph|sh|holidays?)\b": "preflight has no calendar of holidays, so list their dates, as in "
     "'2027-12-25 closed'",
-    f"^({DAYS_OR_DATES})$": "add its times or 'closed'. In a list in [ ], put quotes around a "
-    "period that has a comma",
+    f"^({DAYS_OR_DATES})$": "add its times or 'closed', as in 'sat 10am-2pm'. In a list in [ ], "
+    "put quotes around a period that has a comma, as in ['sat,sun 10am-2pm']",
     r"\d[-/:]\d\d?[-/:]\d{4}|\d{4}[-/:]\d\d?[-/:]\d": "write dates as in '2027-05-15 10am-2pm' or "
     "'2027-12-24 to 2027-12-26 closed'",
     "closed": "name the days or dates, as in 'sun closed' or '2027-12-25 closed'",
-    "": "write only the days' names or a date and then two times, each on the 24-hour clock or "
-    "with am or pm, as in 'mon-fri 09:00-17:00; sat,sun 10am-2pm; 2027-12-24 9am-1pm'",
+    "": "write the days or a date, then the start and the end. Give both times am or pm, or use "
+    "the 24-hour clock, as in 'mon-fri 09:00-17:00; sat,sun 10am-2pm; 2027-12-24 9am-1pm'",
 }
 _DAYS = ("mondays", "tuesdays", "wednesdays", "thursdays", "fridays", "saturdays", "sundays")
 _SHORT_DAYS = {day[:length]: day[:3] for day in _DAYS for length in range(2, len(day) + 1)}
@@ -63,7 +63,8 @@ def _read_texts(texts: tuple[str, ...]) -> tuple[str, ...]:
     periods = tuple(period for text in texts for period in read_text(text))
     if periods and not any(calendar_of(periods).starting.values()):
         raise ValueError(
-            "these hours only close: add when it is open, or '24/7' for all other days"
+            "with these hours, every day is closed: add the opening times, as in "
+            "'tue-fri 9am-5pm', or add '24/7' to stay open on all other days"
         )
     return periods
 
@@ -105,7 +106,10 @@ def _refuse_two_meanings(periods: dict[str, str]) -> None:
     for text, period in periods.items():
         written_days, days, span = parse_period(period)
         if has_named_days and not written_days:
-            raise ValueError(f"{text!r} may mean every day, or the days before it: name its days")
+            raise ValueError(
+                f"{text!r} does not say on which days it applies: "
+                "begin it with its days, such as 'mon-fri' or 'daily'"
+            )
         has_named_days = bool(written_days)
         if not span:
             continue
@@ -114,7 +118,8 @@ def _refuse_two_meanings(periods: dict[str, str]) -> None:
             if inside.get(day, 0) & (start | end):
                 first = next(each for each in periods if _cuts_into(period, periods[each]))
                 raise ValueError(
-                    f"{text!r} may replace {first!r}, or add to it: remove the overlap"
+                    f"{text!r} overlaps {first!r}, so it is not clear which times apply: change "
+                    "the days or times of one, as in 'mon-thu 9am-5pm; fri 9am-1pm'"
                 )
             inside[day] = inside.get(day, 0) | (end - 2 * start)
 

@@ -164,7 +164,8 @@ def _hours_violations(name: str, hours: Hours) -> Iterator[Violation]:
         try:
             date.fromisoformat(day)
         except ValueError:
-            yield Violation(("hours", name, "closed", index), f"{day} is not a date")
+            fix = "write a day that exists, as year-month-day, such as 2027-12-24"
+            yield Violation(("hours", name, "closed", index), f"{day} is not a date: {fix}")
 
 
 def _period_violations(path: tuple[str, ...], hours: list[str] | str) -> list[Violation]:

@@ -24,7 +24,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "--contact-device",
         action="store_true",
-        help="replay the trace of a device, which switches the real one",
+        help="allow a device's trace: this sends commands to the real device",
     )
     add_plugin_flags(parser)
     add_output_flags(parser)

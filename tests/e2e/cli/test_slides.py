@@ -14,10 +14,11 @@ Screens: north, south
 On Tuesday 2 March 2027 at 12:00 (Europe/Berlin)
   north: NOT KNOWN to have these files.
   south: NOT KNOWN to have these files.
+      To send the files, wait for the next update, or ask your technician to apply site.yml.
 
 CANNOT SHOW:
   Talk.pptx
-      Export the slides as PNG or MP4.
+      Save it as PDF, or export the slides as PNG or MP4.
 
 Showing:
   2 Café.png
@@ -96,6 +97,15 @@ def test_each_screen_follows_its_own_zone_and_hours(site):
     assert (south["at"], south["is_on"]) == ("2027-03-02T05:00:00", False)
     assert [[*states(each).values()] for each in (north, south)] == [["showing"], ["fallback"]]
     assert site.run("slides", "--at", "2027-03-02 08:59").count("The screen is off") == 2
+
+
+def test_blank_screen_gets_a_next_step(site):
+    (site.folder / "slides/Welcome [otherwise].png").unlink()
+    assert "NO SLIDES. Put pictures" in site.run("slides")
+    site.write("slides/a [until 2020-01-01].png", "x")
+    assert "NOTHING SHOWS at this time.\nTo fill such gaps" in site.run("slides")
+    site.write("slides/b.docx", "x")
+    assert "NOTHING SHOWS at this time.\nCorrect the files" in site.run("slides")
 
 
 def test_assumed_zone_is_named(site):

@@ -73,7 +73,7 @@ def test_period_without_days_after_days_is_never_an_error(site, days):
     site.edit("preflight.yml", "warnings:", "warnings:\n  kiosk_hours_ambiguous: error")
     hours = ["7am-8am", f"{days} 9am-12pm", "1pm-5pm", "daily 6pm-7pm", "24/7"]
     site.playbook(kiosk(url=MENU, screen_hours=hours))
-    assert ", '13:00-17:00' holds every day" in validate(site)
+    assert ", '13:00-17:00' names no days, so it applies to every day" in validate(site)
 
 
 def test_undefined_hours_are_an_error(site):

@@ -24,6 +24,7 @@ def test_each_file_is_named_with_its_remedy(site):
     output = " ".join(site.run("validate", "site.yml").split())
     assert [name for name in NAMED + QUIET if name.split("/")[0] in output] == NAMED
     assert "'more/IMG_1.heic' (export as JPEG)" in output
+    assert "'a.docx' (export each page as PNG or JPEG)" in output  # no PDF would play
 
 
 @pytest.mark.parametrize("keys", [{"when": "1 > 2"}, {"ignore_warnings": ["media_unplayable"]}])
@@ -42,8 +43,8 @@ def test_error_never_stops_a_run_that_skips_the_task(site):
 @pytest.mark.parametrize(
     ("slideshow", "named", "spared"),
     [
-        ("{{ 'yes' }}", "'Gala [untill]' (cannot read 'untill'); remove", ["sale.PDF", "Fair"]),
-        (False, "dates of 'Fair [until 2027-03-14].png': set slideshow: true", ["Gala", "Gig"]),
+        ("{{ 'yes' }}", "'Gala [untill]' (cannot read 'untill': write", ["sale.PDF", "Fair"]),
+        (False, "dates of 'Fair [until 2027-03-14].png': to show them only on", ["Gala", "Gig"]),
         ("{{ facts.os.family == 'linux' }}", "", ["sale.PDF", "Fair", "Gala"]),
     ],
 )

@@ -32,8 +32,8 @@ def judge(*names, hours=(), at=TUESDAY, slideshow=True):
         ("[otherwise sat]", "fallback", ""),
         ("[sun]", "cannot_show", "the screen is off"),
         ("[from 2027-03-03 until 2027-03-03]", "cannot_show", "the screen is off"),
-        ("[tue]/[wed]", "cannot_show", "never meet"),
-        ("[from 2027-04-01]/[until 2027-03-20]", "cannot_show", "never meet"),
+        ("[tue]/[wed]", "cannot_show", "rule each other out"),
+        ("[from 2027-04-01]/[until 2027-03-20]", "cannot_show", "rule each other out"),
         ("[untill]/a", "cannot_show", "cannot read 'untill'"),
     ],
 )

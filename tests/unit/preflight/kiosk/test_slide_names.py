@@ -1,6 +1,7 @@
 """What the controller says about brackets. ``debian13/test_slideshow.py`` compares the player."""
 
 import itertools
+import re
 
 import pytest
 
@@ -61,16 +62,16 @@ def test_am_and_pm_mean_what_they_mean_in_the_screens_hours():
 @pytest.mark.parametrize(
     ("name", "cause"),
     [
-        ("[until 2027-03-14", "partner"),
-        ("(from 2027-03-14]", "partner"),
+        ("[until 2027-03-14", "in pairs"),
+        ("(from 2027-03-14]", "in pairs"),
         ("[ ]", "empty"),
         ("[1]", "cannot read '1'"),
         ("[0s]", "cannot read"),
-        ("[9.00-5.00]", "two times"),
-        ("[9-5pm]", "two times"),
-        ("[7.00-9pm]", "two times"),
-        ("[13pm-2pm]", "two times"),
-        ("[2pm]", "two times"),
+        ("[9.00-5.00]", "both have am or pm"),
+        ("[9-5pm]", "both have am or pm"),
+        ("[7.00-9pm]", "both have am or pm"),
+        ("[13pm-2pm]", "both have am or pm"),
+        ("[2pm]", "both have am or pm"),
         ("[03/04/2027]", "real date"),
         ("[03-04-2027]", "real date"),
         ("[03.04.27]", "real date"),
@@ -82,13 +83,25 @@ def test_am_and_pm_mean_what_they_mean_in_the_screens_hours():
         ("[2027-03-14, 2027-03-21]", "copy the file"),
         ("[14.03.2027 to 01.03.2027]", "ends before"),
         ("[2m]", "cannot read"),
-        ("[1min 30s]", "twice"),
+        ("[1min 30s]", "two durations"),
         ("[until 2027-02-29]", "real date"),
         ("[from 2027-03-02 until 2027-03-01]", "ends before"),
-        ("[10s 20s]", "twice"),
-        ("[mon 09.00-12.00, tue 14.00-16.00]", "together"),
+        ("[10s 20s]", "two durations"),
+        ("[mon 09.00-12.00, tue 14.00-16.00]", "days are split up"),
+        ("[09.00-12.00 mon 14.00-16.00]", "times are split up"),
+        ("[otherwise otherwise]", "twice"),
+        ("[12 Jan 2027]", "real date in digits"),
+        ("[Jan 11-15 2027]", "real date in digits"),
+        ("[11-15 January 2027]", "real date in digits"),
+        ("[til 31.1.27]", "until 14.03.2027"),
+        ("[10-11am 2027-03-14]", "10am-11am"),
+        ("[weekends]", "sat, sun"),
+        ("[tue & thu]", "sat, sun"),
+        ("[final]", "round brackets"),
     ],
 )
 def test_doubtful_brackets_are_refused_with_their_cause(name, cause):
-    with pytest.raises(ValueError, match=cause):
+    with pytest.raises(ValueError, match=cause) as refusal:
         read_brackets(name)
+    for example in re.findall(r"\[\w[^][]*\]", str(refusal.value)):
+        assert read_brackets(example)

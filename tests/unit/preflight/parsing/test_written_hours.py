@@ -47,7 +47,11 @@ CLEAR = {
 }
 UNCLEAR = {
     "24-hour clock": ["9-5", "1:00-5pm", "9am-5:00", "9-5pm", "13pm-2am", "T 9am-5pm", ";", ""],
-    "name its days": ["mon 9am-12pm; 1pm-5pm", "mon 9am-12pm\n1pm-5pm", "mon off, 1pm-5pm"],
+    "begin it with its days": [
+        "mon 9am-12pm; 1pm-5pm",
+        "mon 9am-12pm\n1pm-5pm",
+        "mon off, 1pm-5pm",
+    ],
     "overlap": [
         "mon-fri 9am-5pm; wed 9am-1pm",
         "9am-5pm; thu 12pm-8pm",
@@ -104,7 +108,7 @@ def test_one_text_is_refused_exactly_if_a_period_cuts_into_an_earlier_one():
             for minute in second.span
         ):
             refused += 1
-            with pytest.raises(ValueError, match="remove the overlap"):
+            with pytest.raises(ValueError, match="overlaps"):
                 read_hours("; ".join(periods))
         else:
             assert read_hours("; ".join(periods)) == periods
