@@ -236,7 +236,8 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         targets = [plan.host.name for plan in self.plans]
         if not (self.has_fleet and len(targets) > 1 and (halted := self._to_resume(targets))):
             return []
-        text = f"the last rollout stopped at {first_few(sorted(halted), 8)}: {Advice.WITHOUT_WAVES}"
+        names = first_few(sorted(halted), 8)
+        text = f"the last rollout stopped at {names}: {Advice.WITHOUT_WAVES}, so use waves"
         return [Warn.ROLLOUT_STOPPED.saying(text)]
 
     @property

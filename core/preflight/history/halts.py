@@ -8,10 +8,10 @@ from preflight.system.listing import first_few
 _MAX_TASKS = 3
 _COMMIT_CHARS = 7
 _SENTENCES = {
-    "held": "held: {tasks}, which halted at {machine}",
+    "held": "held back: {tasks}, which broke {machine}",
     "edited": "not held: the change with {tasks} was edited since it broke {machine}",
     "broken": "a rollout broke {machine}{with_tasks}",
-    "unproven": "a rollout ended before it had proved {tasks} on {machine}",
+    "unproven": "a rollout changed {machine}{with_tasks}, but ended before confirming its health",
 }
 
 

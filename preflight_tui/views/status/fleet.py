@@ -222,7 +222,7 @@ def reasons_for(
             if health.verdict == "unhealthy"
         ),
         *(_failure_reasons(status, now, is_brief) if state is State.FAILED else ()),
-        *(f"got {name}, whose rollout goes on" for name in filter(rollouts.get, rollouts)),
+        *(f"got {name}, whose rollout is still running" for name in filter(rollouts.get, rollouts)),
         *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
         *map(describe_halt, status.halts),
         *(

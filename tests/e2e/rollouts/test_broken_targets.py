@@ -76,7 +76,7 @@ def test_failed_content_takes_no_second_screen_after_a_rename(site):
     site.apply(code=1)
     site.edit("preflight.yml", '"name": "a"', '"name": "cafe"')
     assert "use apply" in site.run("retry", code=2)
-    assert "only unhealthy targets have the change 'Show': cafe" in site.apply(code=1)
+    assert "'Show' may have broken cafe, and no healthy target has it" in site.apply(code=1)
     assert site.showing("bad") == "a"
 
 
@@ -152,8 +152,8 @@ def test_a_retry_that_catches_up_warns_only_of_an_edit(site):
     guard = {**sh("test {{ screen }} != c"), "read_only": True}
     site.playbook(guard, SHOW, health=HEALTH, vars={"style": "new"}, rollout={"waves": 1})
     site.apply(code=1)
-    assert "passed earlier" not in site.run("retry", code=1)
-    assert "a, b: passed earlier" in site.run("retry", "-e", "style=newer", code=1)
+    assert "before your edit" not in site.run("retry", code=1)
+    assert "before your edit on a, b," in site.run("retry", "-e", "style=newer", code=1)
 
 
 @pytest.mark.tier("full")
@@ -473,5 +473,5 @@ def test_the_others_wait_before_an_edit_that_the_first_check_cannot_foresee(site
     site.edit("preflight.yml", '{"inv', '{"warnings": {"broken_target_absent": "error"}, "inv')
     wipe = {"name": "Wipe", **sh("echo wiped >{{ screen }}")}
     site.playbook(wipe, SHOW, health=HEALTH, vars={"style": "old"}, rollout={"waves": 1})
-    assert "the others wait for a" in site.apply("-t", "b,c", code=1)
+    assert "broke a, so the others wait" in site.apply("-t", "b,c", code=1)
     assert site.showing("wiped") == "b"

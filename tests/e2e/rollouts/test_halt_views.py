@@ -36,6 +36,16 @@ def test_a_check_and_then_the_status_say_what_is_held(site):
     assert [(each["kind"], each["broke"]) for each in row["halts"]] == [("held", "a")]
 
 
+def test_the_apply_that_is_offered_after_a_halt_keeps_the_waves_and_the_soak(tmp_path):
+    site = halted_site(tmp_path / "site", has_record=True)
+    same_apply = ["apply", "site.yml", *FLAGS]
+    assert offer(site.run("retry", code=1)) == same_apply
+    assert offer(site.apply(*FLAGS, code=1)) == same_apply
+    assert offer(site.apply(code=1)) == same_apply
+    output = site.apply("-t", "b,c", *FLAGS, code=1)
+    assert f"without a: preflight apply site.yml -t b,c -t '!a' {' '.join(FLAGS)}\n" in output
+
+
 def test_markdown_has_the_halt_and_its_flags(site):
     text = site.run("check", "site.yml", "--output", "markdown", code=1).replace("\\", "")
     assert HELD in text

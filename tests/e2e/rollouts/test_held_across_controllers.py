@@ -129,7 +129,7 @@ def test_hold_of_0_12_lasts_until_a_rollout_ends_it(fleet, releases, release_0_1
     later = releases[1]
     fleet.show("bad")
     fleet.apply_on(release_0_12, *WAVES, code=1)
-    assert "leaves a healthy, or passes without it" in fleet.apply_on(later, code=1)
+    assert "apply the fix or the revert in waves" in fleet.apply_on(later, code=1)
     assert fleet.read("b.title") == "good"
     if ending != "ignore":
         fleet.show("good" if ending == "revert" else "fixed")

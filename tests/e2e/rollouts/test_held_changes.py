@@ -165,7 +165,7 @@ def test_a_halt_names_the_machines_that_could_not_note_it(site):
     notes = site.folder / "home/.local/state/preflight-tui/notes"
     shutil.rmtree(notes)
     notes.touch()
-    assert "could not note the halt on b, c" in site.apply("-e", "setting=bad3", *WAVES, code=1)
+    assert "could not record the halt on b, c" in site.apply("-e", "setting=bad3", *WAVES, code=1)
 
 
 def test_a_repeated_halt_tells_a_machine_that_has_missed_the_first(site):

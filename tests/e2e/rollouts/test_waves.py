@@ -149,7 +149,7 @@ def test_a_passed_target_is_not_refused_for_an_edit_and_leaves_nothing_to_retry(
     output = site.run("retry", "-e", "value=2")
     assert "3 ok" in output
     assert "2 machines changed, 1 left as before" in site.run("replay", "--output", "markdown")
-    assert "a: passed earlier, so only apply" in output
+    assert "a retry leaves the version from before your edit on a," in output
     assert values(site) == ["1", "2", "2"]
     assert "nothing is left to retry" in site.run("retry")
 
@@ -295,7 +295,7 @@ def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
     assert "halted  in wave 2: b is unhealthy" in site.apply("--waves", "1", code=1)
     assert "1 unhealthy" in site.run("status")
     output = site.run("retry", code=1)
-    assert "passed earlier" not in output
+    assert "before your edit" not in output
     assert "1 left as they are" in output
     assert "-t '!b'" in output
     log, report = output.split("\n\n", 1)

@@ -137,7 +137,8 @@ class Rollout:
         refused = sorted(m.name for m in members if m.status == "refused" and m.is_resumed)
         if refused and self._is_retry:  # rule 5: an apply can begin there
             names = first_few(refused, _MAX_NAMES)
-            self._halt(f"a retry cannot begin with {names}", needs_apply=True)
+            cause = f"a retry must begin with {names}, where the rollout stopped"
+            self._halt(f"{cause}, but cannot run there: use apply instead", needs_apply=True)
             return
         await self._recall_earlier_halts()
         self._emit_plan()
@@ -219,7 +220,10 @@ class Rollout:
     def _halt_for(self, absent: set[str]) -> None:
         names = first_few(sorted(absent), _MAX_NAMES)
         advice = self._judge.ways_on_without(absent)
-        reason = f"the others wait for {names}, where a rollout halted: {advice}"
+        reason = (
+            f"an earlier rollout broke {names}, "
+            f"so the others wait until this change has been tried there: {advice}"
+        )
         self._emit(warning_event(Warn.BROKEN_TARGET_ABSENT.saying(reason)))
         self._halt(reason, waits_for=absent)
 
@@ -240,7 +244,10 @@ class Rollout:
         self._proof.release_failed()
         called = self._proof.next_round(waiting)
         if not called:
-            self._halt("background tasks of several targets wait for each other's changes")
+            self._halt(
+                "background tasks of several targets wait for each other's changes, so no target "
+                "can go first: remove 'background' from those tasks, and apply again"
+            )
             return
         self._barriers.restart_with(member.name for member in called)
         self._call(wave, called)
@@ -402,7 +409,11 @@ class Rollout:
     def _are_unedited(self, sources: Sources) -> bool:
         for path, digest in sources.items():
             if self._sources.get(path, digest) != digest:
-                self._halt(f"{path} was edited during the rollout", needs_apply=True)
+                reason = (
+                    f"{path} was edited during the rollout, so the targets would get different "
+                    "versions: finish the edit, and apply again"
+                )
+                self._halt(reason, needs_apply=True)
                 return False
         return True
 
@@ -422,8 +433,12 @@ class Rollout:
     def _checked(self, member: Member, health: HealthChecked | None) -> None:
         request = self._control.request_for(member.name)
         if health is not None and health.changed_by:
-            cause = f"another run ({health.changed_by}) has changed {member.name}"
-            self._halt(f"{cause}, so its health proves nothing", needs_apply=True)
+            reason = (
+                f"another run ({health.changed_by}) has changed {member.name}, so its health no "
+                "longer shows whether this change works: find out what that run changed, "
+                "before you apply again"
+            )
+            self._halt(reason, needs_apply=True)
         elif health is not None:
             self._judge.checked(member, health)
         elif request is not None and request.path and member.state in WATCHED:

@@ -15,6 +15,7 @@ from preflight.run.rollout.proof import Proof
 from preflight.system.listing import first_few
 
 _MAX_LISTED = 3
+_DESPITE_THE_LIMIT = "; a failure of the first target to try a change always halts the rollout"
 _ENDINGS = {status: f"was {status}" for status in ("unreachable", "refused", "cancelled")}
 _JUDGEMENTS: dict[State, Judgement] = {
     State.OFFLINE: "inconclusive",
@@ -91,7 +92,7 @@ class Judge:
         if broken := [
             each for each in failed if each.is_unhealthy_or_unknown and proof.was_first(each)
         ]:
-            note = "; it was the first to try a change" if max_failed else ""
+            note = _DESPITE_THE_LIMIT if max_failed else ""
             return describe(broken) + note + self._way_around(broken)
         if len(failed) > max_failed and self._members.count(*WAITING, State.CALLED):
             excess = f"more than {max_failed} failed: " if max_failed else ""
@@ -107,7 +108,10 @@ class Judge:
         names = first_few(sorted(member.name for member in holders), _MAX_LISTED)
         failed = f"{names} failed after the change {tasks}"
         if any(member.has_reported for member in holders):
-            reason = f"only unhealthy targets have the change {tasks}: {names}"
+            reason = (
+                f"the change {tasks} may have broken {names}, and no healthy target has it: "
+                "fix or revert it"
+            )
         elif any(member.status in ("failed", "refused") for member in holders):
             # It answers, and may have been repaired by a revert that this checkout lacks.
             return f"{failed}, and an error kept this run from checking it: fix that error first"

@@ -90,7 +90,10 @@ def rollout_warnings(plan: RolloutPlan) -> list[NamedWarning]:
     if any(wave.kind == "resumed" for wave in plan.waves):  # so others go first anyway
         return []
     return [
-        Warn.EMPTY_WAVE.saying(f"the wave {wave.name!r} has no target: one other target goes first")
+        Warn.EMPTY_WAVE.saying(
+            f"the wave {wave.name!r} has no target in this run, so one other target goes first: "
+            "to choose which, begin the waves with a selected target or group"
+        )
         for wave in plan.waves
         if wave.kind == "size" and amount(wave.name, 0) is None
     ]
@@ -106,39 +109,45 @@ def untested_handlers(plans: Sequence[TargetPlan]) -> list[NamedWarning]:
         and not plan.skipped_by_tag.issuperset(task.on_change)
         and not OfflineRenderer(plan.vars, plan.host.names()).is_disabled(task)
     }
-    warning = Warn.ON_CHANGE_NOT_RUN.saying(
-        "the tags leave it out, so the soak may not test the change: apply without them"
+    return [task.warning(_untested_handler(task.name)) for task in handlers.values()]
+
+
+def _untested_handler(name: str) -> NamedWarning:
+    return Warn.ON_CHANGE_NOT_RUN.saying(
+        f"the tags leave out {name!r}, which should run after a change, "
+        "so the soak may not test that change: apply without the tags"
     )
-    return [task.warning(warning) for task in handlers.values()]
 
 
 def left_behind(passed: Collection[str]) -> NamedWarning:
     names = first_few(sorted(passed), _MAX_NAMES)
     return Warn.RETRY_DIFFERS.saying(
-        f"{names}: passed earlier, so only apply gives them a fix or a revert"
+        f"a retry leaves the version from before your edit on {names}, where the rollout has "
+        "passed: to update every target, repeat the apply with the same waves and soak"
     )
 
 
 def going_on_without(resumed: Collection[str]) -> NamedWarning:
+    names = first_few(sorted(resumed), _MAX_NAMES)
     text = (
-        f"going on without {first_few(sorted(resumed), _MAX_NAMES)}, where a rollout stopped: "
-        "if that change is still bad, the next target to get it will break"
+        f"going on without {names}, where a rollout stopped: if that change is still bad, the next "
+        f"target to get it will break; if in doubt, apply with {names} online and selected"
     )
     return NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True)
 
 
 def broken_target_absent(names: Collection[str], advice: str) -> NamedWarning:
     text = (
-        f"a rollout broke {first_few(sorted(names), _MAX_NAMES)}, which cannot go first now, "
-        "so this change may break another machine"
+        f"an earlier rollout broke {first_few(sorted(names), _MAX_NAMES)}, and this run cannot "
+        "try the change there first, so it may break another machine"
     )
     return Warn.BROKEN_TARGET_ABSENT.saying(f"{text}: {advice}")
 
 
 def halt_not_noted(waiting: Collection[str]) -> NamedWarning:
     text = (
-        f"could not note the halt on {first_few(sorted(waiting), _MAX_NAMES)}: "
-        "an apply without waves may still make the change there"
+        f"could not record the halt on {first_few(sorted(waiting), _MAX_NAMES)}, so an apply "
+        "without waves may still make the change there: fix or revert it before anyone applies"
     )
     return NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True)
 

@@ -148,11 +148,11 @@ class HaltGuard:
         text = f"the change {tasks} is held, because its rollout stopped at {halt.target}"
         if self._is_edited[halt] is None:
             text += (
-                " under another release of preflight: even a fix stays held, until a rollout in "
-                f"waves leaves {halt.target} healthy, or passes without it"
+                " under another release of preflight, and this release cannot tell whether it is "
+                "fixed: apply the fix or the revert in waves"
             )
         else:
-            text += ": fix or revert it, or roll it out in waves"
+            text += ": fix or revert it; if it was not the cause, apply in waves"
         name, is_advisory = Warn.ROLLOUT_STOPPED, decision.response == "advise"
         if not self._has_objected:
             self._emit(NamedWarning(name, text, is_advisory=is_advisory))
@@ -164,7 +164,7 @@ class HaltGuard:
     def _advise(self, broken: str) -> None:
         if not self._has_advised:
             self._has_advised = True
-            text = f"the last rollout stopped at {broken}: {Advice.WITHOUT_WAVES}"
+            text = f"the last rollout stopped at {broken}: {Advice.WITHOUT_WAVES}, so use waves"
             self._emit(NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True))
 
     def _emit(self, warning: NamedWarning) -> None:

@@ -29,8 +29,10 @@ from preflight_tui.views.text.command_line import (
 
 _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instead of retry."
 _HELD = "Fix or revert the held change first, unless the halt had another cause."
-_UNTRIED = "If the change is still bad, that breaks another machine."
-_UNKNOWN_SOAK = "If the halted rollout had a soak, add --soak: its flags are not known here."
+_UNTRIED = "If the change is still bad, the command below breaks another machine."
+_UNKNOWN_SOAK = (
+    "The halted rollout's waves and soak are not known here. If it had a soak, add --soak."
+)
 _SAME_VARIABLES = "If a value of -e caused the halt, correct it or leave it out."
 _MIN_NEXT_TIMEOUT_S = 60
 

@@ -328,7 +328,7 @@ async def test_warning_names_the_machines_that_could_not_be_told(fleet):
     fleet.offline = "c"
     await fleet.tell(*await fleet.change("a"), HALTED)
     (warning,) = fleet.warnings
-    assert "could not note the halt on c:" in warning.summary
+    assert "could not record the halt on c," in warning.summary
 
 
 async def test_nobody_is_told_without_a_halt_or_without_notes(fleet):

@@ -268,7 +268,8 @@ async def test_the_machines_that_wait_behind_a_halt_are_pending(site, monkeypatc
     site.rewrite_record(lambda text: text[: text.index('"state":"passed"')])
     for module in ("assessment", "targets"):
         monkeypatch.setattr(f"preflight.status.{module}.is_listening", lambda _: True)
-    assert reason_for(await site.status("first"), 0) == "got site.yml, whose rollout goes on"
+    first = await site.status("first")
+    assert reason_for(first, 0) == "got site.yml, whose rollout is still running"
     assert state_of(await site.status("first")) == "running"
     assert reason_for(await site.status("second"), 0) == "waits for its wave of site.yml"
 
