@@ -97,7 +97,7 @@ def _settled_version(path: Path) -> _FileVersion | None:
     if sys.platform == "win32" or packed.find(path):
         return None
     try:
-        descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+        descriptor = os.open(path, os.O_RDONLY | getattr(os, "O_NONBLOCK", 0))
         try:
             status = os.fstat(descriptor)
         finally:
@@ -106,7 +106,7 @@ def _settled_version(path: Path) -> _FileVersion | None:
         return None
     is_settled = time.time() - max(status.st_mtime, status.st_ctime) > TIMESTAMP_RESOLUTION_S
     # The files of /proc and /sys occupy no blocks, and change without a trace in their status.
-    if not (is_settled and S_ISREG(status.st_mode) and status.st_blocks):
+    if not (is_settled and S_ISREG(status.st_mode) and getattr(status, "st_blocks", 0)):
         return None
     version = _FileVersion(
         status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns
