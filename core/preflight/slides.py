@@ -25,6 +25,7 @@ from preflight.kiosk import media
 from preflight.kiosk.inputs import KIOSK, is_present, screen_periods
 from preflight.kiosk.places import media_places
 from preflight.kiosk.schedule import Slide, is_screen_on, judge_slides
+from preflight.modules import BUILTINS
 from preflight.parsing.nested import texts_in
 from preflight.parsing.periods import calendar_of
 from preflight.plan.action_calls import Call, calls_of
@@ -183,8 +184,9 @@ def _time_zone(plan: TargetPlan, kiosk: Call) -> ZoneInfo | None:
     """Return the zone that the playbook sets last, if that is known without the machine."""
     renderer = kiosk.renderer
     for task in reversed(plan.tasks):
-        if task.module == "timezone" and not renderer.is_disabled(task):
-            name = renderer.value(task.params.get("name"), renderer.scopes.of(task))
+        param = BUILTINS[task.module].time_zone_param if task.module in BUILTINS else ""
+        if param and not renderer.is_disabled(task):
+            name = renderer.value(task.params.get(param), renderer.scopes.of(task))
             with suppress(ZoneInfoNotFoundError, ValueError, OSError):
                 return ZoneInfo(str(name.value)) if name.is_known else None
             break

@@ -85,6 +85,8 @@ class Builtin(NamedTuple):
 
     A command module returns just its command line.
     """
+    time_zone_param: str = ""
+    """The param with which it sets the machine's time zone, if it does."""
     public_content: Callable[[Args], Args] | None = None
     """Picks the unrendered params that such a review may show in place of the diff."""
     commands: tuple[str, ...] = ()

@@ -106,6 +106,7 @@ BUILTIN = Builtin(
     Requirements(runtimes=EVERYWHERE, root=True, batchable=True),
     category="system",
     effects=_effects,
+    time_zone_param="name",
     ansible={"timezone": "{name: Europe/Berlin}"},
     param_hints={
         "timezone": "rename it to 'name', and keep its value",
