@@ -75,7 +75,7 @@ def test_bad_files_and_litter_hold_nothing_back(tmp_path, machine):
     output = apply(tmp_path, **SLIDESHOW, code=1)
     assert [name for name in bad if name in output] == bad == rejected(tmp_path)
     assert "'bus.url' (only a shortcut" in output
-    assert "wrong.png  (backup kept)" in output
+    assert "wrong.png (backup kept)" in output
     assert files_on(machine) == ["a.png", "a.srt", "new.png", "notes.txt"]
     assert (machine.root / MEDIA.lstrip("/") / "a.png").read_bytes() == good
 
