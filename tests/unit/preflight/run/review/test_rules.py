@@ -165,8 +165,8 @@ async def test_edit_shows_its_diff_on_top_of_earlier_ones(site):
 
 
 async def test_edit_of_a_private_file_hides_the_earlier_content(site):
-    site.playbook({"stock": write("conf", "pin 1234\n", mode="0600"), "volume": set_volume()})
-    assert "1234" not in str((await site.check()).tasks["volume"])
+    site.playbook({"stock": write("conf", "pin wxyz\n", mode="0600"), "volume": set_volume()})
+    assert "wxyz" not in str((await site.check()).tasks["volume"])
 
 
 async def test_waiting_task_says_what_it_will_do_in_every_view(site):
