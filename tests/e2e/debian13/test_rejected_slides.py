@@ -17,6 +17,7 @@ from tests.e2e.debian13.test_kiosk_media import init
 from tests.support.debian13 import TIMEOUT_S, Debian13
 from tests.support.folders import write_tree
 from tests.support.readme import run
+from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(5 * TIMEOUT_S)]
 
@@ -40,6 +41,12 @@ def files_on(machine):
         f"find {MEDIA} -name .preflight-partial -prune -o -type f -printf '%P\\n'"
     )
     return sorted(listing.splitlines())
+
+
+def running_player(machine):
+    """Return mpv's process ID. An apply without health checks can end before it has started."""
+    wait_until(lambda: machine.try_run("pgrep -x mpv").returncode == 0, timeout_s=TIMEOUT_S)
+    return machine.run("pgrep -x mpv")
 
 
 def rejected(folder):
@@ -80,6 +87,7 @@ def test_bad_files_and_litter_hold_nothing_back(tmp_path, machine):
     assert (machine.root / MEDIA.lstrip("/") / "a.png").read_bytes() == good
 
     state = f"pgrep -x mpv; find {MEDIA} -type f -printf '%P %i %C@\\n' | sort"
+    running_player(machine)
     before = machine.run(state)
     assert before.count(".preflight-partial/") == 2
     write_tree(films, dict.fromkeys(LITTER, b"somebody has browsed the share"))
@@ -98,7 +106,7 @@ def test_bad_files_and_litter_hold_nothing_back(tmp_path, machine):
 def test_verdict_lasts_until_the_file_changes_or_goes(tmp_path, machine):
     add_picture(tmp_path, "a.png", "red")
     apply(tmp_path, **SLIDESHOW)
-    player = machine.run("pgrep -x mpv")
+    player = running_player(machine)
     films = write_tree(tmp_path / "films", {"b.png": DAMAGED, "c.mp4": b"x", "tour.mp3": b"y"})
     assert changed_tasks(tmp_path, "apply", 1) == []
     assert machine.run("pgrep -x mpv") == player
