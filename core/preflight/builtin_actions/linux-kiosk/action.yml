@@ -180,7 +180,10 @@ tasks:
         "*Thumbs.db", "Thumbs.db:*", desktop.ini, "*Zone.Identifier", # Windows
         .DS_Store, "._*", .AppleDouble/, .TemporaryItems/, .Trashes/, ".smbdelete*", # macOS
         .directory, ".Trash-*/", # Linux
-        "~$*", "*.tmp", ".~lock.*", # Office and LibreOffice
+        "~$*", ".~lock.*", # the locks of Office and LibreOffice
+        # Their temporary files. Not every *.tmp, since a film or folder of that name plays.
+        "~*.tmp", "ppt[0-9a-f]*.tmp", "mso[0-9a-f]*.tmp", "lu[0-9]*.tmp",
+        "[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.tmp",
         "#recycle/", "@eaDir/", "@Recycle/", ".@__thumb/", # Synology and QNAP
       ]
       app: player
