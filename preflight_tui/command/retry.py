@@ -113,8 +113,8 @@ def run(args: Namespace) -> int:
     is_live = past_run.finished is None and is_listening(past_run.folder)
     if is_live and not (targets and targets <= released_targets(past_run)):
         raise ConfigError(
-            f"run {past_run.run_id} is still in progress: wait for it to finish, or cancel it; "
-            f"preflight-tui attach {past_run.run_id} shows it"
+            f"run {past_run.run_id} is still in progress: wait for it to finish. "
+            f"To watch or cancel it: preflight-tui attach {past_run.run_id}"
         )
     request = retry_request(past_run, paths)
     warnings = [] if args.only or args.target else [*_left_out_targets(past_run)]

@@ -27,3 +27,8 @@ def describe_halt(halt: HaltNotice) -> str:
         edits = "+edits" if applied.has_edits else ""
         origin.append(f"commit {applied.commit[:_COMMIT_CHARS]}{edits}")
     return f"{text} ({', '.join(origin)})" if origin else text
+
+
+def describe_halt_with_fix(halt: HaltNotice) -> str:
+    """Also say how to end a hold, for a place that offers no next command."""
+    return describe_halt(halt) + (": fix or revert that change" if halt.kind == "held" else "")

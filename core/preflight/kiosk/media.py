@@ -36,7 +36,7 @@ _VERDICTS = {  # of try_media.sh
     "unplayable": "damaged, or not a film or picture: copy it again, or export as MP4, JPEG or PNG",
     "bad-pdf": "damaged or locked: copy it again, or export it without a password",
     "long-pdf": "over 100 pages: split it",
-    "no-poppler": "the machine needs the package poppler-utils",
+    "no-poppler": "a PDF needs the package poppler-utils: install that on the machine",
 }
 # player.sh leaves out these files, and these folders with all that is in them.
 _LEFT_OUT = lazy_pattern(

@@ -49,7 +49,8 @@ def parse_waves(value: object) -> list[str]:
         if is_size and not amount(entry, 100):
             raise ValueError(f"{entry!r} is not a size: write 1 or more, or 1% to 100%")
         if (is_size or entry == REST) and REST in entries[:position]:
-            raise ValueError(f"no target is left for {entry!r}: only groups can follow {REST!r}")
+            fix = f"remove it, or put {REST!r} after it"
+            raise ValueError(f"no target is left for {entry!r} after {REST!r}: {fix}")
         if not is_size and entry in entries[:position]:
             raise ValueError(f"{entry!r} is named twice: a target is in only one wave")
     return entries

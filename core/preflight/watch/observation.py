@@ -28,7 +28,7 @@ import msgspec
 from preflight.errors import Reason
 from preflight.events import CheckOutcome, HaltNotice, HealthChecked, TaskFinished
 from preflight.events.masking import truncate
-from preflight.history.halts import describe_halt
+from preflight.history.halts import describe_halt_with_fix
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.watch import Kind
 from preflight.run.state.digests import canonical_json
@@ -217,7 +217,7 @@ class Observation:
         # The held ones go first, since a summary has the detail of only one.
         for key, name in sorted(changes.items(), key=lambda change: change[0] not in held):
             if key in held:
-                detail = f"{playbook}: {describe_halt(held[key])}"
+                detail = f"{playbook}: {describe_halt_with_fix(held[key])}"
                 self.found(task_cause(playbook, key), "drift", detail, name)
             elif key in expected:
                 self.passed(task_cause(playbook, key))

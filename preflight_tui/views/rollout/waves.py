@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -43,6 +44,12 @@ class Wave(msgspec.Struct):
 
     name: str
     state: str = "waiting"
+
+
+class EarlierTrouble(NamedTuple):
+    heading: str
+    targets: list[str]
+    advice: str
 
 
 class Waves:
@@ -152,21 +159,25 @@ class Waves:
         """Whether no further target will start."""
         return self.status.state == "halted"
 
-    def earlier_troubles(self) -> dict[str, list[str]]:
-        """Return the targets whose trouble is older than this run, by the words that say so."""
+    def earlier_troubles(self) -> list[EarlierTrouble]:
+        """Return the targets whose trouble is older than this run."""
         first_waves = (each.waves[:1] for each in (self.plan, self.planned) if each is not None)
         resumed = (wave for waves in first_waves for wave in waves if wave.kind == "resumed")
         changed_earlier = {name for wave in resumed for name in wave.targets} | self._broken
         unhealthy = self._still_unhealthy()
-        troubles = {
-            "Still unhealthy since an earlier rollout:": [
-                name for name in unhealthy if name in changed_earlier
-            ],
-            "A health check already failed at the start on": [
-                name for name in unhealthy if name not in changed_earlier
-            ],
-        }
-        return {words: names for words, names in troubles.items() if names}
+        troubles = (
+            EarlierTrouble(
+                "Still unhealthy since an earlier rollout:",
+                [name for name in unhealthy if name in changed_earlier],
+                "Fix or revert that rollout's change. If it was not the cause, repair the machine.",
+            ),
+            EarlierTrouble(
+                "A health check already failed at the start on",
+                [name for name in unhealthy if name not in changed_earlier],
+                "This run did not cause that. Repair what the health check has found.",
+            ),
+        )
+        return [trouble for trouble in troubles if trouble.targets]
 
     def _still_unhealthy(self) -> list[str]:
         """Return the targets that were unhealthy at the first check, and have not recovered."""
@@ -217,7 +228,7 @@ class Waves:
         lines: list[str] = []
         left = [name for name in self.wave_of | self.untouched if name in self.untouched]
         if earlier := [name for name in left if name in self.outcome.changed]:
-            lines.append(f"left as an earlier run changed them: {list_names(earlier)}")
+            lines.append(f"changed by an earlier run, but not by this one: {list_names(earlier)}")
         if untouched := [name for name in left if name not in self.outcome.changed]:
             lines.append(f"untouched: {list_names(untouched)}")
         return lines

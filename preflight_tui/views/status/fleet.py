@@ -13,7 +13,7 @@ from preflight.events import RolloutChanged, to_json
 from preflight.events.masking import MASK
 from preflight.events.masking.names import is_sensitive_name
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
-from preflight.history.halts import describe_halt
+from preflight.history.halts import describe_halt_with_fix
 from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.state import State, state_of
 from preflight_tui.views.logs.search import Term, parse_query
@@ -71,7 +71,7 @@ _CUT_SHORT = {
     "unfinished": "died",
 }
 
-AWAITED = "the rollout of {} stopped before its turn"
+AWAITED = "the rollout of {} stopped before this machine: after any fix, apply again"
 _OUTDATED_READING = "{task} needs a check: {detail}"
 MISSED_APPLY = "the apply of {playbook} at {time}"
 _CAUSES = {
@@ -224,7 +224,7 @@ def reasons_for(
         *(_failure_reasons(status, now, is_brief) if state is State.FAILED else ()),
         *(f"got {name}, whose rollout is still running" for name in filter(rollouts.get, rollouts)),
         *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
-        *map(describe_halt, status.halts),
+        *map(describe_halt_with_fix, status.halts),
         *(
             f"health unknown: {health.reason}"
             for health in status.measured_verdicts

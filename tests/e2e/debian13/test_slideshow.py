@@ -206,7 +206,10 @@ def test_due_files_that_cannot_play_stop_the_heartbeat(machine):
     (machine.root / "usr/bin/pdftoppm").write_text("#!/bin/sh\nulimit -t >/tmp/limit; kill -9 $$")
     player.start(settings="slideshow=true")
     player.wait(lambda: "'slow.pdf' (page 1 cannot" in player.read("details"))
-    assert "'cut.pdf' (it is damaged or locked), 'long.pdf' (it has over" in player.read("details")
+    assert (
+        "'cut.pdf' (it is damaged or locked: export it again, without a password), "
+        "'long.pdf' (it has over 100 pages: split it)"
+    ) in player.read("details")
     assert machine.run("cat /tmp/limit") == "20"
     assert not (player.runtime / "preflight-playing").exists()
 
@@ -234,7 +237,7 @@ def test_dates_work_without_poppler_and_with_shuffle(machine):
         Image.new("RGB", (16, 9)).save(player.folder / name)
     player.start("--shuffle", "--image-display-duration=1", settings="slideshow=true")
     assert {start["name"] for start in player.starts(5)} == {"b.png", "c.png"}
-    assert "'a.pdf' (it needs the package poppler-utils)" in player.read("details")
+    assert "'a.pdf' (it needs the package poppler-utils: install that" in player.read("details")
 
 
 @pytest.mark.tier("ci")
@@ -263,7 +266,7 @@ def test_pdf_that_lacked_poppler_is_tried_again_with_it(tmp_path, machine):
     inputs = {"media_folder": "films", "slideshow": True, "flags": "--skip-tags packages"}
     machine.run("mv /usr/bin/pdfinfo /root")
     for _ in range(2):
-        assert "'b.pdf' (the machine needs the package poppler" in apply(tmp_path, **inputs, code=1)
+        assert "'b.pdf' (a PDF needs the package poppler" in apply(tmp_path, **inputs, code=1)
     machine.run("mv /root/pdfinfo /usr/bin")
     apply(tmp_path, **inputs)
     assert machine.run(f"ls -A {COPIES}/media").split() == ["a.png", "b.pdf"]

@@ -169,7 +169,10 @@ def test_the_closing_lines_name_an_unhealthy_target(site):
     site.write("a.dead", "")
     *_, failure, summary = site.apply("-e", "style=new", code=1).split("\n\n")
     assert failure.startswith("! Unhealthy: a\n    Browser: ")
-    assert failure.endswith("already failed at the start on a")
+    assert failure.endswith(
+        "already failed at the start on a\n"
+        "    This run did not cause that. Repair what the health check has found."
+    )
     assert "2 ok, 1 failed" in summary
 
 
@@ -441,7 +444,7 @@ def test_a_halt_is_open_in_every_check_until_a_fix_has_passed(site):
     report = site.run("replay", "bad", "--output", "markdown", code=1)
     assert "**The rollout halted** in wave 1" in report
     assert "Next, after a fix: the same apply" in report
-    assert "! Still unhealthy since an earlier rollout: a\n" in site.apply(code=1)
+    assert "! Still unhealthy since an earlier rollout: a\n    Fix or revert" in site.apply(code=1)
     for flags in [(), ("--processes", "2")]:
         report = site.run("check", "site.yml", "--output", "markdown", *flags)
         assert "**A halt is open: an earlier rollout stopped at** a\n" in report

@@ -98,8 +98,8 @@ def test_watch_names_the_held_change_before_other_drift(site):
     site.write("b.page", "defaced")
     _, b, _ = json.loads(site.run("watch", "--output", "json", code=1))["targets"]
     assert (b["status"], b["state"]) == ("drift", "pending")
-    assert HELD in b["problems"][0]["detail"]
-    assert site.run("status").count(HELD) == 2
+    assert f"{HELD}: fix or revert that change" in b["problems"][0]["detail"]
+    assert site.run("status").count(f"{HELD}: fix or revert that change") == 2
 
 
 @pytest.mark.tier("full")

@@ -25,9 +25,9 @@ function pdf.count_pages(file)
   local result = mp.command_native(limited("pdfinfo", file))
   local pages = tonumber(("\n" .. result.stdout):match(".*\nPages: +(%d+)") or 0) -- the last, after any title
   -- mpv turns the exit code 127, for a missing program, into this error.
-  if result.error_string == "init" then return 0, "it needs the package poppler-utils" end
-  if pages == 0 then return 0, "it is damaged or locked" end
-  if pages > MAX_PAGES then return 0, "it has over " .. MAX_PAGES .. " pages" end
+  if result.error_string == "init" then return 0, "it needs the package poppler-utils: install that, and restart the player" end
+  if pages == 0 then return 0, "it is damaged or locked: export it again, without a password" end
+  if pages > MAX_PAGES then return 0, "it has over " .. MAX_PAGES .. " pages: split it" end
   return pages
 end
 

@@ -108,7 +108,7 @@ mp.add_hook("on_load", 60, function(hook)
     if picture then
       mp.set_property("stream-open-filename", picture)
     else
-      set_fault(entry, "page " .. entry.page .. " cannot be drawn")
+      set_fault(entry, "page " .. entry.page .. " cannot be drawn: export the file again")
       slideshow.on_skip(entry.slide.fault)
     end
     is_drawing = false
@@ -125,7 +125,7 @@ end)
 -- A page that has failed is never tried again, so only its drawing counts.
 mp.register_event("end-file", function(event)
   if not loaded or loaded.page or event.reason ~= "error" then return end
-  set_fault(loaded, event.file_error or "it cannot be played")
+  set_fault(loaded, (event.file_error or "it cannot be played") .. ": copy or export it again")
 end)
 
 -- Return whether it is no fault that nothing plays just now.

@@ -186,7 +186,8 @@ remove() {
     sleep 1
   done
   if [ -s "$muted" ]; then
-    echo "a sound output stays muted for $account, because it is unplugged or the kiosk is stopped: see $muted"
+    echo "a sound output stays muted for $account, because it is unplugged or the kiosk is stopped:" \
+      "if it is silent later, unmute it by hand. Its name is in $muted"
   else
     echo "the hours have ended"
   fi

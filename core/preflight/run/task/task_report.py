@@ -260,7 +260,8 @@ class TaskReport:
         gate = self._context.run.warning_gate
         held_back = gate.held_back(self._context.target.name, self._spec.key)
         if held_back and status == "ok":
-            message = "a change was held back"  # the module has found all else up to date
+            # The module has found all else up to date.
+            message = "a change was held back: this task's error says why"
             facts = NO_FACTS
         self._context.emit(
             TaskFinished(

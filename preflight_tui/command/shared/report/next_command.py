@@ -34,6 +34,7 @@ _UNKNOWN_SOAK = (
     "The halted rollout's waves and soak are not known here. If it had a soak, add --soak."
 )
 _SAME_VARIABLES = "If a value of -e caused the halt, correct it or leave it out."
+_UNKNOWN_APPLY = "repeat the apply; if it had --reviewed, first save a new review with check --save"
 _MIN_NEXT_TIMEOUT_S = 60
 
 
@@ -219,7 +220,7 @@ def _same_apply(run: _Run, label: str = "") -> Step | None:
     if run.review is not None:
         return _new_review(run, label)
     if run.invocation is None and run.is_rollout:
-        return Step(label or run.label, "the same apply, or a new review if it had one")
+        return Step(label or run.label, _UNKNOWN_APPLY)
     if run.invocation and (limit_s := run.longer_timeout_s):
         request = run.invocation.request
         longer = replace(request, settings={**request.settings, "timeout": limit_s})

@@ -17,8 +17,8 @@ def rollout_markdown(results: Results, end: RunFinished) -> str:
     """Return the paragraphs that follow the totals, or "" if no rollout is in trouble."""
     waves, halts = results.waves, results.problems.halts
     paragraphs = [
-        f"**{words}** {escape(list_names(names))}"
-        for words, names in waves.earlier_troubles().items()
+        f"**{words}** {escape(list_names(names))}. {advice}"
+        for words, names, advice in waves.earlier_troubles()
     ]
     if halts.stopped_at:
         paragraphs.append(f"**{OPEN_HALT_HEADING}** {escape(list_names(halts.stopped_at))}")

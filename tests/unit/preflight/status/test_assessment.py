@@ -260,7 +260,9 @@ async def test_the_machines_that_wait_behind_a_halt_are_pending(site, monkeypatc
     await site.apply()
     waiting = await site.status("second")
     assert (state_of(waiting), waiting.needs_apply, waiting.pending) == ("pending", True, None)
-    assert reason_for(waiting, 0) == "the rollout of site.yml stopped before its turn"
+    assert reason_for(waiting, 0) == (
+        "the rollout of site.yml stopped before this machine: after any fix, apply again"
+    )
     assert await site.verdict("done") == IN_ORDER
     (site.folder / "broken").unlink()
     await site.apply()

@@ -39,7 +39,10 @@ def test_a_target_that_an_earlier_run_changed_is_not_called_untouched():
         waves.update(
             TargetFinished(target=name, status="not_started", counts=Counts(), reason="halted")
         )
-    assert waves.halt_lines()[1:] == ["left as an earlier run changed them: a", "untouched: b"]
+    assert waves.halt_lines()[1:] == [
+        "changed by an earlier run, but not by this one: a",
+        "untouched: b",
+    ]
 
 
 def test_a_wave_that_began_before_the_plan_keeps_running():
