@@ -18,10 +18,8 @@ A `src` of less than 4 MiB, such as a picture, is sent in one short exchange, an
 helps. A larger one takes a few more round trips, so that its upload can
 [resume](../transfers.md#resuming). Either way, the old file stays until the new one is complete.
 
-You can keep working while an apply runs. If you save a `src` of less than 4 MiB during its upload,
-the task goes on, and sends a whole version: the old one or the new one. A larger file, or one that
-keeps changing, fails the task and replaces nothing. So does any change in a
-[reviewed apply](../../guides/review.md), which sends only what you have reviewed.
+See what happens
+[if you save the `src` meanwhile](../transfers.md#if-the-source-changes-during-an-apply).
 
 If Git ignores the `src`, a colleague may have applied a newer one. `file` then
 [warns, or holds yours back](../transfers.md#films-that-git-ignores), as `sync` does.
@@ -38,8 +36,7 @@ If you run `chmod +x` on the source of a `#!` script or a Linux program, the nex
 Changing a file's `owner` or `group` clears its setuid and setgid bits, as `chown` does. To keep
 them, include them in `mode`.
 
-A new file [in a home](directory.md#parents) belongs to that home's account. A dry run shows who
-will be the owner. Set `owner: root` if that account must not edit it.
+A new file [in a home](directory.md#parents) belongs to that home's account.
 
 ## Symbolic modes
 

@@ -11,8 +11,8 @@ removes the rest, then fails and names that app. Use `ignore_errors` to continue
 
 ## On Windows 10 LTSB 2016 and Server 2016
 
-These versions can remove an installed app only for the account that runs the task. To remove an app
-for another account, run the task as that account with `become`, and set `scope: current_user`.
+These versions can remove an installed app only for the account that runs the task.
+[The warning](../warnings.md#apps_removed_for_one_account) says how to reach another.
 """
 
 from __future__ import annotations

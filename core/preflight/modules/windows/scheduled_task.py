@@ -40,8 +40,7 @@ a window running, make it an [app](../apps.md).
 
 If the scheduled task already exists, preflight:
 
-- resets it to normal priority, without a time limit, and without waiting for mains power, a network
-  or an idle machine;
+- resets its priority, time limit and conditions to those above;
 - removes any additional triggers and programs;
 - resets the params that you leave out to their defaults.
 
