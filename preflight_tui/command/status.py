@@ -30,6 +30,7 @@ from preflight_tui.views.status import fleet
 from preflight_tui.views.text.command_line import typed
 from preflight_tui.views.text.commits import describe_last_change
 from preflight_tui.views.text.parts import text_of
+from preflight_tui.views.text.sanitize import plain
 
 _MAX_REASONS = 2
 
@@ -121,6 +122,8 @@ def _print_text(targets: list[TargetStatus], now: float) -> None:
             print_error(f"{answer}: {', '.join(text_of(total.parts) for total in totals)}")
     for playbook in _with_unknown_health(targets):
         print_error(f"To check the unknown health: {typed(['health', playbook])}")
+    for run_id in sorted({status.active_run for status in targets if status.active_run_waits}):
+        print_error(f"To let the rollout go on, or halt it: preflight-tui attach {plain(run_id)}")
 
 
 def _with_unknown_health(targets: list[TargetStatus]) -> list[str]:

@@ -170,5 +170,5 @@ def _expect_one_meaning(parts: list[Part]) -> None:
     values = dict(parts)
     if "until" in values and values.get("from", "") > values["until"]:
         raise ValueError(
-            "it ends before it starts: check the years, and put the earlier date first"
+            "it ends before it starts: check the dates. Over New Year, the end needs the next year"
         )

@@ -131,7 +131,7 @@ def _dates(first: str, last: str) -> list[date]:
     start = _date(first)
     count = (_date(last) - start).days + 1
     if count < 1:
-        fix = "check the years, and put the earlier date first"
+        fix = "check the dates. Over New Year, the end needs the next year"
         raise ValueError(f"'{first} to {last}' ends before it starts: {fix}")
     if count > _MAX_RANGE_DAYS:
         fix = "check the years, or split it into ranges of at most a year"

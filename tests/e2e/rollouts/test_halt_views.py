@@ -50,7 +50,7 @@ def test_markdown_has_the_halt_and_its_flags(site):
     text = site.run("check", "site.yml", "--output", "markdown", code=1).replace("\\", "")
     assert HELD in text
     assert "rollout_stopped" in text
-    assert " ".join(FLAGS) in text
+    assert f"unless the halt had another cause. Then apply with {' '.join(FLAGS)}" in text
 
 
 @pytest.mark.tier("full")

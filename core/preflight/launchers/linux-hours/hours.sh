@@ -186,8 +186,8 @@ remove() {
     sleep 1
   done
   if [ -s "$muted" ]; then
-    echo "a sound output stays muted for $account, because it is unplugged or the kiosk is stopped:" \
-      "if it is silent later, unmute it by hand. Its name is in $muted"
+    echo "a sound output stays muted for the account $account, because it is unplugged or the kiosk is stopped:" \
+      "if it is silent later, unmute it as that account, with wpctl or pactl. Its name is in $muted"
   else
     echo "the hours have ended"
   fi

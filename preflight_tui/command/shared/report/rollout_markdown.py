@@ -25,7 +25,8 @@ def rollout_markdown(results: Results, end: RunFinished) -> str:
     if described := halts.lines():
         paragraphs.append(escape("; ".join(described)[:_MAX_REASON_CHARS]))
     if halts.notices and (flags := " ".join(rollout_flags(halts.rollout()))):
-        paragraphs.append(f"Apply in waves, with {escape(flags)}")
+        advice = "Fix or revert the change, unless the halt had another cause. Then apply with"
+        paragraphs.append(f"{advice} {escape(flags)}")
     if lines := waves.halt_lines():
         paragraphs.append(f"**The rollout halted** {escape(lines[0][:_MAX_REASON_CHARS])}")
     if waves.plan is not None and (step := next_step(results, end, None)):
