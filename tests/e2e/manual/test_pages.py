@@ -152,8 +152,16 @@ debian13/test_museum.py runs its real playbooks.
 """
 ADD_FILM = "mkdir -p films /srv/films && echo film >films/day.mp4"
 MOTD = dict(files("docs/plugins/write-a-plugin.md"))["preflight-plugin-motd"]
+ADD_SIGN = """
+    mkdir slides && touch slides/map.png && rm -f players.yml &&
+    echo 'tasks: [{uses: preflight/linux-kiosk, with: {media_folder: slides}}]' >site.yml
+"""
+"""Only for a page that applies nothing."""
 
 SETUP = {
+    "docs/guides/slideshow.md": ADD_SIGN,
+    "docs/reference/status.md": ADD_SIGN,
+    "docs/start/upgrading.md": ADD_SIGN,
     "docs/guides/network-sound-display.md": """
         ssh-keygen -q -N "" -f ~/tunnel && preflight secret identity generate --out key.txt &&
         echo rosebud | preflight secret encrypt wifi --from-stdin --identity key.txt
