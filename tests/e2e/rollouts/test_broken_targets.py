@@ -443,7 +443,7 @@ def test_a_halt_is_open_in_every_check_until_a_fix_has_passed(site):
     site.apply("--run-id", "bad", code=1)
     report = site.run("replay", "bad", "--output", "markdown", code=1)
     assert "**The rollout halted** in wave 1" in report
-    assert "Next, after a fix: the same apply" in report
+    assert "Next, after a fix: repeat the apply;" in report
     assert "! Still unhealthy since an earlier rollout: a\n    Fix or revert" in site.apply(code=1)
     for flags in [(), ("--processes", "2")]:
         report = site.run("check", "site.yml", "--output", "markdown", *flags)
