@@ -52,9 +52,9 @@ def report_lines(
         trouble += _left_out(problem, results, layout)
     for error in results.loose_errors.lines():
         trouble += layout.wrap(f"! {plain(error)}", "failed", indent="")
-    for words, names, advice in results.waves.earlier_troubles():
-        trouble += layout.heading([(f"! {words}", "warning")], names, _MAX_NAMES)
-        trouble += layout.wrap(advice)
+    for old in results.waves.earlier_troubles():
+        trouble += layout.heading([(f"! {old.heading}", "warning")], old.targets, _MAX_NAMES)
+        trouble += layout.wrap(old.advice)
     trouble += _open_halts(results, layout) + _halt(results, layout)
 
     halves = _totals(results, end, with_counts=bool(width))
