@@ -14,16 +14,28 @@ from tests.support.pages import ROOT
 INSTEAD = {
     r"\bPreflight\b(?!\s1\.0)": "preflight, or for the predecessor Preflight 1.0",
     r"(?i)\b(upstream|original|old|Go) preflight\b": "Preflight 1.0",
-    r"(?i)\bcontrol(ling)? (node|machine|host)s?\b": "controller",
-    r"(?i)\b((managed|remote|target) (node|host)|(managed|target) machine)s?\b": "target",
+    r"(?i)\bcontrol(ling)? (machine|host)s?\b": "controller",
     r"(?i)\b(plugin host|host to plugin|(the|this) host (offers|sends|supports))\b": "preflight",
-    r"(?i)\bdry-run mode\b|\bcheck mode\b": "dry run",
     r"(?i)\bhealth (test|probe)s?\b": "health check",
-    r"\bTUI\b": "console",
     r"(?i)\b(basis|cured|lapsed|namesakes?|rehearsal|unwinding)\b": "words that users know",
     r"(?i)\breview binds?\b": "the review covers",
 }
-"""Wording to avoid, and what to write instead."""
+"""Wording to avoid everywhere, and what to write instead.
+
+Other tools' terms, such as Ansible's "check mode", are allowed, because readers search for them.
+"""
+
+INSTEAD_IN_MANUAL = {
+    r"(?i)\bfilms?\b": "video",
+    r"(?i)\bpictures?\b": "image or screenshot",
+    r"(?i)\b(USB|the|a) sticks?\b": "USB drive",
+    r"(?i)\b(slow|bad|poor|thin) lines?\b": "slow or unreliable connection",
+    r"(?i)\broot rights\b": "root privileges",
+    r"(?i)\bdue restarts?\b": "pending restart",
+    r"(?i)\bheals?\b": "recovers",
+    r"(?i)\b(change|folder) notes?\b": "last-change file or ownership file",
+}
+"""Everyday words, for which an engineer would search by another term."""
 
 USER_PAGES = [
     ROOT / "README.md",
@@ -35,11 +47,11 @@ USER_PAGES = [
 ]
 
 
-def mistakes(text):
+def mistakes(text, terms=INSTEAD):
     prose = " ".join(re.sub(r"(?s)```.*?```|`[^`]*`|<!--.*?-->|\]\(.*?\)", "", text).split())
     return [
         f"{found[0]!r}: write {term}"
-        for pattern, term in INSTEAD.items()
+        for pattern, term in terms.items()
         for found in re.finditer(pattern, prose)
     ]
 
@@ -51,15 +63,20 @@ def help_texts(commands):
 
 
 @pytest.mark.parametrize(
-    "text", ["as Preflight does", "on the control\nnode", "each remote host", "in check mode"]
+    "text", ["as Preflight does", "on the control\nmachine", "a loop of films", "with root rights"]
 )
 def test_other_wording_is_found(text):
-    assert len(mistakes(text)) == 1
+    assert len(mistakes(text, INSTEAD | INSTEAD_IN_MANUAL)) == 1
 
 
-def test_manual_uses_the_glossary():
-    found = {page.name: mistakes(page.read_text("utf-8")) for page in USER_PAGES}
-    assert {name: wrong for name, wrong in found.items() if wrong} == {}
+@pytest.mark.parametrize("text", ["in check mode", "the control node", "the folder `films`"])
+def test_searched_terms_and_code_are_allowed(text):
+    assert mistakes(text, INSTEAD | INSTEAD_IN_MANUAL) == []
+
+
+@pytest.mark.parametrize("page", USER_PAGES, ids=lambda page: page.relative_to(ROOT).as_posix())
+def test_manual_uses_the_glossary(page):
+    assert mistakes(page.read_text("utf-8"), INSTEAD | INSTEAD_IN_MANUAL) == []
 
 
 def test_help_uses_the_glossary():
