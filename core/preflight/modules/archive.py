@@ -10,52 +10,55 @@
     delete: true
 ```
 
-Each run compares the folder with the archive, and restores what is missing or changed. Other files
-stay, unless you set `delete`. All files are verified before the first is moved into place.
+Each run compares the folder `dest` with the archive, and restores the files that are missing or
+changed. Files that are not in the archive stay, unless you set `delete`. The task verifies all
+files before it moves any of them into place.
 
-The comparison is slow if `dest` holds many files that are not from the archive. To avoid that, give
-each archive its own folder, or set `creates` to skip the comparison.
+The comparison is slow if `dest` holds many files that are not from the archive. To avoid the delay,
+give each archive its own folder, or set `creates` to skip the comparison.
 
 ## Differences from tar and unzip
 
 Nothing is ever written outside `dest`. The whole archive is refused if a path in it is absolute,
 contains `..`, or leads through a link. If the archive has device files, or links that may point
-outside `dest`, you must list them in `exclude`. For a Windows target, list all symbolic links
-there.
+outside `dest`, you must list them in `exclude`. For a Windows target, you must list all symbolic
+links in `exclude`.
 
 - Without `delete`, the task never replaces one kind of entry with another, such as a folder with a
   file.
 - The task fails if `strip_components` gives two files the same name, or if nothing is left to
   unpack.
-- New entries get their mode from the archive, but only their owner may write to them. The setuid
-  and setgid bits are dropped. An existing file [keeps its mode](sync.md#permissions), even if a new
-  archive packs it with another. To correct that, give the file a `file` task with a `mode`.
+- New files and folders get their mode from the archive, except that only their owner may write to
+  them, and the setuid and setgid bits are dropped. An existing file
+  [keeps its mode](sync.md#permissions-of-synced-files), even if a new archive has a different mode
+  for it. To change the mode of an existing file, add a `file` task with a `mode`.
 - Hard links become copies. Owners and modification times are not copied.
-- A zip file from macOS may hold a folder `__MACOSX`, and a tar file names that start with `._`.
-  They are unpacked like any other, and a player may take `._intro.mp4` for a film. To leave them
-  out, set `exclude: [__MACOSX, "._*"]`.
+- A zip file from macOS may contain a folder `__MACOSX`, and a tar file from macOS may contain files
+  whose names start with `._`. The task unpacks them like any other file, and a player may then
+  mistake `._intro.mp4` for a video. To leave these files out, set `exclude: [__MACOSX, "._*"]`.
 - Some names, such as `.git`, are [always excluded](../transfers.md#excludes).
 
-## File names
+## Fix the encoding of file names in an archive
 
-Names must be [legal on the target](../transfers.md#sources-and-names). In a tar file, they must be
-UTF-8.
+File names must be [legal on the target](../transfers.md#sources-and-names). In a tar file, the
+names must be in UTF-8.
 
 If letters such as `ä` come out wrong, set `encoding`. Windows Explorer stores names in a character
 set (code page) that depends on its language. Without `encoding`, the task reads the names in
-Explorer's zip files as code page 437, and warns.
+Explorer's zip files as code page 437, and prints a warning.
 
-## Archives on the target
+## Unpack an archive that is already on the target
 
-On a slow connection, prefer `src`. With `remote_src`, your computer must first fetch the archive to
-see what it contains. It fetches each version of the archive once, even in a dry run. The target
-then unpacks the archive. If the target cannot unpack it, as with a tar file on Windows, your
-computer does so and sends the files.
+On a slow connection, prefer `src`. With `remote_src`, the controller must first download the
+archive from the target to see what it contains. The controller downloads each version of the
+archive once, even in a dry run. The target then unpacks its own copy. If the target cannot unpack
+the format, as with a tar file on Windows, the controller unpacks the archive and uploads the files.
 
-## Limits
+## Size limits for archives
 
-An archive may hold 100,000 entries and 1 TB, in folders up to 200 deep. One name may have 4,096
-characters, and all names together 20 million. A tar header may have 1 MiB.
+An archive may contain up to 100,000 entries and 1 TB of data, in folders that are nested up to 200
+levels deep. A single name may have up to 4,096 characters, and all names together up to 20 million.
+A tar header may be up to 1 MiB long.
 """
 
 from __future__ import annotations
@@ -178,32 +181,36 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     dest: Path_
     """The folder on the target. It is created if it is missing."""
     src: ControllerPath | None = None
-    """An archive on the controller. The controller unpacks it, and sends only what is new."""
+    """An archive on the controller. The controller unpacks the archive, and uploads only new and
+    changed files."""
     remote_src: Path_ | None = None
     """An archive on the target, instead of `src`."""
     strip_components: Annotated[int, Meta(ge=0)] = 0
     """The number of leading folders to remove: `1` turns `player-2.1/start.sh` into `start.sh`.
     Files outside those folders are left out. A leading `./` counts as a folder."""
     exclude: list[str] = []
-    """[Patterns](../transfers.md#excludes) for what to leave out. Write them without the folders
-    that `strip_components` removes."""
+    """[Patterns](../transfers.md#excludes) for the files to leave out. Write the patterns without
+    the folders that `strip_components` removes."""
     delete: bool = False
-    """[Removes](../transfers.md#deletion) whatever the archive does not have."""
+    """[Removes](../transfers.md#deletion) the files and folders in `dest` that are not in the
+    archive."""
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
-    """An [app](../apps.md) to close after the upload, and to start once the files are in place."""
+    """An [app](../apps.md) to restart. The task closes the app after the upload, and starts it
+    again once the files are in place."""
     build: bool = False
-    """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the app actions do."""
+    """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the actions `linux-app`
+    and `windows-app` do."""
     encoding: str | None = None
-    """The code page of a zip file's [names](#file-names), such as `cp850` in Western Europe or
-    `cp932` in Japan."""
+    """The code page of a zip file's [names](#fix-the-encoding-of-file-names-in-an-archive), such as
+    `cp850` in Western Europe or `cp932` in Japan."""
     creates: Path_ | None = None
-    """If this path exists, the task does nothing. A relative path starts in `dest`."""
+    """If this path exists, the task does nothing. A relative path is relative to `dest`."""
     owner: Account | None = None
-    """POSIX only: the owner of the entries, including links."""
+    """POSIX only: the owner of the unpacked files, folders and links."""
     group: Account | None = None
-    """POSIX only: the group of the entries."""
+    """POSIX only: the group of the unpacked files, folders and links."""
 
     def __post_init__(self) -> None:
         if (self.src is None) == (self.remote_src is None):

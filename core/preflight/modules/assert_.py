@@ -1,7 +1,7 @@
 """Fails unless your conditions are true.
 
 ```yaml
-- name: Look for the films
+- name: Look for the videos
   stat: {path: /srv/films}
   register: films
 - name: Check the machine
@@ -9,16 +9,17 @@
     that:
       - facts.os.family == 'linux'
       - films.isdir
-    fail_msg: mount the disk with the films first
+    fail_msg: mount the disk with the videos first
 ```
 
 The task changes nothing, so it also runs in a dry run and needs no approval in a review.
 
-## In a dry run
+## Assertions in a dry run
 
 A dry run makes no changes, so a condition may be false only because an earlier task has not done
 its work yet. Suppose that an earlier task would change something, and a condition on a `register`
-result, such as `films.isdir`, is false. The dry run then shows `waits` instead of `failed`.
+result, such as `films.isdir`, is false. The dry run then shows `waits` instead of `failed`, which
+means that the task cannot be checked until the earlier change is applied.
 """
 
 from __future__ import annotations
@@ -43,12 +44,12 @@ _COMPARISON = re.compile(r"^[\w.]+ (?:[=!<>]=|[<>]|is (?:not )?defined$)")
 
 class AssertParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     that: str | bool | list[str | bool]
-    """A [condition](../playbooks.md#conditions-when), or a list of them. The first false one fails
-    the task."""
+    """A [condition](../playbooks.md#conditions-when), or a list of conditions. The task fails at
+    the first condition that is false."""
     fail_msg: Scalar | None = None
     """Advice to show when a condition is false."""
     success_msg: Scalar | None = None
-    """The message to show when all are true."""
+    """The message to show when all conditions are true."""
 
 
 def _bind(args: Args) -> AssertParams:

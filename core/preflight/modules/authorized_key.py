@@ -9,40 +9,42 @@ r"""Adds or removes the SSH public keys that may log in to an account.
       - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFVXmFWSfaLCn8tmPoKWtGxTrhbAwpUsq5lEnGBsL5MZ anna
 ```
 
-The diff shows each key's fingerprint. If a key is already there with other options or another
-comment, its line is replaced.
+The diff shows each key's fingerprint. If the file already has a key, but with different options or
+a different comment, the task replaces that key's line.
 
-## Keys that would not work
+## Invalid SSH keys and lockout protection
 
-The task never writes a line that sshd rejects. It refuses bad options, damaged keys, certificates,
-RSA keys under 1024 bits, and two keys on one line.
+The task never writes a line that sshd rejects. It refuses invalid options, damaged keys,
+certificates, RSA keys under 1024 bits, and two keys on one line.
 
-`exclusive` is refused if it would leave the account without a working key. It is also refused in a
-loop over keys, because each item would remove the key of the item before. List all keys under `key`
-instead.
+The task refuses `exclusive` if the account would be left without a working key. It also refuses
+`exclusive` in a loop over keys, because each item would remove the key of the previous item. List
+all keys under `key` instead.
 
 sshd may refuse a login even with a valid key. The task cannot foresee that, because it does not
 read sshd's configuration or test the key's `from` option. For example, with `UsePAM no`, sshd
 rejects a new account that has no password yet.
 
-## On POSIX
+## Where SSH keys are stored on Linux and Unix
 
-The keys go into `~/.ssh/authorized_keys`, which may hold 64 KiB. The account owns the folder and
-the file, with the modes `0700` and `0600`. The task fails if the folder or the file is a symbolic
-link, because the account could point that link at someone else's file. Even if the account creates
-such a link while the task runs, the task does not follow it.
+The keys go into `~/.ssh/authorized_keys`, which may be up to 64 KiB long. The account owns the
+folder and the file, with the modes `0700` and `0600`. The task fails if the folder or the file is a
+symbolic link, because the account could point that link at someone else's file. Even if the account
+creates such a link while the task runs, the task does not follow it.
 
-If you set `path`, links are followed. A task that runs as root should therefore use `path` only in
-folders whose owner you trust. If the key file is a bind mount, you must name it in `path`.
+If you set `path`, the task does follow symbolic links. A task that runs as root should therefore
+use `path` only in folders whose owner you trust. If the key file is a bind mount, you must name it
+in `path`.
 
-## On Windows
+## Where SSH keys are stored on Windows
 
-The key file is in the account's profile folder, which exists after the first sign-in. Only SYSTEM,
-Administrators and the account get access to the file. For a domain account, you must name the key
-file in `path`.
+The key file is in the account's profile folder, which exists once the account has logged in for the
+first time. Only SYSTEM, Administrators and the account get access to the file. For a domain
+account, you must name the key file in `path`.
 
-All administrators share `C:\ProgramData\ssh\administrators_authorized_keys`, so a key there opens
-all their accounts. To use `exclusive` on that file, you must name it in `path`.
+All administrators share `C:\ProgramData\ssh\administrators_authorized_keys`, so a key in that file
+can log in to every administrator's account. To use `exclusive` on that file, you must name it in
+`path`.
 """
 
 from __future__ import annotations
@@ -137,19 +139,21 @@ flush .. || :
 
 class AuthorizedKeyParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     user: _User
-    """The account. You need `become` unless it is the login account."""
+    """The account. The task needs `become`, unless this is the account that preflight logs in
+    with."""
     key: str | list[str] | None = None
     """One or more lines of an `authorized_keys` file. A key may have several lines with different
     options."""
     src: ControllerPath | None = None
-    """A file of such lines on the controller, instead of `key`."""
+    """A file on the controller that contains the keys, instead of `key`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the keys, whatever their options and comments. `exclusive` is then
     ignored."""
     exclusive: bool = False
     """Removes all other keys, **including the one that preflight logs in with**."""
     path: Path_ | None = None
-    """A different key file. You must set its permissions yourself."""
+    """A key file to use instead of the account's default file. You must set this file's permissions
+    yourself."""
 
     def __post_init__(self) -> None:
         if (self.key is None) == (self.src is None):

@@ -1,7 +1,7 @@
 """Manages a job or a variable in a crontab.
 
 ```yaml
-- name: Fetch the films at night
+- name: Fetch the videos at night
   cron:
     name: films
     schedule: 30 3 * * mon-fri
@@ -11,39 +11,40 @@
   cron: {variable: MAILTO, value: "", file: exhibit}
 ```
 
-The task edits an account's own crontab, or a file in `/etc/cron.d`. It keeps all other lines. The
-target needs cron and its `crontab` program.
+The task edits an account's own crontab, or a file in `/etc/cron.d`. All other lines of the crontab
+stay as they are. The target needs cron and its `crontab` program.
 
-## Jobs
+## Write a cron job and its schedule
 
-Each job is marked with the comment `# preflight: NAME`. The crontab may already have an unmarked
-line with your schedule and command. The task then takes that job over, instead of adding a second
-one. If someone has commented out the task's job, the task restores it.
+Each job is marked with the comment `# preflight: NAME`. If the crontab already has an unmarked line
+with the same schedule and command, the task adds its comment to that line instead of adding a
+second job. If someone has commented out the task's job, the task enables the job again.
 
-A job that Ansible created under your `name` keeps its comment `#Ansible: NAME` instead, so both
-tools can manage it.
+If Ansible created a job with the same `name`, that job keeps its comment `#Ansible: NAME`, so that
+both tools can manage it.
 
 `job` runs with a short `PATH`, so write full paths such as `/usr/local/bin/fetch-films`. The job's
 shell is `sh`, which is often not Bash, so write `>FILE 2>&1` and not `&>FILE`. Write `%` as you
-would in a shell: cron treats it specially, but the task escapes it for you.
+would in a shell: the character has a special meaning to cron, but the task escapes it for you.
 
 If `schedule` has both a day of the month and a weekday, cron runs the job when *either* matches.
-So `0 3 1 * mon` means the first of the month, and every Monday.
+For example, `0 3 1 * mon` runs the job on the first day of each month, and also on every Monday.
 
 A range of hours cannot span midnight, so write `22-23,0-6` instead of `22-6`.
 
-## Variables
+## Set environment variables in a crontab
 
-A variable applies to all jobs below it, including other people's. A new variable goes to the top of
-the crontab, and an existing variable is changed in place. cron does not expand `$NAME` in a value.
+A variable applies to all jobs below it, including jobs that preflight does not manage. A new
+variable goes to the top of the crontab, and an existing variable is changed in place. cron does not
+expand `$NAME` in a value.
 
-## Files in /etc/cron.d
+## Put cron jobs in /etc/cron.d
 
-A task that sets `file` needs root. A new file gets the mode `0644`, and any file with a secret gets
-`0600`. A file is deleted when its last line is removed.
+A task that sets `file` needs root privileges. A new file gets the mode `0644`, and any file that
+contains a secret gets `0600`. When the task removes the last line of a file, it deletes the file.
 
 The task fails if the file is a link. It also fails if anyone but root can write to the file,
-because cron would ignore it.
+because cron ignores such a file.
 """
 
 from __future__ import annotations
@@ -160,7 +161,7 @@ class CronParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     """The variable's value. It cannot begin or end with a space."""
     user: _Account | None = None
     """The account that runs the job. The default is the account that runs the task. For any other
-    account, the task needs root."""
+    account, the task needs root privileges."""
     file: _FileName | None = None
     """A file in `/etc/cron.d` to use instead of the account's crontab."""
     ensure: Literal["present", "absent"] = "present"

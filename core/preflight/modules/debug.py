@@ -1,4 +1,4 @@
-"""Shows a message or a value.
+"""Prints a message or the value of a variable.
 
 ```yaml
 - debug: {msg: "{{ target.name }} runs {{ facts.os.name }}"}
@@ -31,7 +31,8 @@ class DebugParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     msg: object = None
     """The text to show, up to 65,536 characters. A list or a map is shown as JSON."""
     var: str | None = None
-    """An expression to show with its value, instead of `msg`. Write it without braces."""
+    """A variable or an expression to print with its value, instead of `msg`. Write it without
+    `{{ }}`."""
 
 
 def _validate(args: Args) -> None:

@@ -1,28 +1,29 @@
 """Creates or removes a directory.
 
 ```yaml
-- name: Folder for the films
+- name: Folder for the videos
   directory: {path: /srv/media/films, owner: kiosk, mode: "0755"}
 ```
 
 `mode`, `owner` and `group` apply to the directory itself, not to its contents.
 
-## Parents
+## Who owns new folders and their parents
 
-Missing parent folders are created. They normally belong to the account that runs the task, like
-`/srv/media` in the example. There is one exception: if the nearest existing folder belongs to the
-task's `owner`, the new parents get the task's `owner` and `group`. So if `/srv` belonged to
-`kiosk`, `/srv/media` would too.
+The task creates missing parent folders, such as `/srv/media` in the example. These parents normally
+belong to the account that runs the task. There is one exception: if the nearest existing folder
+belongs to the task's `owner`, the new parents get the task's `owner` and `group`. For example, if
+`/srv` belonged to `kiosk`, then `/srv/media` would belong to `kiosk` too.
 
-If a task with root rights creates something in an account's home, that account becomes the owner,
-so that its programs can use it. A dry run shows who will be the owner, provided that the account
-already exists. For a file that the account must not edit, set `owner: root`.
+If a task with root privileges creates a file or folder in an account's home folder, that account
+becomes the owner, so that the account's programs can use the new file or folder. A dry run shows
+who will be the owner, provided that the account already exists. For a file that the account must
+not edit, set `owner: root`.
 
 The account does not become the owner in these cases:
 
 - The task sets `owner` or `group`.
 - The task gives a file a private `mode`, such as `0600`.
-- The folder above the new entry belongs to root.
+- The parent of the new file or folder belongs to root.
 """
 
 from __future__ import annotations
@@ -99,17 +100,20 @@ class DirectoryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     path: Path_
     """The directory on the target."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes it with all its contents. System directories are never removed."""
+    """`absent` removes the directory with all its contents. System directories are never
+    removed."""
     mode: Mode | int | None = None
-    """POSIX only: the permissions, [in octal or symbolic](file.md#symbolic-modes)."""
+    """POSIX only: the permissions,
+    [in octal or symbolic](file.md#write-symbolic-modes-as-for-chmod)."""
     owner: Account | None = None
     """POSIX only: the owner's name or ID."""
     group: Account | None = None
     """POSIX only: the group's name or ID."""
     access: Access = {}
-    """Windows only: the [accounts that get access](../windows-modules.md#granting-access)."""
+    """Windows only: the [accounts that get
+    access](../windows-modules.md#grant-access-to-a-file-or-folder-on-windows)."""
     only_access: bool = False
-    """Windows only: removes all rights that `access` does not list."""
+    """Windows only: removes all permissions that `access` does not list."""
 
     def __post_init__(self) -> None:
         parse_mode(self.mode, is_folder=True)

@@ -1,4 +1,4 @@
-"""Fetches a file over HTTP or HTTPS.
+"""Downloads a file from an HTTP or HTTPS URL.
 
 ```yaml
 - download:
@@ -13,23 +13,23 @@
 
 The file appears at `dest` only when it is complete. Give a `checksum` if you can. Without a
 checksum, a file that is already at `dest` is kept, whatever it contains. A
-[review](../../guides/review.md) can vouch for the file's content only if the task has a checksum.
+[review](../../guides/review.md) covers the file's content only if the task has a checksum.
 
 A dry run does not contact the server. A [bundle](../../guides/bundles.md) does not contain the
-file, but downloads it when the bundle is applied. So for a target without a network, use the module
-[file](file.md) instead.
+file: the download happens when the bundle is applied. For a target without a network connection,
+use the [file](file.md) module instead.
 
-## Which machine downloads
+## Download on the target or through the controller
 
-By default, the target fetches the file. A POSIX target needs `curl` for that. With
-`via: controller`, the controller fetches it and uploads it. The progress display and
-`--bandwidth-limit` apply only to that upload, never to a download from the server. If several
-targets need the file at the same time, the controller downloads it once for all of them.
+By default, the target downloads the file, and a POSIX target needs `curl` to do so. With
+`via: controller`, the controller downloads the file and uploads it to the target. The progress
+display and `--bandwidth-limit` apply only to that upload, never to a download from the server. If
+several targets need the file at the same time, the controller downloads it once for all of them.
 
-The downloading machine verifies the server's certificate against its own list of trusted
-authorities.
+The side that downloads the file verifies the server's certificate against its own list of trusted
+certificate authorities.
 
-## Logging in
+## Download with a token or a password
 
 Put a token in `headers`, as in `Authorization: "Bearer {{ secret('token') }}"`. Headers never
 appear on a command line.
@@ -37,19 +37,19 @@ appear on a command line.
 For basic authentication, put `user:password@` before the host in `url`. Escape the password with
 the filters `urlencode | replace('/', '%2F')`.
 
-## Redirects and compression
+## HTTP redirects and compressed downloads
 
-Redirects are followed [much as by
-`curl -L`](../../internals/inside-transfers.md#the-requests-of-download). If a redirect leads to
-another host, port or scheme, your headers and credentials are never sent there.
+The task follows redirects
+[much as `curl -L` does](../../internals/inside-transfers.md#the-requests-of-download). If a
+redirect leads to another host, port or scheme, your headers and credentials are never sent there.
 
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 
-If the server compresses the file with gzip, the task unpacks it. The disk then needs room for both
-the packed and the unpacked file, and a POSIX target needs the program `gzip`. Other compressions
-are refused.
+If the server compresses the file with gzip, the task decompresses it. The disk then needs room for
+both the compressed and the decompressed file, and a POSIX target needs the program `gzip`. Other
+compression formats are refused.
 
-## Interruptions
+## Resume an interrupted download
 
 An interrupted download resumes only if the task has a `checksum`. The task keeps trying as long as
 each attempt brings more data. If the task gives up and has `via: target`, the next run can continue
@@ -130,20 +130,21 @@ _Checksum = Annotated[
 
 class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     url: str
-    """The address of the file."""
+    """The URL of the file."""
     dest: Path_
-    """The file on the target. Missing parents are created."""
+    """The file on the target. Missing parent folders are created."""
     checksum: _Checksum | None = None
-    """The SHA-256, with or without `sha256:`. An existing file that differs is downloaded again."""
+    """The SHA-256, with or without `sha256:`. If an existing file has a different checksum, the
+    task downloads the file again."""
     headers: dict[str, Scalar] = {}
     """Request headers, which may hold [secrets](../secrets.md)."""
     via: Literal["target", "controller"] = "target"
-    """The machine that fetches the file."""
+    """Which side downloads the file from the server."""
     timeout: Duration = "1m"
-    """How long the server may stay silent."""
+    """How long to wait when the server sends no data."""
     mode: Mode | int | None = None
-    """POSIX only: the [permissions](file.md#permissions), in octal or
-    [symbolic](file.md#symbolic-modes)."""
+    """POSIX only: the [permissions](file.md#set-a-files-permissions-and-owner), in octal or
+    [symbolic](file.md#write-symbolic-modes-as-for-chmod)."""
     owner: Account | None = None
     """POSIX only: the owner's name or ID."""
     group: Account | None = None

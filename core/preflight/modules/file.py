@@ -7,69 +7,77 @@ r"""Writes, copies or removes a file.
   file: {dest: /srv/kiosk/logo.png, src: logo.png}
 ```
 
-The content comes from one of `content`, `content_template`, `src` and `remote_src`. Without any of
-them, an existing file keeps its content, and a missing one is created empty.
+The content comes from one of `content`, `content_template`, `src` and `remote_src`. If you set none
+of these params, an existing file keeps its content, and a missing file is created empty.
 
 <!-- help: copy file, copy a file, upload -->
 
-## Uploads
+## Upload a file from the controller
 
-A `src` of less than 4 MiB, such as a picture, is sent in one short exchange, and compressed if that
-helps. A larger one takes a few more round trips, so that its upload can
-[resume](../transfers.md#resuming). Either way, the old file stays until the new one is complete.
+A `src` file of less than 4 MiB, such as an image, is uploaded in one short exchange, and is
+compressed if that makes it smaller. A larger file takes a few more round trips, so that an
+interrupted upload can [resume](../transfers.md#resuming). In both cases, the old file stays in
+place until the new file is complete.
 
-See what happens
-[if you save the `src` meanwhile](../transfers.md#if-the-source-changes-during-an-apply).
+See what happens [if the source file changes during an
+apply](../transfers.md#if-the-source-changes-during-an-apply).
 
-If Git ignores the `src`, a colleague may have applied a newer one. `file` then
-[warns, or holds yours back](../transfers.md#films-that-git-ignores), as `sync` does.
+If Git ignores the `src` file, a colleague may already have applied a newer version of it. Like
+`sync`, the task then
+[warns you, or does not copy your older version](../transfers.md#films-that-git-ignores).
 
-## Permissions
+## Set a file's permissions and owner
 
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
 or 0755 if its source is executable. Every account can read such a file, so set a `mode` if the
 source is private or [holds a secret](../secrets.md#files-with-a-secret-in-them).
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
-[makes its copy executable](sync.md#permissions) too. That does not happen if the task has a `mode`.
+[makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.
 
 Changing a file's `owner` or `group` clears its setuid and setgid bits, as `chown` does. To keep
-them, include them in `mode`.
+these bits, include them in `mode`.
 
-A new file [in a home](directory.md#parents) belongs to that home's account.
+A new file [in an account's home folder](directory.md#who-owns-new-folders-and-their-parents)
+belongs to that account.
 
-## Symbolic modes
+## Write symbolic modes as for chmod
 
-You can write a mode as for `chmod`. Keep the quotes, because YAML splits at commas between `{ }`.
+You can write a mode as for `chmod`. Put the mode in quotes, because inside `{ }` YAML would split
+it at its commas.
 
-| `mode` | on 0644 | on 0700 | meaning |
+| `mode` | result for a 0644 file | result for a 0700 file | meaning |
 | --- | --- | --- | --- |
-| `"u=rw,g=r,o=r"` | 0644 | 0644 | the whole mode |
+| `"u=rw,g=r,o=r"` | 0644 | 0644 | sets all permissions |
 | `"+x"` or `"a+x"` | 0755 | 0711 | everybody may run it |
 | `"go-r"` | 0600 | 0700 | only the owner may read it |
-| `"u=rwX,g=rX,o="` | 0640 | 0750 | `X` is `x` for a directory, or a file that has some `x` |
+| `"u=rwX,g=rX,o="` | 0640 | 0750 | `X` is `x` for directories and executable files only |
 
-A relative mode such as `+x` changes the mode that the file has, and leaves its other rights alone.
-So two machines can differ and both be up to date. A new file starts from 0644, or from 0755 if its
-source is executable. A new directory starts from what `mkdir` gives it under the target's umask,
-usually 0755. A dry run shows the result in octal.
+A relative mode such as `+x` changes only the permissions that it mentions, and keeps the file's
+other permissions. The file can therefore have different modes on two targets, and be up to date on
+both. For a new file, the task applies the relative mode to 0644, or to 0755 if the source is
+executable. For a new directory, it applies the relative mode to the mode that `mkdir` gives under
+the target's umask, usually 0755. A dry run shows the resulting mode in octal.
 
-Without `u`, `g`, `o` or `a`, a mode is for everybody, but `w` is only for the owner. `chmod` and
-Ansible do the same under the usual umask, 022. Unlike theirs, this rule ignores the target's umask.
+A mode without `u`, `g`, `o` or `a` applies to everybody, except that `w` applies only to the owner.
+`chmod` and Ansible give the same result under the usual umask, 022. Unlike them, preflight follows
+this rule whatever the target's umask is.
 
-As in Ansible, `g=rx` clears a directory's setgid bit: write `g=rxs` to have it. Copying rights, as
-in `g=u`, is not supported. Neither is a mode that a second run would change again, like `a+X,u+x`.
+As in Ansible, `g=rx` clears a directory's setgid bit, so write `g=rxs` if you want that bit.
+Copying permissions, as in `g=u`, is not supported. A mode that is not idempotent is not supported
+either: for example, `a+X,u+x` would change the file again in a second run.
 
-## Validating new content
+## Validate new content before replacing a file
 
 `validate` protects a file that must never be broken, such as `sudoers`. The command runs on the
 target, without a shell. If the command does not exit with 0, the task fails and shows the command's
-output, and the old file stays. A dry run does not validate.
+output, and the old file stays. A dry run does not run the command.
 
-`%s` stands for a temporary copy of the new file, in a hidden folder beside `dest`. The copy already
-has its final name, mode and owner. Because the copy is in another folder, the command will not find
-files that the copy names by relative paths. If your command is `sh -c`, pass `%s` as a separate
-argument, as in `[sh, -c, 'test -s "$1"', sh, "%s"]`. Do not put `%s` inside the script.
+`%s` stands for a temporary copy of the new file, in a hidden folder next to `dest`. The copy
+already has its final name, mode and owner. Because the copy is in another folder, the command
+cannot find other files that the new content refers to by relative paths. If your command is
+`sh -c`, pass `%s` as a separate argument, as in `[sh, -c, 'test -s "$1"', sh, "%s"]`. Do not put
+`%s` inside the script.
 """
 
 from __future__ import annotations
@@ -180,12 +188,13 @@ _SOURCES = ("src", "remote_src", "content", "content_template")
 
 class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     dest: Path_
-    """The file on the target. Missing [parents](directory.md#parents) are created."""
+    """The file on the target. Missing
+    [parents](directory.md#who-owns-new-folders-and-their-parents) are created."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the file. Params such as `content` and `mode` are then ignored."""
     src: ControllerPath | None = None
-    """A file on the controller. It is looked up beside the task's file, beside the playbook, then
-    in the project folder."""
+    """A file on the controller. preflight looks for it first in the folder of the file that
+    contains the task, then in the playbook's folder, and then in the project folder."""
     remote_src: Path_ | None = None
     """A file on the target, or on a share that the target can read. The diff shows its checksum."""
     content: Scalar | None = None
@@ -194,23 +203,26 @@ class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     """A [template](../templates.md) file on the controller. You can also give the template's text
     instead of a path, as in Preflight 1.0."""
     mode: Mode | int | None = None
-    """POSIX only: the [permissions](#permissions), in octal or [symbolic](#symbolic-modes)."""
+    """POSIX only: the [permissions](#set-a-files-permissions-and-owner), in octal or
+    [symbolic](#write-symbolic-modes-as-for-chmod)."""
     owner: Account | None = None
     """POSIX only: the owner's name or ID."""
     group: Account | None = None
     """POSIX only: the group's name or ID."""
     access: Access = {}
-    """Windows only: the [accounts that get access](../windows-modules.md#granting-access)."""
+    """Windows only: the [accounts that get
+    access](../windows-modules.md#grant-access-to-a-file-or-folder-on-windows)."""
     only_access: bool = False
-    """Windows only: removes all rights that `access` does not list."""
+    """Windows only: removes all permissions that `access` does not list."""
     show_diff: bool | None = None
     """Shows or hides the content in the diff, overriding the rules for
-    [secrets](../secrets.md#hidden-diffs) and [Windows](../windows-modules.md#diffs)."""
+    [secrets](../secrets.md#hidden-diffs) and
+    [Windows](../windows-modules.md#when-a-files-diff-is-hidden-on-windows)."""
     create_only: bool = False
     """Writes the content only if the file is missing. Permissions are still corrected."""
     validate: list[str] | None = None
-    """A command that must [accept the new content](#validating-new-content) first, such as
-    `[visudo, -cf, "%s"]`."""
+    """A command that must [accept the new content](#validate-new-content-before-replacing-a-file)
+    before the file is replaced, such as `[visudo, -cf, "%s"]`."""
 
     def __post_init__(self) -> None:
         validate_access(self.access, only=self.only_access)

@@ -1,4 +1,4 @@
-r"""Edits a line or a block, and keeps the rest of the file.
+r"""Adds, replaces or removes a line or a block in a file, and keeps the rest.
 
 ```yaml
 - name: Turn off the sound of a Raspberry Pi
@@ -15,46 +15,47 @@ r"""Edits a line or a block, and keeps the rest of the file.
 ```
 
 `line` is the line that you want in the file. `like` or `regex` finds the old line to replace. If
-nothing matches, the new line is added at the end of the file, or at the place that you name with
+nothing matches, the new line is added at the end of the file, or at the position that you give with
 `after` or `before`. Comparisons ignore the whitespace around a line, and a replaced line keeps its
 indentation.
 
-## Which line is replaced
+## Which line is replaced if several match
 
 If several lines match, the last one is replaced, unless you set `match`.
 If `like` finds only a line that is commented out with `#` or `;`, that
 line is replaced.
 
-Sometimes the new line does not match the pattern, as with `like: port=*` and `line: listen=80`. The
-task then replaces all `port=` lines at once, and leaves comments alone. Otherwise each run would
-find one more line to replace.
+Sometimes the new line does not match the pattern, as with `like: port=*` and `line: listen=80`. In
+that case the task replaces all `port=` lines at once, except those that are commented out. If it
+replaced only one line, each later run would find another line to replace.
 
 If you set `after` or `before`, the task first looks for the old line
-[near the place that you named](../../internals/inside-modules.md#where-file_line-looks). If the
-only match is elsewhere in the file, the task changes that line and warns you.
+[near that position](../../internals/inside-modules.md#where-file_line-looks). If the only match is
+elsewhere in the file, the task changes that line and warns you.
 
-## Sections
+## Edit one section of an INI file or sshd_config
 
 To edit only one section of an INI file, give its heading, as in `after: "[all]"`. The `*` in
 LightDM's heading `[Seat:*]` is never treated as a wildcard.
 
-In sshd's configuration, the lines below a `Match` line apply only to some logins. So the task first
-looks for the old line above the first `Match`. To edit below a `Match` line, name that line, as in
-`after: Match User kiosk`. To turn off this special handling of sshd's file, indent your `line`, or
-set the param `match`.
+In sshd's configuration, the lines below a `Match` line apply only to some logins, so the task first
+looks for the old line above the first `Match`. To edit the lines below a `Match` line, give that
+line, as in `after: Match User kiosk`. To turn off this special handling of sshd's file, indent your
+`line`, or set the param `match`.
 
-## Blocks
+## Insert a block of several lines
 
-A `block` is kept between two marker lines, in which `{mark}` becomes `BEGIN` and `END`. Give each
-block in a file its own `marker`. The task fails if markers are unpaired or repeated.
+The task writes a `block` between two marker lines. `{mark}` becomes `BEGIN` in the first marker
+line, and `END` in the second. Give each block in a file its own `marker`. The task fails if markers
+are unpaired or repeated.
 
-## Regular expressions
+## Search and replace with a regular expression
 
 Write patterns in single quotes, so that YAML keeps their backslashes. A search is limited to two
-seconds, or one second per MiB of a larger file.
+seconds, or to one second per MiB if the file is larger than 2 MiB.
 
-`replace` works like `sed -E 's/regex/replace/g'`. `^` and `$` match at each line, and `\\` is a
-backslash. `\1` is the first group, even if a digit follows it. Groups work only in `replace`, so
+`replace` works like `sed -E 's/regex/replace/g'`. `^` and `$` match at each line, and `\\` inserts
+a backslash. `\1` is the first group, even if a digit follows it. Groups work only in `replace`, so
 `\1` in `line` is refused. Unlike in sed:
 
 - `&` is plain text, and `\g<0>` is the whole match.
@@ -64,10 +65,10 @@ backslash. `\1` is the first group, even if a digit follows it. Groups work only
 - A replacement is refused if every run would change the file again, as with `regex: a` and
   `replace: aa`.
 
-## Files
+## File size, line endings and encoding
 
-The file is limited to 8 MiB, before and after the edit. Above 64 KiB, the diff shows only the part
-that changes.
+The file is limited to 8 MiB, before and after the edit. For a file above 64 KiB, the diff shows
+only the part that changes.
 
 The file keeps its line endings and its encoding, which is UTF-8, or UTF-16 with a BOM. Bytes in any
 other encoding are left alone. A file whose lines end with CR alone can be edited only with
@@ -165,8 +166,8 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     """The file."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the block, or every line that equals `line` or matches the pattern. To
-    remove lines from one [section](#sections) only, name that section in `after`. `match` and
-    `before` do not limit what is removed."""
+    remove lines from one [section](#edit-one-section-of-an-ini-file-or-sshd_config) only, put that
+    section's heading in `after`. `match` and `before` do not limit what is removed."""
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None
@@ -187,15 +188,17 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     marker: _Pattern | None = None
     """The marker of the block. The default is `# {mark} PREFLIGHT BLOCK`."""
     match: Literal["first", "last", "all"] | None = None
-    """Which lines are replaced if several match. The default is `last`. `first` also applies to
-    `after` and `before`: the task then uses the first line that matches their pattern."""
+    """Which lines are replaced if several match. The default is `last`. With `first`, the task also
+    uses the first line that matches the pattern in `after` or `before`."""
     validate: list[str] | None = None
-    """A command that must [accept the new content](file.md#validating-new-content) first."""
+    """A command that must
+    [accept the new content](file.md#validate-new-content-before-replacing-a-file) before the file
+    is replaced."""
     show_diff: bool | None = None
     """Shows or hides the content in the diff, as for [file](file.md)."""
     create: bool | None = None
-    """Unlike in Ansible, a missing file is created by default. With `false`, a missing file fails
-    the task. `replace` always needs an existing file."""
+    """Whether to create a missing file. Unlike in Ansible, the file is created by default. With
+    `false`, the task fails if the file is missing. `replace` always needs an existing file."""
 
     def __post_init__(self) -> None:
         specified = {name for name in self.__struct_fields__ if getattr(self, name) is not None}

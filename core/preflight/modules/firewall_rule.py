@@ -5,44 +5,45 @@
   firewall_rule: {name: SSH, ports: 22, remote_addresses: 192.0.2.0/24}
 ```
 
-An inbound `allow` rule without ports, addresses or a program opens everything. The task warns about
-that, unless you write `ports: any`.
+An inbound `allow` rule without ports, addresses or a program allows all incoming traffic. The task
+warns about such a rule, unless you write `ports: any`.
 
-## On Linux
+## Firewall rules on Linux
 
-The task describes the whole rule. If you remove a param from the task, that setting of the rule
+The task describes the whole rule, so if you remove a param from the task, that setting of the rule
 returns to its default. If a `block` rule and an `allow` rule match the same traffic, the traffic is
 blocked.
 
 The task refuses a change that could lock out your SSH connection. If you connect through a VPN or
 tunnel, take care: the task does not notice a change that would block the VPN or tunnel itself. If
-you run preflight at the machine's own keyboard, the task refuses to lock out anyone who is
-connected by SSH.
+you run preflight locally on the target, the task refuses a change that would lock out anyone who is
+connected over SSH.
 
 The module uses firewalld if that is running, and otherwise ufw.
 
-### ufw
+### Rules in ufw
 
 The module does not enable ufw or set its default policy.
 
-A rule has the comment `preflight: NAME`, and replaces any hand-made rule for the same traffic. The
-task compares only ufw's saved rules, so a direct change with `iptables` goes unnoticed.
+The task marks its rule with the comment `preflight: NAME`, and replaces any manually created rule
+for the same traffic. The task compares only ufw's saved rules, so a direct change with `iptables`
+goes unnoticed.
 
-### firewalld
+### Rules in firewalld
 
 Each rule becomes a policy for all zones, named `pf-` plus a hash. Policies need firewalld 0.9 or
 later. A rule cannot have both `ports` and `remote_ports`. After a change, the task reloads
 firewalld. You get a warning if the reload affects rules that were never saved permanently.
 
-## On Windows
+## Firewall rules on Windows
 
-If the rule exists, the task enables it and sets its `action`. The rule keeps every other setting
-whose param you leave out. So the defaults in the table above apply only to new rules. To clear
-`program`, remove the rule and create it again.
+If the rule exists, the task enables it and sets its `action`. If you leave out any other param, the
+rule keeps its current value for that setting. The defaults in the table of params therefore apply
+only to new rules. To clear `program`, remove the rule and create it again.
 
-If several rules have the same name, the task edits those that match its `direction`, `protocol` and
-`program`. If none of them matches, the task edits them all. `ensure: absent` always removes all
-rules of that name.
+If several rules have the same name, the task edits the rules that match the task's `direction`,
+`protocol` and `program`. If no rule matches, the task edits all rules of that name.
+`ensure: absent` always removes all rules of that name.
 """
 
 from __future__ import annotations

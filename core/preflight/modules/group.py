@@ -1,7 +1,7 @@
 """Creates or removes a local group.
 
 ```yaml
-- name: Those who may change the films
+- name: Accounts that may change the videos
   group: {name: media}
 ```
 

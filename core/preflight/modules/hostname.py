@@ -1,22 +1,23 @@
-"""Sets the machine's name.
+"""Sets the target's hostname (computer name).
 
 ```yaml
-- name: Name it as in the inventory
+- name: Use the name from the inventory
   hostname: {name: "{{ target.name }}"}
 ```
 
-## On Linux
+## Change the hostname on Linux
 
-The name applies at once, and is saved in `/etc/hostname`. If the new name is missing from
-`/etc/hosts`, the task adds or updates the line for `127.0.1.1`. Aliases on that line are kept.
+The new name takes effect immediately, and is saved in `/etc/hostname`. If the new name is missing
+from `/etc/hosts`, the task adds or updates the line for `127.0.1.1`. Aliases on that line are kept.
 
 Raspberry Pi OS and Ubuntu Server have cloud-init, which can restore the old name at each boot. To
 prevent that, the task writes `/etc/cloud/cloud.cfg.d/99-preflight-hostname.cfg`.
 
-## On Windows
+## Rename a Windows PC
 
-The name applies after a [reboot](reboot.md). To rename a PC in a domain, let preflight log in with
-an account that may rename computers in that domain. The task has no params for other credentials.
+The new name takes effect after a [reboot](reboot.md). To rename a PC in a domain, let preflight log
+in with an account that may rename computers in that domain. The task has no params for other
+credentials.
 """
 
 from __future__ import annotations
@@ -98,7 +99,8 @@ grep -qsxF "$name" /etc/hostname || rewrite /etc/hostname echo "$name"
 
 class HostnameParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: _HostName
-    """Up to 64 letters, digits, hyphens and dots. Windows allows 15, and no dots."""
+    """Up to 64 letters, digits, hyphens and dots. Windows allows only 15 characters, and no
+    dots."""
 
 
 class HostNames(msgspec.Struct, frozen=True, kw_only=True):

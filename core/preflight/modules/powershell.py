@@ -9,16 +9,16 @@
 ```
 
 The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
-not needed. If the script runs programs, such as an `.exe`, the task fails if the last of them
-fails. To ignore that program's exit code, end the script with `exit 0`. A failed task
-reports the last PowerShell error and its line, even a harmless one.
+not needed. If the script runs external programs, such as an `.exe`, the exit code of the last
+program decides whether the task fails. To ignore that exit code, end the script with `exit 0`. A
+failed task reports the last PowerShell error and its line, even if that error was harmless.
 
-PowerShell treats whatever `{{ value }}` inserts as code. To keep the value as plain text, write
-`{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
+PowerShell treats whatever `{{ value }}` inserts as code. To use the value as a literal string,
+write `{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
 
 Windows runs the script in Windows PowerShell 5.1. Other targets need `pwsh`.
 
-## Starting programs on Windows
+## Start a program from a PowerShell script
 
 A program that you start with `Start-Process` may be killed when the connection closes. Add `-Wait`,
 so that the script waits for the program to finish. To keep a program running, use a
@@ -156,12 +156,12 @@ class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown
     """The script's `$args`. PowerShell splits `-Name:value` into two items, but leaves
     `--name=value` whole."""
     check_script: Script | None = None
-    """A script that says whether a change is needed. It must end with `$true`, `$false` or
+    """A script that says whether a change is needed. Its last output must be `$true`, `$false` or
     `@{needs_change = …; message = …}`."""
     check_file: ControllerPath | None = None
     """A check script in a file on the controller. It does not receive `args`."""
     creates: Path_ | None = None
-    """If this path exists, the script is skipped, as for [shell](shell.md). With a check
+    """If this path exists, the script is skipped, as in [shell](shell.md). If the task has a check
     script, `creates` is ignored."""
     working_dir: Path_ | None = None
     """The working directory."""

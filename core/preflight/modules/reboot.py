@@ -1,4 +1,4 @@
-r"""Restarts the target, and waits until it is back.
+r"""Reboots the target, and waits until it is reachable again.
 
 ```yaml
 - name: Boot setting
@@ -8,26 +8,27 @@ r"""Restarts the target, and waits until it is back.
   reboot: {condition: always}
 ```
 
-Unlike in Ansible, the task by default restarts the target only if its system asks for a restart, as
-after an update. To restart after a change of your own, write `condition: always`, as above.
+Unlike in Ansible, by default the task restarts the target only if the operating system asks for a
+restart, for example after an update. To restart after a change of your own, write
+`condition: always`, as above.
 
-The task refuses to restart the controller, unless that is a Windows PC which logs in to itself.
-In a [bundle](../../guides/bundles.md#restarts), the task
-asks you to restart the machine yourself.
+The task refuses to restart the controller, unless the controller is a Windows PC that connects to
+itself as a remote target. In a [bundle](../../guides/bundles.md#restarts), the task asks you to
+restart the target yourself.
 
-## On Linux
+## Detect whether Linux needs a reboot
 
-`if_needed` looks for Debian's file `reboot-required`, and asks `needs-restarting` or dnf. On a
-Debian system that does not create that file, the task may look for a newer kernel in `/boot`
-instead.
+With `if_needed`, the task looks for Debian's file `reboot-required`, and asks `needs-restarting` or
+dnf. On a Debian system that does not create that file, the task may look for a newer kernel in
+`/boot` instead.
 
 If the system has no way to tell whether it needs a restart, the task is skipped, and says why. If
 `needs-restarting` or dnf reports an error, the task fails.
 
-## On Windows
+## Reboot Windows after updates
 
-The task waits until Windows has installed its updates and reached the sign-in screen. A shutdown
-that is already counting down is replaced by this restart.
+The task waits until Windows has installed its updates and reached the login screen. If a shutdown
+is already counting down, the task replaces it with its own restart.
 """
 
 from __future__ import annotations
@@ -124,7 +125,7 @@ exit 0
 
 class RebootParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     condition: Literal["always", "if_needed"] = "if_needed"
-    """When to restart."""
+    """When to restart. `if_needed` restarts only if the operating system asks for a restart."""
     timeout: RebootTimeout = "5m"
     """How long the target may take to shut down and come back. On Windows, the default is `30m`."""
 

@@ -1,7 +1,7 @@
 """Fails if the screen is blank, or does not show what you expect.
 
 ```yaml
-- name: Picture
+- name: Screen has content
   screen: {min_content: 5%}
 - name: Start page
   screen: {like: start.png}
@@ -11,63 +11,70 @@
 
 The task changes nothing, and is meant for [health checks](../../guides/health.md).
 
-## What fails
+## Detect a blank screen, an error page or a frozen player
 
-A blank screen always fails: any single colour, apart from a thin edge and a
-pointer.
+The task always fails on a blank screen. A screen counts as blank if it shows a single colour, apart
+from a thin border and the mouse pointer.
 
-A browser's error page is not blank, but it is nearly empty. So use `min_content: 5%` for a page or
-film that fills the screen. The smaller the screen, the more of it an error page covers: Firefox's
-reaches 7% at 800x480. With Firefox, or on a small or scaled screen, use `min_content: 10%`.
+A browser's error page is not blank, but it is nearly empty. To detect an error page, use
+`min_content: 5%` if your own page or video fills the screen. An error page covers a larger share of
+a small screen: Firefox's error page reaches 7% at 800x480. With Firefox, or on a small or scaled
+screen, use `min_content: 10%`.
 
-A lone logo or line of text also stays below these values, so test it with `like`. A failure reports
-the measured value.
+A page with only a logo or one line of text also stays below these percentages, so test such a page
+with `like` instead. When the task fails, it reports the percentage that it measured.
 
-Players go black between clips, so the task passes at the first good frame.
+Video players show a black screen between clips, so the task passes as soon as one captured frame is
+good.
 
-With `motion`, the picture must change three times. That catches a player that freezes just after
-starting. The first change must come within `frames` captures. For slides that last 20 seconds, use
-`frames: 5` and `interval: 6s`, which span 24 seconds. If the task's `timeout` runs out after only
-one or two changes, the task passes with a warning, because a freeze cannot be ruled out.
+With `motion`, the image must change three times, so that the task also detects a player that
+freezes just after starting. The first change must come within `frames` captures. For slides that
+last 20 seconds, use `frames: 5` and `interval: 6s`, which span 24 seconds. If the task's `timeout`
+runs out after only one or two changes, the task passes with a warning, because a freeze cannot be
+ruled out.
 
-## Comparing with a picture
+## Compare the screen with a reference image
 
 While the screen looks right, run [`preflight screenshot`](../../guides/fleet.md#screenshots). Copy
-the picture from `.preflight/screenshots` to the playbook's folder, because the next screenshot
+the screenshot from `.preflight/screenshots` to the playbook's folder, because the next screenshot
 replaces it.
 
-`like` compares only the layout and rough colours, and passes at a resemblance of 45%. A pointer, a
-clock or a pressed button does not fail it. Another page or a moving logo does. List a
-picture for each resolution, and for each page that a visitor may leave open. A new design needs a
-new picture.
+`like` compares only the layout and the approximate colours, and passes if the resemblance is at
+least 45%. A mouse pointer, a clock or a pressed button does not make the comparison fail, but a
+different page or a moving logo does. List a reference image for each resolution, and for each page
+that a visitor may leave open. When the design changes, take a new screenshot.
 
-## What stays unseen
+## Faults that the screen check cannot detect
 
 The task does not notice:
 
 - wrong or outdated text, or a small dialog over the exhibit;
 - a frozen page, unless you set `motion`;
-- a panel that is switched off, because the picture comes from the computer. The same goes for an
-  unplugged video cable, except on `linux-kiosk`;
-- one blank monitor beside another that shows something;
-- a desktop wallpaper, or an error page with a large picture, unless you set `like`.
+- a display that is switched off, because the image is captured from the computer. An unplugged
+  video cable also goes unnoticed, except with `linux-kiosk`;
+- one blank monitor next to another that shows something;
+- a desktop wallpaper, or an error page with a large image, unless you set `like`.
 
-## Capturing
+## How the screen is captured
 
-The target needs the same [tools and rights](../../guides/fleet.md#capture-methods) as for
-screenshots. If a capture fails, so does the task, and the health is unknown. A display has
-30 seconds to answer, without `retries`, or else the task's `timeout`.
+The target needs the same [tools and permissions](../../guides/fleet.md#capture-methods) as for
+screenshots. If a capture fails, the task fails too, and the target's health is reported as unknown.
+The display must answer within 30 seconds, or within the task's `timeout` if you set one. If the
+display does not answer in time, the task fails without using its `retries`.
 
-Outside a kiosk's [`screen_hours`](../../guides/opening-hours.md), the task wakes the
-screen for five minutes, without sound. In `watch` and in home's automatic refreshes, it
+Outside a kiosk's [`screen_hours`](../../guides/opening-hours.md), the task wakes the screen for
+five minutes, without sound. In `preflight watch`, and when the console's home screen refreshes
+automatically, the task
 [leaves the screen dark](../../guides/opening-hours.md#closed-or-dark-by-mistake).
 
-A frame above 0.4 MB travels as a JPEG of full size, if the target can make a smaller one.
-A passing check usually takes one frame, or four with `motion`.
+If a frame is larger than 0.4 MB, the target sends it as a JPEG at full resolution, provided that
+the target can create a JPEG and that the JPEG is smaller. A passing check usually takes one frame,
+or four with `motion`.
 
-In `watch`, a task without `like`, `min_content` or `motion` first asks labwc, sway or cage for a
-quarter of the width and height. That frame passes if 5% of it is clearly content. Otherwise it is
-taken again in full, which does not count towards `frames`.
+In `preflight watch`, a task without `like`, `min_content` or `motion` first captures a small frame,
+with a quarter of the screen's width and height. This works on labwc, sway and cage. The task passes
+if at least 5% of the small frame is clearly content. Otherwise the task captures the frame again at
+full size, and this second capture does not count towards `frames`.
 
 The console shows the latest frame, and a [rollout](../../guides/waves.md#in-the-console) records a
 thumbnail.
@@ -116,17 +123,19 @@ _PATIENCE_AFTER_A_CHANGE = 3  # times ``frames``: the next slide is then a whole
 
 class ScreenParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     min_content: _Percentage | None = None
-    """The percentage of the screen that must differ from its most common colour."""
+    """The minimum percentage of the screen that must differ from the screen's most common
+    colour."""
     like: ControllerPath | _Pictures | None = None
-    """A PNG file on the controller that the screen must [resemble](#comparing-with-a-picture), or a
-    list of alternatives. It is looked up like the `src` of [file](file.md). Do not name a file in
-    `.preflight/screenshots`."""
+    """A PNG file on the controller that the screen must
+    [resemble](#compare-the-screen-with-a-reference-image), or a list of alternatives. The file is
+    looked up like the `src` of [file](file.md). Do not use a file in `.preflight/screenshots`,
+    because the next screenshot replaces it."""
     frames: _Frames = 3
     """How many frames to capture before giving up."""
     interval: Duration = "2s"
     """The pause between two captures."""
     motion: bool = False
-    """Fails unless the picture keeps changing. Leave it off for a page that stands still."""
+    """Fails unless the image on the screen keeps changing. Do not set this for a static page."""
     display: str | None = None
     """Linux only: the display, such as `:1` or `wayland-0`. The default is the variable
     `screenshot_display`, or else the main display."""

@@ -5,8 +5,9 @@
   service: {name: player, state: running, startup_type: automatic}
 ```
 
-`restarted` and `reloaded` act on every run, so give such a task an
-[`on_change`](../playbooks.md#run-a-task-only-after-a-change). Both also start a stopped service.
+`restarted` and `reloaded` restart or reload the service on every run. To do so only after another
+task has changed something, add [`on_change`](../playbooks.md#run-a-task-only-after-a-change), which
+makes the task a handler. Both states also start a service that is stopped.
 
 ```yaml
 - name: Player settings
@@ -16,47 +17,47 @@
   service: {name: player, state: restarted}
 ```
 
-Unlike in Ansible, stopping or disabling a service that does not exist is no error. It changes
-nothing, and counts as `ok`.
+Unlike in Ansible, stopping or disabling a service that does not exist is not an error. The task
+changes nothing, and reports `ok`.
 
-## On Linux: systemd
+## Services on Linux: systemd
 
 A service that the task starts must still be running one second later. Otherwise the task fails and
-shows the journal. It also fails if systemd skips the unit because a `Condition…=` line is not met.
-A unit in systemd's state `failed` counts as stopped.
+shows the unit's journal. The task also fails if systemd skips the unit because a `Condition…=` line
+is not met. A unit in systemd's state `failed` counts as stopped.
 
 `disabled` *masks* the unit, so that nothing can start it. To undo that, apply another
 `startup_type`. A unit of your own in `/etc/systemd/system` cannot be masked, because the mask would
 replace its file. For such a unit, the task runs `systemctl disable` instead. That includes an
 instance such as `player@1`, if its template `player@.service` is in that folder.
 
-- `restarted` runs a `oneshot` unit to its end, and fails if the unit fails.
-- With `user`, the task still needs root. The account must be signed in, or
-  [allowed to run services without a login](../modules.md#tasks-without-a-module). The task waits up
-  to five minutes for the account's own systemd to start.
+- `restarted` runs a `oneshot` unit until it exits, and fails if the unit fails.
+- With `user`, the task still needs root privileges. The account must be logged in, or
+  [allowed to run services without a login](../modules.md#write-a-task-when-no-module-fits). The
+  task waits up to five minutes for the account's own systemd instance to start.
 
-## Edited units
+## Reload systemd after editing a unit file
 
 Follow each edit of a unit file with a `service` task. If the unit is running and its files have
 changed, the task reloads systemd and reports a change. A task for `backup.timer` also notices
 changes to `backup.service`. Likewise, a task for a socket or path unit notices changes to the
 service that the unit starts.
 
-- A service keeps its old process until it is `restarted`.
+- A service keeps running its old process until a task with `state: restarted` restarts it.
 - A timer uses its new schedule and command. If the new time has already passed today, the job waits
-  for its next turn. Do not run `systemctl daemon-reload` yourself before the task, because a job
-  whose new time has passed may then start at once.
+  until its next scheduled time. Do not run `systemctl daemon-reload` yourself before the task,
+  because a job whose new time has passed may then start at once.
 - A socket unit is [restarted](../../internals/inside-modules.md#special-systemd-units), along with
   its running service.
 
-## On Windows
+## Manage Windows services
 
 `disabled` means the startup type Disabled, and `reloaded` is refused. `name` may also be the
 display name.
 
-If the service is missing and you set `execute`, the task creates it, by default with the startup
-type `automatic`. If you change `execute` or `arguments`, a running service uses the new command
-only after it is `restarted`.
+If the service is missing and you set `execute`, the task creates the service, by default with the
+startup type `automatic`. If you change `execute` or `arguments`, a running service uses the new
+command only after it is `restarted`.
 """
 
 from __future__ import annotations
@@ -309,14 +310,16 @@ _STARTUP_STATES = {
 
 class ServiceParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: ServiceName
-    """The unit, an alias of it, or the service. `.service` may be left out."""
+    """The name of the systemd unit, an alias of the unit, or the name of the Windows service.
+    `.service` may be left out."""
     state: Literal["running", "started", "restarted", "reloaded", "stopped", "disabled"] | None = (
         None
     )
-    """The state now. `started` is the same as `running`. `disabled` stops the service and prevents
-    it from starting."""
+    """The state that the service should be in now. `started` is the same as `running`. `disabled`
+    stops the service and prevents it from starting."""
     startup_type: Literal["automatic", "manual", "disabled"] | None = None
-    """`automatic` starts it at boot, `manual` only on request, and `disabled` never."""
+    """`automatic` starts the service at boot, `manual` starts it only on request, and `disabled`
+    prevents it from starting."""
     user: AccountName | None = None
     """Linux only: manages a unit of this account, as with `systemctl --user`."""
     ensure: Literal["present", "absent"] = "present"

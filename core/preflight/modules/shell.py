@@ -1,7 +1,7 @@
 """Runs a script or a program.
 
 ```yaml
-- name: List the films
+- name: List the videos
   shell: {script: "ls /srv/films | sort > /srv/playlist"}
 - name: Make the machine's key
   shell:
@@ -10,10 +10,11 @@
     creates: /root/.ssh/id_rsa
 ```
 
-The command runs on every apply. To skip it when its work is already done, set `creates` or
-`unless`. Any exit code other than 0 fails the task. The command's standard input is empty.
+The command runs on every apply. To make the task idempotent, so that it skips the command when the
+work is already done, set `creates` or `unless`. Any exit code other than 0 fails the task. The
+command's standard input is empty.
 
-## Scripts
+## Write a shell script in a task
 
 Unlike in Ansible, a `script` stops at the first command that fails, because it runs in `sh -e`. In
 `a && b` and `a | b`, a failure of `a` does not stop the script, but a failure of `b` does. Write
@@ -27,8 +28,8 @@ Take care with `cd FOLDER && command`. A failure before `&&` does not stop the s
 fails, the following lines run in the wrong folder. Put `cd FOLDER` on a line of its own, where its
 failure does stop the script.
 
-The shell treats whatever `{{ … }}` inserts as code. To keep a value as plain text, use the filter
-`quote`, which adds the quotation marks for you. Or pass the value in `env`:
+The shell treats whatever `{{ … }}` inserts as code. To use a value as a literal string, apply the
+filter `quote`, which adds the quotation marks for you, or pass the value in `env`:
 
 ```yaml
 - shell: {script: "hostname | mail -s {{ target.name | quote }} root"}
@@ -37,35 +38,35 @@ The shell treats whatever `{{ … }}` inserts as code. To keep a value as plain 
     env: {SUBJECT: "{{ target.name }}"}
 ```
 
-## After a failure
+## Run a command again after it has failed
 
-A command that fails or is interrupted may leave a half-written file at its `creates` path. So,
-unlike in Ansible, the next run repeats the command even though the path exists. `creates` counts
-again once the command has succeeded.
+A command that fails or is interrupted may leave a half-written file at its `creates` path. For that
+reason, and unlike in Ansible, the next run repeats the command even though the path exists. Once
+the command has succeeded, the task again skips it if the path exists.
 
 A command that restarts the machine can look interrupted, and would then run again. Use the
 param `unless` for such a command, instead of `creates`.
 
 In [a few cases](../../internals/inside-state.md#creates-after-a-failure), such as a failure with
-`ignore_errors`, the next run does not repeat a failed command if its `creates` path exists. So it
-is safest if your command writes to a temporary name, and renames the file on success.
+`ignore_errors`, the next run does not repeat a failed command if its `creates` path exists. It is
+therefore safest if your command writes to a temporary name, and renames the file on success.
 
-## Background processes
+## Keep a background process running
 
 When the command exits, the processes that it left in the background are killed, with a warning.
-`nohup` does not prevent that. To keep a program running, make it a [service](service.md), or an
+`nohup` does not protect them. To keep a program running, make it a [service](service.md), or an
 [app](../apps.md) if it has a window.
 
-A daemon that detaches itself survives. So does a program that you start with
-`setsid PROGRAM >/dev/null 2>&1 &`. Keep that redirection, or the program dies as soon as it prints
-something.
+A daemon that detaches itself survives. A program also survives if you start it with
+`setsid PROGRAM >/dev/null 2>&1 &`. Keep that redirection, or the program is terminated as soon as
+it prints something.
 
-## On Windows
+## Run scripts and programs on Windows
 
 A `script` runs like a [powershell](powershell.md) task with `stop_on_error`. It stops at the first
-PowerShell command that fails. A failing `.exe` does not stop the script. The task fails for an
-`.exe` only if that was the last program that the script ran. Quote templates with
-`quote('powershell')`.
+PowerShell command that fails. A failing `.exe` does not stop the script, and makes the task fail
+only if it was the last program that the script ran. To insert a value into the script as a literal
+string, use the filter `quote('powershell')`.
 
 `cmd` finds a program as PowerShell does. The arguments of a batch file cannot contain `%` or `"`.
 """
@@ -156,19 +157,20 @@ _Executable = Annotated[
 
 class ShellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     script: Script | None = None
-    """A [script](#scripts) for `sh`, or for PowerShell on Windows. Set this or `cmd`."""
+    """A [script](#write-a-shell-script-in-a-task) for `sh`, or for PowerShell on Windows. Set this
+    or `cmd`."""
     cmd: _Executable | None = None
     """One program, which runs without a shell."""
     args: list[Scalar] = []
     """Arguments, which are passed unchanged. A script sees them as `$1`, `$2` and so on, or as
     `$args` on Windows."""
     creates: Path_ | None = None
-    """If this path exists, the command is skipped. A relative path starts in `working_dir`. On
-    POSIX, even a broken link counts."""
+    """If this path exists, the command is skipped. A relative path is relative to `working_dir`. On
+    POSIX, even a broken symbolic link counts as existing."""
     unless: Annotated[list[Scalar], Meta(min_length=1)] | None = None
     """A test that changes nothing, given as a program and its arguments. If the test exits with 0,
-    the command is skipped; with 1, the command runs. Any other code fails the task. If you set
-    `unless`, `creates` is ignored."""
+    the command is skipped. If the test exits with 1, the command runs. Any other exit code fails
+    the task. If you set `unless`, `creates` is ignored."""
     working_dir: Path_ | None = None
     """The working directory."""
     env: dict[str, Scalar] = {}

@@ -1,4 +1,4 @@
-"""Reads the state of a path, for use in later tasks.
+"""Tests whether a file or folder exists, and reads its properties for later tasks.
 
 ```yaml
 - name: Look for the licence
@@ -12,7 +12,7 @@
 The task changes nothing, so it also runs in a dry run and needs no approval in a review. A dry run
 sees the path without the changes that earlier tasks would make.
 
-## The result
+## Fields of a stat result
 
 You can read a field as `licence.exists` or, as in Ansible, `licence.stat.exists`. Unlike in
 Ansible, links are followed: the fields describe the link's destination, and only `islnk` describes
@@ -22,12 +22,13 @@ exists, it fails.
 | field | contents |
 | --- | --- |
 | `exists` | false for a missing path or a broken link |
-| `isreg`, `isdir` | whether it is a regular file, or a directory |
+| `isreg`, `isdir` | whether the path is a regular file, or a directory |
 | `islnk` | whether the path itself is a symbolic link or a junction |
 | `size` | the number of bytes in a regular file |
 | `checksum` | the SHA-256 of a regular file, if you asked for it |
-| `mtime` | the last change, in seconds since 1970. On Windows, a link gives its own time |
-| `mode`, `owner`, `group` | POSIX only: the mode as text, such as `0644`, and the two names |
+| `mtime` | the modification time, in seconds since 1970. On Windows, a link reports its own time |
+| `mode` | POSIX only: the mode as a string, such as `0644` |
+| `owner`, `group` | POSIX only: the names of the owner and of the group |
 """
 
 from __future__ import annotations

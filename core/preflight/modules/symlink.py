@@ -5,10 +5,10 @@
   symlink: {path: /opt/player/current, to: releases/2.4}
 ```
 
-On POSIX, an existing link is redirected in one step, so it is never missing. Unlike in Ansible, the
-link is created even if its destination does not exist.
+On POSIX, the task redirects an existing link atomically, so the link is never missing. Unlike in
+Ansible, the link is created even if its destination does not exist.
 
-## On Windows
+## Symbolic links and junctions on Windows
 
 The destination must exist, and the link is absent for a moment while it is redirected. An existing
 junction counts as a link.
@@ -78,9 +78,10 @@ printf '\000'
 
 class SymlinkParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     path: Path_
-    """The link. Missing [parents](directory.md#parents) are created."""
+    """The link. Missing [parents](directory.md#who-owns-new-folders-and-their-parents) are
+    created."""
     to: Path_ | None = None
-    """Its destination. A relative one starts in the link's folder."""
+    """The link's destination. A relative path is relative to the link's folder."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the link, and keeps its destination."""
     force: bool = False

@@ -1,7 +1,7 @@
 """Makes a folder match a source folder, and sends only the files that differ.
 
 ```yaml
-- name: Films
+- name: Videos
   sync:
     src: films
     dest: /srv/kiosk/films
@@ -12,19 +12,20 @@
 `dest` receives the contents of the source, not the folder itself.
 [Folders and large files](../transfers.md) explains deletion, excludes and resuming.
 
-## Permissions
+## Permissions of synced files
 
-Each file gets the [permissions](file.md#permissions) that the module `file` would give it. So
-without `mode`, every account can read a new file, even if only you can read its source. You get a
-warning if a private file becomes readable in this way. There is no warning if everything in the
-source is private. A new file inherits its folder's default ACL and setgid group.
+Each file gets the [permissions](file.md#set-a-files-permissions-and-owner) that the module `file`
+would give it. Without `mode`, every account can therefore read a new file, even if only you can
+read its source. You get a warning if a private file becomes readable in this way. There is no
+warning if everything in the source is private. A new file inherits its folder's default ACL and
+setgid group.
 
 If you run `chmod +x` on a source file, the next apply makes its copy executable too. The copy keeps
 its mode in these three cases:
 
 - The task has a `mode`.
-- Another task of the playbook changes that file, and so may set its mode.
-- The source's disk shows every file as executable, as a FAT stick does.
+- Another task of the playbook changes that file, and might therefore set its mode.
+- The source's disk shows every file as executable, as a FAT-formatted USB drive does.
 
 A replaced file keeps its [ACL](../posix-targets.md#writing-files), unless you set `mode`.
 
@@ -122,13 +123,14 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     remote_src: Path_ | None = None
     r"""A folder on the target, or a share such as `\\nas\films`, instead of `src`."""
     exclude: list[str] = []
-    """[Patterns](../transfers.md#excludes) for what is neither copied nor deleted."""
+    """[Patterns](../transfers.md#excludes) for files that the task neither copies nor deletes."""
     delete: bool = False
-    """Removes whatever the source does not have, except for
-    [films that a clone lacks](../transfers.md#films-that-git-ignores)."""
+    """Removes the files and folders in `dest` that are not in the source. The exception is [files
+    that Git ignores and that only a colleague has
+    applied](../transfers.md#films-that-git-ignores)."""
     backup: bool = False
-    """[Moves](../transfers.md#backups) each file that it deletes or replaces to `DEST.saved`, for
-    30 days."""
+    """[Moves](../transfers.md#backups) each deleted or replaced file to the folder `DEST.saved`,
+    where it is kept for 30 days."""
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
@@ -136,8 +138,9 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     build: bool = False
     """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the app actions do."""
     mode: Mode | int | None = None
-    """POSIX only: the mode of all files, [in octal or symbolic](file.md#symbolic-modes), but not
-    relative like `+x`."""
+    """POSIX only: the mode of all files,
+    [in octal or symbolic](file.md#write-symbolic-modes-as-for-chmod), but not a relative mode such
+    as `+x`."""
     owner: Account | None = None
     """POSIX only: the owner of all files and subfolders, and of `dest` if it is created."""
     group: Account | None = None

@@ -12,18 +12,19 @@
 
 Give a task only one of `packages`, `src`, `remote_src` and `upgrade`. `autoremove` works with any
 of them, or alone. Unlike a plain `apt install`, the task does not install packages that are merely
-recommended. With apt, the report names them, so that you can add those that you need.
+recommended. With apt, the task's result lists the packages that were left out, so that you can add
+any that you need.
 
-## Keep a version
+## Pin a package to a version
 
 If a task gives a package a `version`, an `upgrade` in the same playbook leaves that package alone.
-But automatic updates and other playbooks can upgrade it. To prevent that, *hold* the package:
-`{name: player, version: "2.4", hold: true}`.
+Automatic updates and other playbooks can still upgrade the package. To prevent that, *hold* the
+package: `{name: player, version: "2.4", hold: true}`.
 
-To move a held package to another version, just change `version`. The task installs it, and the hold
-stays.
+To move a held package to another version, just change `version`. The task installs that version,
+and the package stays on hold.
 
-## The diff
+## Review which packages will change
 
 The diff lists everything that the package manager would install, upgrade or remove, including
 dependencies. The task never removes a package that its diff did not list.
@@ -32,25 +33,26 @@ In a [review](../../guides/review.md), you approve the packages that you named, 
 You do not approve their dependencies, so the apply may install or upgrade dependencies that the
 review did not list.
 
-## The package index
+## When the task runs apt-get update
 
 Before installing, the task runs `apt-get update` if a package source has changed or a package
-cannot be found. `latest` and `upgrade` need a
-current index, so they always update it, and fail if they cannot.
+cannot be found. `latest` and `upgrade` need a current index, so with these the task always updates
+the package index, and fails if the update fails.
 
-## Cleaning up
+## Remove unused packages and leftover configuration
 
-`autoremove` spares the packages that this task lists, and those that other tasks of the playbook
-install.
+`autoremove` never removes the packages that this task lists, or packages that other tasks of the
+playbook install.
 
 With apt, `purge` also deletes the leftover configuration of an `absent` package that is already
 uninstalled. With dnf, `purge` has no effect: dnf always deletes unmodified configuration files, and
-keeps edited ones.
+keeps edited configuration files.
 
-## After an interruption
+## Recover from an interrupted package installation
 
-If a cancel or a power cut has interrupted dpkg, the next `system_package` task first completes what
-dpkg was doing, even if that was a removal. An interrupted dnf transaction is not repaired.
+If a cancelled run or a power cut has interrupted dpkg, the next `system_package` task first
+completes what dpkg was doing, even if that was a removal. An interrupted dnf transaction is not
+repaired.
 """
 
 from __future__ import annotations
@@ -118,14 +120,15 @@ _VERSION_PUNCTUATION = frozenset(".+-:~^_")
 
 class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: _Name
-    """The package, not a pattern. A virtual package stands for its provider."""
+    """The package, not a pattern. The name of a virtual package refers to the package that provides
+    it."""
     version: Scalar | None = None
     """The exact version, which may be a downgrade."""
     ensure: Literal["present", "latest", "absent"] = "present"
     """`latest` also upgrades the package. A removed package counts as `absent` even if its
     configuration files remain."""
     hold: bool | None = None
-    """apt only: sets or lifts a hold, as `apt-mark` does."""
+    """apt only: sets or removes a hold, as `apt-mark` does."""
 
 
 class SystemPackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

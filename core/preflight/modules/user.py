@@ -7,7 +7,7 @@ r"""Creates, changes or removes an account.
   user: {name: player, password_hash: "!"}
 ```
 
-## Passwords
+## Set or lock an account's password
 
 `password` takes the password itself, not a hash as in Ansible. The task fails if the value is a
 password hash, is empty, or is just `!` or `*`. To set a hash, or to lock the password with `!`, use
@@ -15,7 +15,7 @@ password hash, is empty, or is just `!` or `*`. To set a hash, or to lock the pa
 
 Neither param ever appears in a script or on a command line of the target.
 
-## On Linux
+## Home folders, passwords and groups on Linux
 
 If an account exists but its home folder under `/home` is missing, the task creates the folder. It
 does not do so for a system account, which has `system: true` or a user ID below 1000.
@@ -23,28 +23,32 @@ does not do so for a system account, which has `system: true` or a user ID below
 The task compares `password` with the account's current password, and the target may need `perl` for
 that. If the target cannot compare them, every apply sets the password, with a warning.
 
-When you change the primary `group`, the files in the home that belonged to the old group get the
-new one. Files elsewhere keep their group.
+When you change the primary `group`, the files in the home folder that belonged to the old group get
+the new group. Files elsewhere keep their group.
 
-## An account that is in use
+## Remove or change an account that is in use
 
 <!-- help: account in use -->
 
 Linux does not remove an account, or change its `uid` or `home`, while one of its programs runs. A
-dry run does not notice that. To remove the account `pi`, first let preflight log in as another
-account. Then turn off the automatic sign-in of `pi`, or give it to another account, and restart the
-machine. If `pi` does not sign in automatically, `loginctl terminate-user pi` is enough to end its
-sessions. Stop any service that runs as `pi`, too.
+dry run does not detect this problem.
 
-A task that becomes `pi` leaves a shell open until the run ends. So let root do the earlier tasks.
+For example, to remove the account `pi`, first let preflight log in as another account. Then turn
+off the auto-login of `pi`, or move the auto-login to another account, and restart the target. If
+`pi` has no auto-login, `loginctl terminate-user pi` is enough to end its sessions. Also stop any
+service that runs as `pi`.
 
-## On Windows
+A task that uses `become` to run as `pi` leaves a shell of that account open until the run ends, so
+the account is still in use. Run the earlier tasks of the playbook as root instead.
 
-The account is local. Write built-in groups in English, such as `Administrators`, whatever the
-system language.
+## Local accounts on Windows
 
-To find out whether the account already has your `password`, the task tries to sign in with it. If
-the account's current password is different, Windows counts that attempt as a failed sign-in.
+The task manages local accounts. Write the names of built-in groups in English, such as
+`Administrators`, whatever the system language.
+
+To find out whether the account already has your `password`, the task tries to log in with that
+password. If the account's current password is different, Windows counts that attempt as a failed
+login.
 
 For an enabled account, the task also creates the profile folder, `C:\Users\NAME`. Put the `user`
 task before any task that writes to that folder. If another task creates that folder first, Windows
@@ -172,20 +176,21 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     name: AccountName
     """The account."""
     ensure: Literal["present", "absent"] = "present"
-    """Whether it should exist."""
+    """Whether the account should exist."""
     password: Scalar | None = None
-    """The password. If the account has a different one, the task replaces it."""
+    """The password. If the account has a different password, the task replaces it."""
     password_hash: str | None = None
     """POSIX only: the output of `openssl passwd -6`, or `!` to lock the password."""
     group: NameOrId | None = None
-    """POSIX only: the name or ID of the primary group. It must exist, unless the account is new
-    and the group has the same name."""
+    """POSIX only: the name or ID of the primary group. The group must exist, unless the account is
+    new and the group has the same name as the account."""
     groups: list[GroupName] = []
-    """Adds the account to these groups, which must exist. Unlike in Ansible, it also stays in its
-    other groups, unless you set `only_groups`."""
+    """Adds the account to these groups, which must exist. Unlike in Ansible, the account also stays
+    in its other groups, unless you set `only_groups`."""
     only_groups: bool = False
-    """Removes the account from groups that `groups` does not list. It stays in its primary group,
-    or on Windows in `Users`. If a template gives `none` for `groups`, it stays in all of them."""
+    """Removes the account from groups that `groups` does not list. The account stays in its primary
+    group, or on Windows in `Users`. If `groups` is a template that evaluates to `none`, the account
+    stays in all its groups."""
     home: Path_ | None = None
     """POSIX only: the home folder. The contents of the old home move there, unless the new folder
     already exists."""
@@ -194,13 +199,14 @@ class UserParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     uid: AccountId | None = None
     """POSIX only: the user ID."""
     system: bool = False
-    """POSIX only: creates a system account, which has no home unless you set `home`."""
+    """POSIX only: creates a system account, which has no home folder unless you set `home`."""
     remove_home: bool = False
     """With `ensure: absent`, also removes the home folder or Windows profile."""
     enabled: bool | None = None
-    """Windows only: enables or disables the account. By default, it stays as it is."""
+    """Windows only: enables or disables the account. By default, the task does not change this
+    setting."""
     unlock: bool = False
-    """Windows only: lifts a lockout."""
+    """Windows only: unlocks an account that is locked out."""
     password_expires: bool = False
     """Windows only. Unless this is `true`, the task sets the password to never expire."""
 

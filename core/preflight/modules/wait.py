@@ -95,8 +95,8 @@ class WaitParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     condition: Literal["port_open", "file_exists", "service_running"]
     """What to wait for."""
     target: Scalar
-    """The path, the service or the port. A number alone is a port of the machine that the task runs
-    on. For another machine, write `host:port` or `[address]:port`."""
+    """The path, the service or the port. A number alone means a port on the machine that the task
+    runs on. For a port on another machine, write `host:port` or `[address]:port`."""
     timeout: Duration = "5m"
     """How long to wait before the task fails."""
     interval: Duration = "1s"

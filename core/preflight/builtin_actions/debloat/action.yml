@@ -2,7 +2,7 @@ name: preflight/debloat
 description: Removes preinstalled apps, and turns off telemetry and advertising.
 
 inputs:
-  user: {type: string, default: "", description: "the account to configure; by default, the one that runs the task"}
+  user: {type: string, default: "", description: "the account to configure; defaults to the account that runs the task"}
 
 tasks:
   # Store apps are named Publisher.App. The task names those that Windows refuses to remove.

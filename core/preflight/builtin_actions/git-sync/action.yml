@@ -14,15 +14,15 @@ inputs:
   reset: {type: bool, default: true, description: "discard changes to tracked files"}
   clean: {type: bool, default: false, description: "remove untracked files"}
   clean_ignored: {type: bool, default: false, description: "with clean, also remove ignored files"}
-  submodules: {type: bool, description: "also fetch submodules; if unset, missing ones cause a warning"}
-  lfs: {type: bool, description: "the same for Git LFS files"}
+  submodules: {type: bool, description: "also fetch submodules; if unset, missing submodules cause a warning"}
+  lfs: {type: bool, description: "also fetch Git LFS files; if unset, missing LFS files cause a warning"}
   depth: {type: int, default: 0, description: "the number of commits to fetch; 0 for all"}
   git_path: {type: string, default: git, description: "the Git executable"}
   create_parent: {type: bool, default: true, description: "create the parent directory of dest"}
-  set_remote_url: {type: bool, default: true, description: correct the URL of an existing clone}
+  set_remote_url: {type: bool, default: true, description: "update the remote's URL in an existing clone if it differs from repo"}
   safe_directory: {type: bool, default: true, description: "let Git use a directory that another account owns"}
   http_username: {type: string, default: x-access-token, description: "the user name for HTTPS"}
-  http_password: {type: string, default: "", description: a password or a token for https}
+  http_password: {type: string, default: "", description: a password or a token for HTTPS}
   ssh_private_key: {type: string, default: "", description: "the contents of the private key"}
   ssh_known_hosts: {type: string, default: "", description: lines for known_hosts}
   ssh_strict_host_key_checking: {type: bool, default: true, description: "reject unknown SSH hosts"}

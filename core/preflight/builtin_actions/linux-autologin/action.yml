@@ -1,9 +1,9 @@
 name: preflight/linux-autologin
-description: Signs an account in automatically when Linux starts.
+description: Logs an account in automatically when Linux starts (auto-login).
 
 inputs:
-  username: {type: string, required: true, description: the account to sign in}
-  session: {type: string, default: "", description: "the desktop session, for LightDM and SDDM; defaults to the last one used"}
+  username: {type: string, required: true, description: the account to log in}
+  session: {type: string, default: "", description: "the desktop session, for LightDM and SDDM; defaults to the session that was used last"}
 
 tasks:
   - name: Sign {{ username }} in by itself

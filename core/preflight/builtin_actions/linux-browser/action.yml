@@ -1,22 +1,22 @@
 name: preflight/linux-browser
-description: Shows a web page in full screen as soon as an account is signed in (autostart).
+description: Shows a web page in full screen when an account logs in (autostart).
 
 inputs:
-  url: {type: string, required: true, description: the address of the page to show}
+  url: {type: string, required: true, description: the URL of the page to show}
   username: {type: string, default: "", description: "the account that shows the page; defaults to all accounts"}
   browser: {type: string, default: chromium, description: "the browser executable; Firefox also works"}
   package: {type: string, default: chromium, description: "the package to install; leave empty to install nothing"}
   private: {type: bool, default: false, description: "use private mode, which keeps no history or cookies"}
-  args: {default: [], description: a list of further flags for the browser}
-  idle_minutes: {type: int, default: 0, description: "the minutes from a visitor's last touch until the page returns; 0 is off"}
-  refresh_seconds: {type: int, default: 0, description: "the seconds after which an untouched screen loads its page afresh; 0 is off"}
-  next_urls: {default: [], description: "a list of further pages; each refresh takes the next one"}
-  restart: {type: bool, default: false, description: "restart a running browser after a change, to show a new url at once"}
+  args: {default: [], description: a list of additional flags for the browser}
+  idle_minutes: {type: int, default: 0, description: "return to the start page this many minutes after a visitor's last touch; 0 for never"}
+  refresh_seconds: {type: int, default: 0, description: "reload the page after this many seconds, if nobody is using the screen; 0 for never"}
+  next_urls: {default: [], description: "a list of additional URLs to cycle through; each refresh shows the next URL"}
+  restart: {type: bool, default: false, description: "restart a running browser after a change, so that a new url is shown immediately"}
   desktop:
     type: string
     default: ""
     choices: ["", x11, gnome, plasma, labwc, sway, cage]
-    description: the desktop to set up (x11, gnome, plasma, labwc, sway or cage); defaults to the one detected
+    description: "the desktop to set up (x11, gnome, plasma, labwc, sway or cage); by default, the action detects the desktop"
 
 tasks:
   - name: Check the inputs

@@ -1,29 +1,29 @@
 name: preflight/linux-kiosk
-description: Shows a page, a folder or an app with no desktop behind it, so that visitors cannot leave.
+description: Shows a web page, videos or an app with no desktop behind it, so that visitors cannot leave.
 
 inputs:
-  url: {type: string, default: "", description: "the address of the page to show; for your own app, set no url and no folder"}
-  site_folder: {type: string, default: "", description: "a folder on your computer with an index.html, to show as a website"}
-  media_folder: {default: "", description: "a folder on your computer with films and pictures, or a list of folders, to play in a loop"}
-  slideshow: {type: bool, default: false, description: "with media_folder: PDFs play, and square brackets in a name say when and how long it shows"}
-  screen_hours: {default: [], description: "when picture and sound are on, such as ['tue-sun 09:30-18:00']; defaults to always"}
+  url: {type: string, default: "", description: "the URL of the page to show; to show your own app, set neither url nor a folder"}
+  site_folder: {type: string, default: "", description: "a folder on the controller that contains an index.html, to show as a website"}
+  media_folder: {default: "", description: "a folder of videos and images on the controller, or a list of such folders, to play in a loop"}
+  slideshow: {type: bool, default: false, description: "with media_folder, also show PDFs, and let a tag in square brackets in a file's name set when and for how long the file is shown"}
+  screen_hours: {default: [], description: "the hours during which the display and the sound are on, such as ['tue-sun 09:30-18:00']; defaults to always"}
   username: {type: string, default: kiosk, description: "the account that runs the kiosk; it is created if it is missing"}
-  allowed_urls: {default: [], description: "the sites that visitors may open besides the start page's; defaults to all"}
+  allowed_urls: {default: [], description: "the sites that visitors may open in addition to the site of the start page; by default, all sites are allowed"}
   forget_visitors:
     type: bool
     default: false
-    description: clear a visitor's logins, storage, cache and clipboard when the start page returns
-  keyboard: {type: bool, default: false, description: show a keyboard when a text field is tapped}
-  idle_minutes: {type: int, default: 3, description: "the minutes from a visitor's last touch until the start page returns; 0 is off"}
-  refresh_seconds: {type: int, default: 0, description: "the seconds after which an untouched screen loads its page afresh; 0 is off"}
-  next_urls: {default: [], description: "a list of further pages; each refresh takes the next one"}
-  args: {default: [], description: "a list of further flags for Chromium, or with media_folder for mpv"}
-  rotate: {type: int, default: 0, choices: [0, 90, 180, 270], description: "turn picture and touch clockwise by 0, 90, 180 or 270 degrees"}
+    description: "clear a visitor's logins, storage, cache and clipboard when the kiosk returns to the start page"
+  keyboard: {type: bool, default: false, description: show an on-screen keyboard when a visitor taps a text field}
+  idle_minutes: {type: int, default: 3, description: "return to the start page this many minutes after a visitor's last touch; 0 for never"}
+  refresh_seconds: {type: int, default: 0, description: "reload the page after this many seconds, if nobody is using the screen; 0 for never"}
+  next_urls: {default: [], description: "a list of additional URLs to cycle through; each refresh shows the next URL"}
+  args: {default: [], description: "a list of additional flags for Chromium, or for mpv if media_folder is set"}
+  rotate: {type: int, default: 0, choices: [0, 90, 180, 270], description: "rotate the display and the touch input clockwise by 0, 90, 180 or 270 degrees"}
   hide_pointer: {type: bool, default: false, description: make the mouse pointer invisible}
-  resolution: {type: string, default: "", description: "the screen's resolution before any rotation, such as 1920x1080; empty sets nothing"}
-  sound_output: {type: string, default: "", description: "where the sound goes: hdmi, jack, usb, or an output's own name; empty sets nothing"}
-  volume: {default: "", description: "the volume in percent, from 0 to 100; empty sets nothing"}
-  state: {type: string, default: present, choices: [present, absent], description: "present, or absent to give the screen back"}
+  resolution: {type: string, default: "", description: "the screen's resolution before any rotation, such as 1920x1080; if empty, the action does not set it"}
+  sound_output: {type: string, default: "", description: "the audio output: hdmi, jack, usb, or the name of a specific output; if empty, the action does not set it"}
+  volume: {default: "", description: "the volume in percent, from 0 to 100; if empty, the action does not set it"}
+  state: {type: string, default: present, choices: [present, absent], description: "present, or absent to remove the kiosk from the screen"}
 
 tasks:
   # --- Whatever can be refused comes first, while the screen still shows what it did.

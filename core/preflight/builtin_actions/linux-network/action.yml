@@ -1,14 +1,14 @@
 name: preflight/linux-network
-description: Sets an address or joins Wi-Fi, with NetworkManager. Settings that lock you out are undone.
+description: Sets an IP address or joins Wi-Fi with NetworkManager, and rolls back settings that lock you out.
 
 inputs:
   interface: {type: string, required: true, description: "the interface, such as eth0 or wlan0"}
   address: {type: string, default: "", description: "a static IPv4 address, such as 192.0.2.51/24; leave empty for DHCP"}
-  gateway: {type: string, default: "", description: "the router of a static address, or none"}
-  dns: {default: [], description: a list of name servers}
+  gateway: {type: string, default: "", description: "the default gateway (router) for a static address, or \"none\" if the network has no router"}
+  dns: {default: [], description: a list of DNS servers}
   ssid: {type: string, default: "", description: the name of the Wi-Fi network}
-  password: {type: string, default: "", description: "its WPA password, from a secret"}
-  undo_after: {type: int, default: 300, description: the seconds that the controller has to get through again}
+  password: {type: string, default: "", description: "the Wi-Fi network's WPA password, which should come from a secret"}
+  undo_after: {type: int, default: 300, description: roll back to the old settings if the controller cannot reconnect within this many seconds}
 
 tasks:
   # NetworkManager would skip a malformed value, and carry on without it.

@@ -1,18 +1,18 @@
 name: preflight/linux-screen
-description: Keeps the screen on, rotates it and hides the pointer.
+description: Disables screen blanking, and can rotate the display and hide the mouse pointer.
 
 inputs:
   rotate:
     type: int
     default: 0
     choices: [0, 90, 180, 270]
-    description: turn the picture clockwise by 90, 180 or 270 degrees; 0 leaves it to the desktop
-  hide_pointer: {type: bool, default: false, description: "hide the pointer; on X11 it shows while a mouse moves it"}
+    description: "rotate the display clockwise by 90, 180 or 270 degrees; 0 keeps the desktop's own setting"
+  hide_pointer: {type: bool, default: false, description: "hide the mouse pointer (cursor); on X11, the pointer still appears while a mouse is moving"}
   desktop:
     type: string
     default: ""
     choices: ["", x11, gnome, plasma, labwc, sway, cage]
-    description: the desktop to set up (x11, gnome, plasma, labwc, sway or cage); defaults to the one detected
+    description: "the desktop to set up (x11, gnome, plasma, labwc, sway or cage); by default, the action detects the desktop"
 
 tasks:
   - name: Desktop

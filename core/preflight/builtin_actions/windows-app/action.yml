@@ -1,18 +1,18 @@
 name: preflight/windows-app
-description: Deploys an app, and keeps it running in an account's desktop.
+description: Deploys an app, and keeps it running on an account's desktop.
 
 inputs:
   name: {type: string, required: true, description: "the app's name: letters, digits, - and _"}
-  username: {type: string, default: "", description: "the account in whose desktop it runs; required with command"}
-  command: {type: string, default: "", description: "a program in the app's folder or the PATH, or a full path"}
-  args: {default: [], description: the list of its arguments}
+  username: {type: string, default: "", description: "the account on whose desktop the app runs; required if command is set"}
+  command: {type: string, default: "", description: "the program to run: a name in the app's folder or on the PATH, or a full path"}
+  args: {default: [], description: a list of arguments for the program}
   environment: {default: {}, description: a map of environment variables}
-  build: {type: string, default: "", description: "a folder, zip file, tar file or single program on the controller"}
-  strip_components: {type: int, default: 0, description: the number of leading folders to remove from an archive's names}
-  folder: {type: string, default: "", description: 'the build''s place and the working directory; defaults to /opt/NAME or C:\Apps\NAME'}
-  exclude: {default: [], description: patterns for what to leave out of the build}
+  build: {type: string, default: "", description: "the app's files on the controller: a folder, a zip file, a tar file or a single program"}
+  strip_components: {type: int, default: 0, description: the number of leading folders to remove from the paths in an archive}
+  folder: {type: string, default: "", description: 'the folder in which the build is installed, and the app''s working directory; defaults to /opt/NAME or C:\Apps\NAME'}
+  exclude: {default: [], description: patterns for the files to leave out of the build}
   keep: {default: [], description: "patterns for the build's files that the machine may edit, such as settings"}
-  stop_timeout: {type: int, default: 5, description: the seconds that the app gets to close before it is killed}
+  stop_timeout: {type: int, default: 5, description: how many seconds the app has to exit before it is killed}
   wait_for: {default: "", description: a port or URL that must answer before the app starts}
   probe: {default: "", description: "a port, URL or command that shows whether the app works"}
   state:

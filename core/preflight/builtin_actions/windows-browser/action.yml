@@ -1,16 +1,16 @@
 name: preflight/windows-browser
-description: Shows a web page in full screen when an account signs in, and restarts the browser when it ends.
+description: Shows a web page in full screen when an account logs in, and restarts the browser when it exits.
 
 inputs:
   url: {type: string, required: true, description: the URL of the page}
-  username: {type: string, default: "", description: "the account; defaults to whoever signs in"}
+  username: {type: string, default: "", description: "the account that shows the page; defaults to whoever logs in"}
   browser: {type: string, default: edge, description: "edge, chrome, or the full path of a Chromium-based browser"}
   package: {type: string, default: "", description: "a winget package to install first, such as Google.Chrome"}
   private: {type: bool, default: false, description: "keep no history or cookies; Edge's kiosk mode is always private"}
-  args: {default: [], description: a list of further flags for the browser}
-  idle_minutes: {type: int, default: 0, description: "Edge only: the minutes without input until the start page returns, up to 1440; 0 for never"}
-  restart: {type: bool, default: false, description: "restart a running browser after a change, to show a new url at once"}
-  folder: {type: string, default: 'C:\Program Files\Preflight Browser', description: "the folder for its settings, which only administrators should be able to write to"}
+  args: {default: [], description: a list of additional flags for the browser}
+  idle_minutes: {type: int, default: 0, description: "Edge only: return to the start page after this many minutes without input, up to 1440; 0 for never"}
+  restart: {type: bool, default: false, description: "restart a running browser after a change, so that a new url is shown immediately"}
+  folder: {type: string, default: 'C:\Program Files\Preflight Browser', description: "the folder for the browser's settings, which only administrators should be able to write to"}
 
 tasks:
   - name: Check the inputs

@@ -2,7 +2,7 @@ name: preflight/windows-input
 description: Configures touch, gestures and text size for a public screen.
 
 inputs:
-  user: {type: string, default: "", description: "the account to configure; by default, the one that runs the task"}
+  user: {type: string, default: "", description: "the account to configure; defaults to the account that runs the task"}
   disable_edge_gestures: {type: bool, default: true, description: "disable swipes from the screen edge"}
   disable_touch_feedback: {type: bool, default: true, description: "hide the visual feedback for touches"}
   disable_touch_gestures: {type: bool, default: true, description: "disable system gestures and press-and-hold for right click"}

@@ -1,21 +1,21 @@
 name: preflight/windows-power
-description: Keeps the machine awake with a power plan, and switches the screen saver off.
+description: Disables sleep and screen blanking with a power plan, and turns off the screen saver.
 
 inputs:
-  user: {type: string, default: "", description: "the account to configure; by default, the one that runs the task"}
+  user: {type: string, default: "", description: "the account to configure; defaults to the account that runs the task"}
   plan_name: {type: string, default: Preflight Exhibit, description: the plan's name}
-  plan_base: {type: string, default: balanced, description: "the plan to copy when creating it"}
-  activate_plan: {type: bool, default: true, description: "make it the active plan"}
+  plan_base: {type: string, default: balanced, description: the existing plan from which the new plan is copied}
+  activate_plan: {type: bool, default: true, description: make this plan the active plan}
   display_timeout_ac: {type: int, default: 0, description: "minutes until the display turns off on mains power; 0 for never"}
   display_timeout_dc: {type: int, default: 0, description: "minutes until the display turns off on battery; 0 for never"}
-  sleep_timeout_ac: {type: int, default: 0, description: "minutes until the machine sleeps on mains; 0 for never"}
+  sleep_timeout_ac: {type: int, default: 0, description: "minutes until the machine sleeps on mains power; 0 for never"}
   sleep_timeout_dc: {type: int, default: 0, description: "minutes until the machine sleeps on battery; 0 for never"}
   disable_screensaver: {type: bool, default: true, description: "disable the screen saver"}
   disable_hibernation: {type: bool, default: false, description: "disable hibernation and delete hiberfil.sys"}
-  disable_fast_startup: {type: bool, default: true, description: "disable Fast Startup, which defeats Wake-on-LAN and startup tasks"}
+  disable_fast_startup: {type: bool, default: true, description: "disable Fast Startup, because Wake-on-LAN and startup tasks do not work with it"}
   keep_usb_awake: {type: bool, description: "never suspend idle USB devices, such as a touch screen; if unset, nothing changes"}
   keep_network_awake: {type: bool, description: "switch off the power saving of network adapters; if unset, nothing changes"}
-  power_button: {type: string, default: unchanged, choices: [unchanged, nothing, sleep, hibernate, shut_down], description: "what a short press does: nothing, sleep, hibernate, shut_down or unchanged"}
+  power_button: {type: string, default: unchanged, choices: [unchanged, nothing, sleep, hibernate, shut_down], description: "what a short press of the power button does: nothing, sleep, hibernate, shut_down or unchanged"}
 
 tasks:
   # powercfg refuses a setting that this Windows does not have.

@@ -2,12 +2,12 @@ name: preflight/windows-quiet-mode
 description: Suppresses notifications, suggestions and prompts.
 
 inputs:
-  user: {type: string, default: "", description: "the account to configure; by default, the one that runs the task"}
+  user: {type: string, default: "", description: "the account to configure; defaults to the account that runs the task"}
   disable_notifications: {type: bool, default: true, description: "disable notifications"}
   disable_news_and_interests: {type: bool, default: true, description: "hide the news feed in the taskbar of Windows 10"}
   disable_error_reporting: {type: bool, default: true, description: "disable Windows Error Reporting and its crash dialogs"}
   disable_windows_setup_prompt: {type: bool, default: true, description: "suppress prompts to finish setting up Windows"}
-  disable_app_restore_on_boot: {type: bool, default: true, description: "disable the automatic sign-in after an update"}
+  disable_app_restore_on_boot: {type: bool, default: true, description: stop Windows from logging the last user in automatically after an update}
   disable_app_suggestions: {type: bool, default: true, description: "disable suggested and automatically installed apps"}
   disable_system_sounds: {type: bool, description: "silence the sounds for startup, messages, notifications and devices; if unset, nothing changes"}
 

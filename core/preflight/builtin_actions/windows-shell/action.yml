@@ -2,7 +2,7 @@ name: preflight/windows-shell
 description: Removes clutter from the desktop, the taskbar and Explorer.
 
 inputs:
-  user: {type: string, default: "", description: "the account to configure; by default, the one that runs the task"}
+  user: {type: string, default: "", description: "the account to configure; defaults to the account that runs the task"}
   clear_desktop_background: {type: bool, default: true, description: "replace the wallpaper with solid black"}
   clear_desktop_shortcuts: {type: bool, default: true, description: "remove desktop shortcuts and hide system icons"}
   taskbar_auto_hide: {type: bool, default: false, description: "hide the taskbar automatically"}
@@ -16,9 +16,9 @@ inputs:
   show_sync_provider_notifications: {type: bool, default: false, description: "show sync provider notifications in Explorer"}
   show_item_check_boxes: {type: bool, default: false, description: "show item check boxes in Explorer"}
   launch_to_this_pc: {type: bool, default: true, description: open Explorer at This PC}
-  hide_this_pc_folders: {type: bool, default: true, description: "hide Music, Pictures and Videos under This PC"}
+  hide_this_pc_folders: {type: bool, default: true, description: "hide the music, photo and video folders under This PC"}
   disable_network_folder_thumbnails: {type: bool, default: true, description: "show icons instead of thumbnails in network folders"}
-  aero_shake: {type: bool, default: false, description: shaking a window minimizes the others}
+  aero_shake: {type: bool, default: false, description: let shaking a window minimize all other windows}
   taskbar_allow_resize: {type: bool, default: true, description: let the taskbar be resized}
   taskbar_on_all_displays: {type: bool, default: false, description: "show the taskbar on every display"}
   taskbar_allow_multimon: {type: bool, default: true, description: allow more than one taskbar}

@@ -2,9 +2,9 @@ name: preflight/windows-update-lockdown
 description: Disables automatic updates from Windows Update and the Store.
 
 inputs:
-  disable_windows_update: {type: bool, default: true, description: "disable automatic updates by policy; to allow them, also set disable_windows_update_service to false"}
+  disable_windows_update: {type: bool, default: true, description: "disable automatic updates by policy; to allow updates, set both this input and disable_windows_update_service to false"}
   disable_windows_update_service: {type: bool, default: true, description: "stop and disable the Windows Update services, even if disable_windows_update is false"}
-  disable_update_auto_reboot: {type: bool, default: true, description: "don't restart for updates while a user is signed in; applies only if a policy schedules updates (AUOptions is 4)"}
+  disable_update_auto_reboot: {type: bool, default: true, description: "don't restart for updates while a user is logged in; applies only if a policy schedules updates (AUOptions is 4)"}
   disable_store_auto_download: {type: bool, default: true, description: "disable automatic updates of Store apps"}
 
 tasks:

@@ -1,13 +1,13 @@
-"""Signs an account in when Windows starts.
+"""Logs an account in automatically when Windows starts (auto-login).
 
 ```yaml
-- name: Sign the kiosk in
+- name: Auto-login for the kiosk account
   automatic_logon: {username: kiosk, password: "{{ vars.kiosk_password }}"}
 ```
 
 The password is stored as an LSA secret, which only administrators can read. The task removes any
 clear-text `DefaultPassword` from the registry. It also removes `AutoLogonCount`, which would limit
-the number of sign-ins.
+the number of automatic logins.
 """
 
 from __future__ import annotations
@@ -33,11 +33,11 @@ class AutomaticLogonParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unk
     username: str = ""
     """The account. It is required unless `enabled` is `false`."""
     password: Scalar = ""
-    """The account's current password. The task does not test it."""
+    """The account's current password. The task does not test whether the password is correct."""
     domain: str = "."
     """The account's domain, or `.` for a local account."""
     enabled: bool = True
-    """`false` turns the automatic sign-in off and removes the stored password."""
+    """`false` turns auto-login off and removes the stored password."""
 
 
 class DesiredLogon(msgspec.Struct, frozen=True, kw_only=True):

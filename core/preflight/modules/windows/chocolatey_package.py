@@ -6,7 +6,8 @@
     packages: [git, {id: vlc, version: "3.0.21"}]
 ```
 
-Install Chocolatey itself first, for example from its MSI with [package](package.md).
+Chocolatey must already be installed. For example, you can install its MSI with the
+[package](package.md) module.
 """
 
 from __future__ import annotations
@@ -51,7 +52,7 @@ class ChocolateyPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknow
     source: str | None = None
     """The name or URL of a feed, or a folder on the target."""
     args: list[Scalar] = []
-    """Further arguments for choco, such as `[--params, /NoDesktopIcon]`."""
+    """Additional arguments for choco, such as `[--params, /NoDesktopIcon]`."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the package."""
 

@@ -5,20 +5,20 @@ r"""Sets an environment variable.
   environment: {name: Path, add: 'C:\Exhibit\bin'}
 ```
 
-Later tasks see the new value at once. A desktop sees it after the next sign-in, and a service after
-a reboot.
+Later tasks see the new value at once. Programs on a user's desktop see the new value after the next
+login, and services see it after a reboot.
 
-## Extending a list
+## Add a folder to Path or another list
 
-`add` and `remove` change single entries and keep the rest. When they compare entries, they ignore
-case, quotes and a final backslash, and do not expand variables.
+`add` and `remove` change single entries and keep the rest. When the task compares entries, it
+ignores case, quotes and a trailing backslash, and it does not expand variables.
 
-You can also extend a list by naming the variable in its own `value`. For `Path`,
+You can also extend a list by referring to the variable in its own `value`. For `Path`,
 `value: '%Path%;C:\Exhibit'` has the same effect as `add: 'C:\Exhibit'`. Write `%Path%` only once,
 separated from the other entries by semicolons.
 
-With `scope: user`, only `Path` may name itself in `value`. To extend any other variable of a user,
-use `add`.
+With `scope: user`, only `Path` may refer to itself in `value`. To extend any other variable of a
+user, use `add`.
 """
 
 from __future__ import annotations
@@ -65,15 +65,16 @@ class EnvironmentParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknow
     name: Annotated[str, Meta(pattern=r"^[^=\x00]+$", description="the name of a variable")]
     """The variable."""
     value: Scalar | None = None
-    """Its value. Windows expands `%NAME%` in it."""
+    """The variable's value. Windows expands `%NAME%` in the value."""
     add: str | list[str] = []
     """Entries to add to a list such as `Path`, instead of a `value`."""
     remove: str | list[str] = []
-    """Entries to remove from such a list."""
+    """Entries to remove from a list such as `Path`."""
     position: Literal["first", "last"] = "last"
     """Where new entries go. Existing entries do not move."""
     scope: Literal["machine", "user"] = "machine"
-    """`user` means the account that runs the task."""
+    """`machine` sets the variable for all accounts. `user` sets it for the account that runs the
+    task."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the variable."""
 

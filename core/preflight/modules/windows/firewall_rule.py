@@ -47,7 +47,7 @@ class FirewallRuleParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
     """The rule's name. It is only a label, so `SSH` does not select port 22."""
     direction: Literal["inbound", "outbound"] = "inbound"
-    """The direction of the first packet."""
+    """The direction of a connection's first packet."""
     action: Literal["allow", "block"] = "allow"
     """What happens to the traffic."""
     protocol: Literal["tcp", "udp", "any"] | None = None
@@ -57,13 +57,13 @@ class FirewallRuleParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
     program: _Program | None = None
     """Windows only: the full path of the program that the rule applies to."""
     profiles: list[Literal["domain", "private", "public"]] | None = None
-    """Windows only: the kinds of network. The default is all of them."""
+    """Windows only: the network profiles to which the rule applies. The default is all profiles."""
     remote_addresses: str | list[str] | None = None
     """Addresses such as `192.0.2.7`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` or `any`. Windows also
     takes `LocalSubnet`, `DefaultGateway`, `DHCP`, `DNS` and `WINS`."""
     remote_ports: _Port | str | list[_Port | str] | None = None
-    """The other side's ports, written like `ports`. You get a warning if an outbound rule sets
-    `ports` without `remote_ports`."""
+    """The ports of the remote side, written like `ports`. You get a warning if an outbound rule
+    sets `ports` without `remote_ports`."""
     ensure: Literal["present", "absent"] = "present"
     """Whether the rule should exist."""
 

@@ -1,4 +1,4 @@
-r"""Installs, updates and removes programs with their own installers.
+r"""Installs, updates and removes programs with their own MSI or EXE installers.
 
 ```yaml
 - name: Player
@@ -12,7 +12,7 @@ r"""Installs, updates and removes programs with their own installers.
 If the product is already installed, the task does nothing. **To install new builds, set
 `update: true`.**
 
-To find `product_id`, install the program once, and run
+To find `product_id`, install the program by hand on one PC, and run
 `reg query HKLM\SOFTWARE /s /d /f "Player" | findstr Uninstall`.
 
 If the installer exits with 3010 or 1641, the target needs a [reboot](reboot.md).
@@ -24,7 +24,7 @@ An MSI installs silently. For an EXE, pass the `args` that make it silent. If a 
 has a different product code, put the new code in `product_id`. On Linux, use
 [system_package](system_package.md).
 
-## Removing a program
+## Uninstall a Windows program
 
 The task removes an MSI product with `msiexec`. For any other product, it runs the command in the
 product's registry value `QuietUninstallString`. If the product has no such value, pass `args` that
@@ -84,10 +84,11 @@ class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     r"""The product's key under `…\CurrentVersion\Uninstall` in the registry. For an MSI, this is
     its product code."""
     source: str = ""
-    """The installer. A file beside the playbook is uploaded, and deleted afterwards. A path on the
-    target may contain `%VARIABLES%`."""
+    """The installer. If this is a file next to the playbook, the task uploads it, and deletes the
+    uploaded copy afterwards. A path on the target may contain `%VARIABLES%`."""
     args: list[Scalar] = []
-    """Further arguments. They are added to the command line without quoting."""
+    """Additional arguments for the installer. They are added to the command line without
+    quoting."""
     update: bool = False
     """Runs the installer again whenever its file has changed. When you first set `update`, the
     installer runs once even if the product is installed. If `source` is an MSI on the target, do

@@ -79,10 +79,11 @@ class Setting(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
 
 class PowerPlanParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     name: Annotated[str, Meta(min_length=1, description="a non-empty name")]
-    """The plan's name. For a built-in plan, use English or the system language."""
+    """The plan's name. For a built-in plan, write its name in English or in the system's
+    language."""
     base: Annotated[str, Meta(min_length=1)] = "balanced"
-    """If no plan has this `name`, it is created as a copy of `base`: `balanced`,
-    `high_performance`, `power_saver`, or a GUID."""
+    """The plan to copy if no plan with this `name` exists yet: `balanced`, `high_performance`,
+    `power_saver`, or a GUID."""
     activate: bool = True
     """Whether to make this the active plan."""
     settings: list[Setting] = []

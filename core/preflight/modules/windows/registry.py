@@ -1,4 +1,4 @@
-r"""Sets and removes keys and values of the registry.
+r"""Sets and removes keys and values in the Windows registry.
 
 ```yaml
 - name: Start full screen
@@ -17,32 +17,35 @@ Values that you leave out stay as they are. Keys that Windows itself needs, such
 `HKLM:\SOFTWARE\Microsoft`, are never removed as a whole.
 
 A diff hides the data of a value whose name suggests a password, such as `DefaultPassword`. In a
-project with secrets, it also hides any old text, since an earlier run may have written a secret
-there. Neither rule applies to a `dword` or `qword`.
+project with secrets, the diff also hides the old data of every string value, because an earlier run
+may have written a secret there. The data of a `dword` or `qword` is never hidden.
 
-## Values that Windows protects
+## Registry values to which Windows denies access
 
 Windows denies some changes even to an administrator, and the task then fails. If you can do without
 a value, set `if_denied: warn`. The task then sets the other values, and gives the warning
 [`setting_denied`](../warnings.md#setting_denied).
 
-A dry run cannot try the change. So an apply notes the denial on the machine, in the key
-`SOFTWARE\Preflight\Denied`. From then on, `check` warns too, instead of showing a change. An
-apply tries again, unless it follows a review or its rollout finds nothing else to do.
+A dry run cannot find out whether Windows would deny a change. An apply therefore records each
+denial on the target, in the key `SOFTWARE\Preflight\Denied`. From then on, `check` gives the
+warning too, instead of showing a change. Later applies try to set the value again, unless the apply
+follows a review, or is a rollout that finds nothing else to change.
 
-## Accounts that are signed out
+## Edit the registry of an account that is logged out
 
-If `user` is signed out, the task loads that account's registry file and unloads it afterwards, even
-in a dry run. If the user signs in while the file is loaded, Windows gives them a temporary profile.
-The file is loaded only in the task's own turn, so each such check costs a round trip.
-If a run is killed, the file may stay loaded. To unload it, run the playbook again or restart the
-machine.
+If the account in `user` is logged out, the task loads that account's registry file (its hive) and
+unloads it afterwards, even in a dry run. If the user logs in while the file is loaded, Windows
+gives the user a temporary profile. The file is loaded only while this task runs, so preflight
+cannot batch the task's check with other checks, and each such check costs a network round trip.
 
-An account that has never signed in may have no profile, and so no registry file. The task then
-compares your values with Windows' default profile, from which new profiles are copied. If something
-must change, the task creates the account's profile and makes the change there.
+If a run is killed, the file may stay loaded. To unload the file, run the playbook again or restart
+the target.
 
-Keys under `HKCU:\Software\Classes` may be unavailable until the account has signed in once.
+An account that has never logged in may have no profile, and therefore no registry file. The task
+then compares your values with Windows' default profile, from which new profiles are copied. If
+something must change, the task creates the account's profile and makes the change there.
+
+Keys under `HKCU:\Software\Classes` may be unavailable until the account has logged in once.
 """
 
 from __future__ import annotations
@@ -122,7 +125,7 @@ class Patch(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     offset: Annotated[int, Meta(ge=0, description="a non-negative offset")] | _Hex
     """The position of the byte, from 0."""
     data: Annotated[int, Meta(ge=0, le=255, description="a byte, 0 to 255")] | _Hex
-    """Its new value."""
+    """The new value of the byte."""
 
 
 class Value(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -150,7 +153,8 @@ class RegistryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     """A map from names to data, or a list with the fields below."""
     ensure: Literal["present", "absent", "unset"] = "present"
     """`absent` removes the key with its values and subkeys. `unset` undoes `present`: it removes
-    each of `values` that has the given data, and leaves a value with other data alone."""
+    each value in `values` that still has the data that you give, and keeps any value that has
+    different data."""
     if_denied: Literal["fail", "warn"] = "fail"
     """What to do if Windows denies a change."""
 

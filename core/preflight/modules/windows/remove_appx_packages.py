@@ -1,4 +1,4 @@
-"""Removes apps that come with Windows or its Store.
+"""Removes apps that come with Windows or from the Microsoft Store.
 
 ```yaml
 - name: Remove games
@@ -7,12 +7,15 @@
 ```
 
 Apps that Windows marks as not removable are skipped. If any other app cannot be removed, the task
-removes the rest, then fails and names that app. Use `ignore_errors` to continue anyway.
+removes the remaining apps, and then fails and reports the app that it could not remove. Use
+`ignore_errors` to continue anyway.
 
-## On Windows 10 LTSB 2016 and Server 2016
+## Remove apps on Windows 10 LTSB 2016 and Server 2016
 
-These versions can remove an installed app only for the account that runs the task.
-[The warning](../warnings.md#apps_removed_for_one_account) says how to reach another.
+These versions of Windows can remove an installed app only for the account that runs the task. The
+description of the warning
+[`apps_removed_for_one_account`](../warnings.md#apps_removed_for_one_account) explains how to remove
+the app for another account.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-r"""Runs a program at a set time, at sign-in, or when Windows starts.
+r"""Runs a program at a set time, at login, or when Windows starts.
 
 ```yaml
 - name: Restart each night
@@ -15,32 +15,33 @@ r"""Runs a program at a set time, at sign-in, or when Windows starts.
 The scheduled task has one trigger and one program. It runs at normal priority and has no time
 limit. It does not wait for mains power, a network or an idle machine.
 
-## Choose the account
+## Choose the account that runs a scheduled task
 
-Always set `run_as`. The trigger `startup` needs a service account such as `SYSTEM`. For a
-program with a window, use `onlogon` and the account that signs in.
+Always set `run_as`. The trigger `startup` needs a service account such as `SYSTEM`. For a program
+with a window, use the trigger `onlogon`, and set `run_as` to the account that logs in.
 
-## Stop and restart the program
+## Stop or restart a scheduled task
 
-Use `state` without `execute` to control an existing task and leave its definition alone:
+Use `state` without `execute` to start or stop an existing scheduled task without changing its
+definition:
 
 ```yaml
 - name: Restart the player
   scheduled_task: {path: Exhibit, name: Player, state: restarted}
 ```
 
-Stopping kills the program and its children, without asking them to save. If the scheduled task runs
-as an ordinary account, starting fails unless that account is signed in. `restarted_if_running`
-leaves a stopped program alone.
+Stopping a scheduled task kills the program and its child processes, without asking them to save
+their work. If the scheduled task runs as an ordinary account, it can start only while that account
+is logged in. `restarted_if_running` does not start a program that is stopped.
 
-A scheduled task counts as running only while the program in `execute` runs. To keep a program with
-a window running, make it an [app](../apps.md).
+A scheduled task counts as running only while the program in `execute` runs. If a program has a
+window and must keep running, deploy it as an [app](../apps.md).
 
-## Existing tasks
+## Change an existing scheduled task
 
 If the scheduled task already exists, preflight:
 
-- resets its priority, time limit and conditions to those above;
+- resets its priority, time limit and conditions to the values described at the top of this page;
 - removes any additional triggers and programs;
 - resets the params that you leave out to their defaults.
 
@@ -99,15 +100,15 @@ class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     ]
     """The scheduled task's name."""
     path: str = "\\"
-    """Its folder in the Task Scheduler, which is created if it is missing."""
+    """The scheduled task's folder in the Task Scheduler. The folder is created if it is missing."""
     execute: str = ""
     """The program. It is required unless `state` is set."""
     arguments: str = ""
-    """Its arguments, as one string."""
+    """The program's arguments, as one string."""
     working_dir: str = ""
     """The working directory."""
     trigger: Literal["startup", "onlogon", "daily", "weekly", "once"] = "startup"
-    """When it runs."""
+    """When the program runs."""
     start_at: str | None = None
     """The time for `daily` and `weekly`, by default `03:00`. `once` needs a date and a time, as in
     `2030-05-01 03:00`."""
@@ -119,24 +120,24 @@ class ScheduledTaskParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     """How often to start the program again after the trigger. A program that is still running is
     left alone. Use `1m` to 31 days, or `0` for never."""
     restart_on_failure: bool | None = None
-    """Retries each minute, 255 times, if Windows cannot start the program. For a program that
-    crashes or exits, use `repeat_every`."""
+    """Retries once a minute, up to 255 times, if Windows cannot start the program. For a program
+    that crashes or exits, use `repeat_every`."""
     start_now: bool = False
-    """Starts the scheduled task during the apply if it was changed, has never run, or could not
-    start last time. A running program is not restarted."""
+    """Starts the scheduled task during the apply if the scheduled task has just been changed, has
+    never run, or could not start last time. A running program is not restarted."""
     state: State | None = None
     """Starts or stops the program now. `started` is the same as `running`."""
     run_as: str = ""
     """The account, such as `SYSTEM`, `LOCAL SERVICE` or `NETWORK SERVICE`. With an ordinary
-    account, the program runs only while that account is signed in. `Users` means whoever is signed
+    account, the program runs only while that account is logged in. `Users` means whoever is logged
     in."""
     run_level: Literal["least", "highest"] = "least"
-    """`highest` runs it with the account's administrator rights."""
+    """`highest` runs the program with the account's administrator privileges."""
     enabled: bool | None = None
-    """`false` keeps the task but turns its trigger off. The default is `true`. With
+    """`false` keeps the scheduled task but turns its trigger off. The default is `true`. With
     `state: stopped`, the default is `false`."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` removes the task."""
+    """`absent` removes the scheduled task."""
 
 
 class DesiredTask(msgspec.Struct, frozen=True, kw_only=True):

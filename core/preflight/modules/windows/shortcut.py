@@ -46,9 +46,9 @@ class ShortcutParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     target: str = ""
     """The program or file to open."""
     args: str | None = None
-    """Arguments for the program. An empty text removes them."""
+    """Arguments for the program. An empty string removes the arguments."""
     icon: str = ""
-    """A file, optionally followed by `,` and an icon index."""
+    """The file that contains the icon, optionally followed by `,` and an icon index."""
     working_dir: str = ""
     """The working directory."""
     ensure: Literal["present", "absent"] = "present"

@@ -38,7 +38,7 @@ class WindowsFeatureParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unk
     ]
     """The feature, as `Get-WindowsOptionalFeature -Online` lists it."""
     ensure: Literal["present", "absent"] = "present"
-    """`absent` disables it."""
+    """`absent` disables the feature."""
 
 
 class FeatureState(msgspec.Struct, frozen=True, kw_only=True):

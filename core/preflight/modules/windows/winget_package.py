@@ -6,30 +6,32 @@
     packages: [VideoLAN.VLC]
 ```
 
-## Versions
+## Install a specific version with winget
 
-Versions are compared part by part, so `26.01` equals `26.1.0.0`. If several are installed, one must
-match. If winget can only tell `> 3.0`, that matches 3.0 and any later version.
+Versions are compared part by part, so `26.01` equals `26.1.0.0`. If several versions of a package
+are installed, it is enough that one of them matches. If winget reports the installed version only
+as `> 3.0`, the task accepts it for `version: "3.0"` and for any later `version`.
 
-winget refuses to downgrade: remove the package in one task, and install the older version in the
-next.
+winget refuses to downgrade a package. To get an older version, remove the package in one task, and
+install the older version in the next task.
 
 winget itself must be 1.4 or newer. On a fresh PC, update "App Installer" in the Microsoft Store.
 
-## Accounts that have not used winget
+## Set up winget for an account that has never used it
 
-winget must be set up once for each account, and that cannot be done remotely. Sign in at the screen
-as that account, and run `winget source update` once. Or use [package](package.md) or
-[chocolatey_package](chocolatey_package.md).
+winget must be set up once for each account, and that cannot be done remotely. Log in at the PC
+itself with that account, and run `winget source update` once. Alternatively, use
+[package](package.md) or [chocolatey_package](chocolatey_package.md).
 
-If you skip this setup, preflight tries to run winget as SYSTEM. For that it creates a temporary
-scheduled task, even in a dry run. Microsoft does not support winget as SYSTEM, and these limits
-apply:
+If you skip this setup, preflight tries to run winget as SYSTEM. To do so, preflight creates a
+temporary scheduled task, even in a dry run. Microsoft does not support winget as SYSTEM, and these
+limits apply:
 
 - All packages must be `present`, come from the source `winget`, and have `scope: machine`. Their
   installers must declare that scope.
 - Store apps and MSIX packages cannot be installed.
-- An installer's output appears only at its end, and a cancel may leave it running.
+- An installer's output appears only after the installer has exited. If you cancel the run, the
+  installer may keep running.
 """
 
 from __future__ import annotations
@@ -101,9 +103,10 @@ class WingetPackage(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     version: Scalar | None = None
     """The exact version. By default, any installed version is accepted."""
     source: str | None = None
-    """The name of a winget source. By default, `winget` is tried first, and then the others."""
+    """The name of a winget source. By default, the task tries the source `winget` first, and then
+    the other sources."""
     args: list[Scalar] = []
-    """Further arguments for winget."""
+    """Additional arguments for winget."""
     scope: Literal["machine", "user"] = "machine"
     """Installs for all accounts, or for one user. If the package does not offer the scope that you
     ask for, you get a warning, and the package may be installed for the login account only."""
