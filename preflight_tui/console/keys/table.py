@@ -91,7 +91,13 @@ TABLE: tuple[Key, ...] = (
     Key("wall.capture", "r", "capture", "capture the screens again", "wall", "refresh", 0),
     Key("wall.enlarge", "enter", "enlarge", "enlarge one screen", "wall", "enlarge", 2),
     Key(
-        "wall.full_size", "o", "full_size", "open the picture at full size", "wall", "full size", 3
+        "wall.full_size",
+        "o",
+        "full_size",
+        "open the screenshot at full size",
+        "wall",
+        "full size",
+        3,
     ),
     Key("wall.menu", "m", "menu", "open the machine's menu", "wall", "menu", 1),
     Key("wall.back", "escape,q", "back", "leave the wall", "wall", "back", 1),
