@@ -112,7 +112,7 @@ def _expand_ignore_case(pattern: str) -> str:
 
 def _task_schema() -> _Schema:
     """Return the schema of a task, with a property for each built-in module."""
-    schema = _with_descriptions(schema_of(RawTask), "tasks")
+    schema = _with_descriptions(schema_of(RawTask), "tasks and their keys")
     # Only built-in actions use this key. As a pattern it is valid, but editors do not suggest it.
     schema["patternProperties"] = {"^_check_ahead$": {"type": "boolean"}}
     for name, builtin in BUILTINS.items():
@@ -174,7 +174,7 @@ def _with_descriptions(schema: _Schema, section: str) -> _Schema:
     """Add descriptions from the manual, and the separate schema of ``become``."""
     descriptions = key_descriptions(section)
     if "become" in _properties(schema):
-        fields = _with_descriptions(schema_of(BecomeFields), "root rights with sudo: become")
+        fields = _with_descriptions(schema_of(BecomeFields), "run tasks as root with sudo: become")
         fields["properties"] = {
             key: _or_template(child) for key, child in _properties(fields).items()
         }

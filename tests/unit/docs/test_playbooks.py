@@ -37,7 +37,7 @@ def rows(title: str) -> set[str]:
 
 
 def test_every_key_of_a_task_is_explained() -> None:
-    assert rows("Tasks") == set(RawTask.__struct_encode_fields__)
+    assert rows("Tasks and their keys") == set(RawTask.__struct_encode_fields__)
     assert rows("Keys of a playbook") == set(RawPlaybook.__struct_encode_fields__)
 
 
@@ -47,13 +47,14 @@ def test_every_key_of_the_project_is_explained() -> None:
 
 @pytest.mark.tier("quick")
 def test_every_filter_is_listed() -> None:
-    text = section("Filters").partition("There are")[2]
+    text = section("Template filters").partition("filters are available:")[2]
     known = {name for name in Dialect(blocks=False).filters if not name.startswith("_")}
     assert set(re.findall(r"`(\w+)`", text)) == known
 
 
 def test_documented_target_variables_exist() -> None:
-    (line,) = (line for line in section("Templates").splitlines() if line.startswith("| `target`"))
+    lines = section("Where templates work, and what they can read").splitlines()
+    (line,) = (line for line in lines if line.startswith("| `target`"))
     assert set(re.findall(r"`(\w+)`", line)) <= {"target", *Host(name="x").names()}
 
 
@@ -89,7 +90,8 @@ def test_example_tasks_are_valid(tmp_path: Path, example: str) -> None:
 
 
 def test_action_example_is_valid(tmp_path: Path) -> None:
-    examples = re.findall(r"```yaml\n(.*?)```", section("Actions"), re.DOTALL)
+    introduction = section("Reuse tasks with actions and roles")
+    examples = re.findall(r"```yaml\n(.*?)```", introduction, re.DOTALL)
     file = tmp_path / "actions" / "media" / "player" / "action.yml"
     file.parent.mkdir(parents=True)
     for path, text in zip((file, tmp_path / "play.yml"), examples, strict=True):
