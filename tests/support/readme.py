@@ -1,4 +1,4 @@
-"""Follow the README's section "Your first kiosks"."""
+"""Follow the README's section "Set up your first kiosks"."""
 
 import shlex
 import subprocess
