@@ -45,6 +45,7 @@ EXCLUDED = {
     r"preflight fetch -t all 'C:.*": "needs a Windows PC; see fetch/test_fetch.py",
     r"preflight exec .* wlopm": "see debian13/test_kiosk_hours.py",
     r"preflight exec -t cinema .* preflight-app status": "see vm/test_kiosk_resolution.py",
+    r"preflight exec .* preflight-app restart browser": "see apps/test_page_keeper.py",
     r"preflight exec .* journalctl .*": "needs systemd",
     r"sudo systemctl restart preflight-slides.service": "see test_unattended.py",
     r"PYTHONPATH=.* uv run .*": "needs a package registry; see plugins/test_testing_recipe.py",
@@ -162,6 +163,7 @@ SETUP = {
     "docs/guides/slideshow.md": ADD_SIGN,
     "docs/reference/status.md": ADD_SIGN,
     "docs/start/upgrading.md": ADD_SIGN,
+    "docs/start/how-it-works.md": "mkdir /tmp/signage",
     "docs/guides/network-sound-display.md": """
         ssh-keygen -q -N "" -f ~/tunnel && preflight secret identity generate --out key.txt &&
         echo rosebud | preflight secret encrypt wifi --from-stdin --identity key.txt
@@ -211,6 +213,8 @@ def sandbox(tmp_path_factory: pytest.TempPathFactory) -> Sandbox:
 def _is_excluded(page: str, command: str) -> bool:
     if page == "docs/plugins/designs.md":  # see test_designs.py
         return command not in INTERACTIVE
+    if page == "docs/guides/common-tasks.md":  # see test_common_tasks.py
+        return True
     if page in KIOSK_PAGES and "site.yml" in command:
         return True
     return any(re.fullmatch(pattern, command) for pattern in EXCLUDED)
