@@ -27,6 +27,7 @@ SMALL_RUNS = {
     "home": "5 2",
     "kiosk": "--only-edit",
     "kiosk_fleet": "--names 2 --runs 1",
+    "masking": "3",
     "output_keys": "--targets 4 --lines 100",
     "page_keeper": "labwc",
     "page_refresh": "1",

@@ -8,7 +8,7 @@ comparisons, so the time stays linear however repetitive the secrets are.
 from __future__ import annotations
 
 import re
-from bisect import bisect_left, bisect_right
+from bisect import bisect_left, bisect_right, insort
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise
 from operator import itemgetter
@@ -18,8 +18,6 @@ from preflight.events.masking.anchors import (
     BLOCK_CHARS,
     FRAGMENT_CHARS,
     Anchors,
-    Search,
-    compile_search,
     replace_surrogates,
 )
 from preflight.events.masking.forms import MIN_SECRET_CHARS, secret_forms
@@ -50,8 +48,6 @@ class Secrets:
         self._known: set[str] = set()
         self._forms: set[str] = set()
         self._anchors = Anchors()
-        self._anchor_list: list[str] = []  # indexed like the search's patterns
-        self._search: Search | None = None
         self._sorted_forms: list[str] = []
         self._prefixes: set[str] = set()  # prefixes of the forms, one to seven characters long
         self._prefix_ends: set[str] = set()  # the last four characters of each prefix
@@ -70,6 +66,7 @@ class Secrets:
         self._known.add(secret)
         for form in sorted(secret_forms(secret) - self._forms):
             self._forms.add(form)
+            insort(self._sorted_forms, form)
             if "\n" in secret and ("\n" in form or "\\n" in form):
                 self._multiline.add(form)
             elif "\n" in secret.strip():
@@ -80,7 +77,6 @@ class Secrets:
                 self._prefixes.update(prefixes)
                 self._prefix_ends.update(prefix[-MIN_SECRET_CHARS:] for prefix in prefixes)
             self._anchors.add(form, may_be_cut=form not in self._multiline)
-        self._search = None
 
     def mask(self, text: str) -> str:
         """Return ``text`` with every secret masked."""
@@ -105,9 +101,8 @@ class Secrets:
         )
 
     def _lacks_anchors(self, text: str) -> bool:
-        search = self._search or self._compile()
-        try:  # asking for strings avoids the cost of computing character offsets
-            return not search.find_matches_as_strings(text)
+        try:
+            return not self._anchors.search.occurs_in(text)
         except UnicodeEncodeError:  # a lone surrogate
             return False
 
@@ -185,18 +180,10 @@ class Secrets:
                 return len(end) - start
         return 0
 
-    def _find_anchors(self, text: str, base: int) -> list[tuple[int, int, int]]:
+    def _find_anchors(self, text: str, base: int) -> list[tuple[str, int, int]]:
         """Return the anchors in the window at ``base``, with offsets relative to it."""
-        search = self._search or self._compile()
         window = replace_surrogates(text[base : base + _WINDOW_CHARS + ANCHOR_CHARS])
-        return search.find_matches_as_indexes(window, overlapping=True)
-
-    def _compile(self) -> Search:
-        self._anchor_list = list(self._anchors.places)
-        self._anchors.sort()
-        self._sorted_forms = sorted(self._forms)
-        self._search = compile_search(self._anchor_list)
-        return self._search
+        return self._anchors.search.find_all(window)
 
     def _spans(self, text: str, bounds: Sequence[int]) -> _Spans:
         """Return the spans to mask. ``bounds`` are the offsets of line boundaries."""
@@ -212,11 +199,11 @@ class Secrets:
         for base in range(0, len(text), _WINDOW_CHARS):
             if base in inside and base + _WINDOW_CHARS in inside:
                 continue
-            for index, start, end in self._find_anchors(text, base):
+            for anchor, start, end in self._find_anchors(text, base):
                 start += base
                 if start in inside:
                     continue
-                places, is_ambiguous = self._anchors.find(self._anchor_list[index], text, start)
+                places, is_ambiguous = self._anchors.find(anchor, text, start)
                 for form, offset in places:
                     first = start - offset
                     is_new = compared.get((form, first), -1) < start

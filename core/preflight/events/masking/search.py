@@ -1,0 +1,125 @@
+"""Find every anchor in a text, while the set of anchors keeps growing.
+
+An Aho-Corasick automaton cannot be extended, and a plugin may mask a new token in every task.
+Rebuilding one automaton for each token would take quadratic time. So the anchors are spread over a
+few automata of very different sizes, and new anchors rebuild only the smallest ones.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from itertools import groupby
+from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+
+if TYPE_CHECKING:
+    from ahocorasick_rs import AhoCorasick
+
+_Automaton: TypeAlias = "AhoCorasick | RegexSearch"
+
+_MAX_DFA_PATTERNS = 1000  # a DFA of this size takes a few megabytes
+
+
+class _Part(NamedTuple):
+    """An automaton for the patterns from index ``first`` up to, but without, ``end``."""
+
+    first: int
+    end: int
+    automaton: _Automaton
+
+
+class GrowingSearch:
+    """Searches for distinct, non-empty patterns. New patterns are compiled at the next search."""
+
+    def __init__(self) -> None:
+        self._patterns: list[str] = []
+        self._parts: list[_Part] = []  # each is more than twice as large as the next
+
+    def add(self, pattern: str) -> None:
+        """Add a pattern that has not been added before."""
+        self._patterns.append(pattern)
+
+    def occurs_in(self, text: str) -> bool:
+        """Return whether any pattern occurs. Raises ``UnicodeEncodeError`` for lone surrogates."""
+        for part in self._current_parts():  # noqa: SIM110  # any() is slower, for every event
+            # Asking for strings avoids the cost of computing character offsets.
+            if part.automaton.find_matches_as_strings(text):
+                return True
+        return False
+
+    def find_all(self, text: str) -> list[tuple[str, int, int]]:
+        """Return ``(pattern, start, end)`` of all overlapping matches, by end and then by start."""
+        parts = self._current_parts()
+        matches = [
+            (self._patterns[part.first + index], start, end)
+            for part in parts
+            for index, start, end in part.automaton.find_matches_as_indexes(text, overlapping=True)
+        ]
+        if len(parts) > 1:
+            matches.sort(key=lambda match: (match[2], match[1]))
+        return matches
+
+    def _current_parts(self) -> list[_Part]:
+        """Return parts for all patterns. New ones are compiled with the parts not much larger.
+
+        A pattern is compiled again only when its part grows by half, or while that part is small.
+        The few secrets of an ordinary run therefore share one automaton.
+        """
+        parts, end = self._parts, len(self._patterns)
+        first = parts[-1].end if parts else 0
+        if first == end:
+            return parts
+        parts = parts.copy()  # another thread may be searching with the old list
+        while parts and first - parts[-1].first <= max(2 * (end - first), _MAX_DFA_PATTERNS):
+            first = parts.pop().first
+        # A DFA searches twice as fast, but takes five times as long to build, and much memory.
+        as_dfa = not parts and end < _MAX_DFA_PATTERNS
+        parts.append(_Part(first, end, _build_automaton(self._patterns[first:end], as_dfa=as_dfa)))
+        self._parts = parts
+        return parts
+
+
+def _build_automaton(patterns: list[str], *, as_dfa: bool) -> _Automaton:
+    try:  # imported late: a run without secrets does not need it
+        from ahocorasick_rs import AhoCorasick, Implementation
+    except ImportError:
+        return RegexSearch(patterns)
+    implementation = Implementation.DFA if as_dfa else None
+    return AhoCorasick(patterns, store_patterns=False, implementation=implementation)
+
+
+class RegexSearch:
+    """A slower substitute for the two ``AhoCorasick`` methods that masking uses."""
+
+    def __init__(self, patterns: Sequence[str]) -> None:
+        self._indexes = {pattern: index for index, pattern in enumerate(patterns)}
+        self._lengths = {len(pattern) for pattern in patterns}
+        self._regex = re.compile(_trie(sorted(patterns)) if patterns else "(?!)")
+
+    def find_matches_as_strings(self, text: str) -> list[str]:
+        """Return non-overlapping matches. Raises ``UnicodeEncodeError`` for lone surrogates."""
+        text.encode()
+        return self._regex.findall(text)
+
+    def find_matches_as_indexes(self, text: str, overlapping: bool) -> list[tuple[int, int, int]]:
+        """Return ``(pattern index, start, end)`` of all overlapping matches, ordered by end."""
+        assert overlapping
+        text.encode()
+        matches: list[tuple[int, int, int]] = []
+        start = -1
+        while match := self._regex.search(text, start + 1):
+            start = match.start()
+            parts = {text[start : start + size] for size in self._lengths} & self._indexes.keys()
+            matches += [(self._indexes[part], start, start + len(part)) for part in parts]
+        return sorted(matches, key=lambda match: (match[2], match[1]))
+
+
+def _trie(patterns: Sequence[str]) -> str:
+    """Return a regex for the shortest of the sorted ``patterns``, sharing common prefixes."""
+    if len(patterns) == 1 or not patterns[0]:
+        return re.escape(patterns[0])
+    branches = (
+        re.escape(first) + _trie([pattern[1:] for pattern in group])
+        for first, group in groupby(patterns, key=lambda pattern: pattern[0])
+    )
+    return f"(?:{'|'.join(branches)})"
