@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator, Mapping
 from itertools import islice
 from typing import cast
+from urllib.parse import unquote
 
 import msgspec
 
@@ -40,7 +41,7 @@ class Field(msgspec.Struct, frozen=True, kw_only=True):
 
 def fields_of(schema: _Schema) -> list[Field]:
     """List a schema's params, with parents before their children."""
-    rows = list(islice(_members(schema, "", schema, 0), _MAX_FIELDS + 1))
+    rows = list(islice(_members(_resolved(schema, schema), "", schema, 0), _MAX_FIELDS + 1))
     if len(rows) > _MAX_FIELDS:
         rows[-1] = Field(name="…", type="", required=False, description="and more")
     return rows
@@ -48,7 +49,7 @@ def fields_of(schema: _Schema) -> list[Field]:
 
 def allows_extra_params(schema: _Schema) -> bool:
     """Return whether the schema accepts params that it does not declare."""
-    return schema.get("additionalProperties", True) is not False
+    return _resolved(schema, schema).get("additionalProperties", True) is not False
 
 
 def _members(schema: _Schema, prefix: str, root: _Schema, depth: int) -> Iterator[Field]:
@@ -132,15 +133,18 @@ def _branches(schema: _Schema, root: _Schema) -> list[_Schema]:
 
 
 def _resolved(schema: object, root: _Schema) -> _Schema:
-    """Resolve a local ``$ref`` by one level, keeping its sibling keywords."""
+    """Follow a chain of local ``$ref`` keywords, and keep the keywords next to each one."""
     mapping = as_dict(schema)
-    ref = mapping.get("$ref")
-    if not isinstance(ref, str) or not ref.startswith("#/"):
-        return mapping
-    node: object = root
-    for step in ref[2:].split("/"):
-        node = as_dict(node).get(step.replace("~1", "/").replace("~0", "~"))
-    return {**as_dict(node), **{key: value for key, value in mapping.items() if key != "$ref"}}
+    for _ in range(_MAX_DEPTH):  # the chain can be a loop
+        ref = mapping.get("$ref")
+        if not isinstance(ref, str) or not ref.startswith("#/"):
+            break
+        node: object = root
+        for step in unquote(ref[2:]).split("/"):
+            node = as_dict(node).get(step.replace("~1", "/").replace("~0", "~"))
+        siblings = {key: value for key, value in mapping.items() if key != "$ref"}
+        mapping = {**as_dict(node), **siblings}
+    return mapping
 
 
 def _json(value: object) -> str:

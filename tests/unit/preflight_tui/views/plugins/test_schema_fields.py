@@ -86,3 +86,12 @@ def test_row_count_is_limited() -> None:
     rows = fields_of({"properties": params})
     assert rows[-1].description == "and more"
     assert len(rows) < 1000
+
+
+def test_a_reference_at_the_top_is_followed():
+    params = {"properties": {"path": {"type": "string"}}, "additionalProperties": False}
+    definitions = {"Alias": {"$ref": "#/$defs/My%20Params"}, "My Params": params}
+    schema = {"$ref": "#/$defs/Alias", "$defs": definitions}
+    assert fields_of(schema) == [Field(name="path", type="string", required=False)]
+    assert not allows_extra_params(schema)
+    assert fields_of({"$ref": "#/$defs/Loop", "$defs": {"Loop": {"$ref": "#/$defs/Loop"}}}) == []
