@@ -32,7 +32,8 @@ from preflight.bundles.zipapp import (
     write_engine,
 )
 from preflight.engine.bundle_preparation import source_params
-from preflight.engine.config_paths import with_config_paths
+from preflight.engine.config_paths import plugins_with_config_files, with_config_paths
+from preflight.engine.first_schemas import certain_tasks, refuse_violations
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import gather_facts
 from preflight.errors import ConfigError, PreflightError, Problem
@@ -130,6 +131,7 @@ def run(args: Namespace) -> int:
             _warn_of_old_engine(prepared, output)
         python = args.plugin_python or (libraries and libraries.python) or PYTHON_VERSION
         config = _stage_config(prepared, args, Path(scratch), python)
+        _refuse_bad_plugin_params(prepared, machines, config)
         for plan, machine, name in zip(prepared.plans, machines, names, strict=True):
             manifest = stage(plan, machine, config, output / name)
             has_secrets |= bool(manifest.secrets)
@@ -266,7 +268,9 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
         problem = f"plugin {name} does not start here, so files in its config may not be bundled"
         warn(Warn.BUNDLE_INCOMPLETE.saying(f"{problem}: name them in its params"))
 
-    asked = with_config_paths(prepared, warn_of_config).discovery.plugins
+    asking = with_config_paths(prepared, plugins_with_config_files(prepared), warn_of_config)
+    asked = run_until_signal(asking).discovery.plugins
+    interrupt_on_termination()  # the event loop has reset the signal handlers
     return StageConfig(
         playbook=prepared.playbook,
         project=replace(prepared.project, warning_levels=dict(prepared.warning_policy.levels)),
@@ -278,6 +282,22 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
         sign=partial(sign, key=args.sign) if args.sign else None,
         warn=warn,
     )
+
+
+def _refuse_bad_plugin_params(
+    prepared: Prepared, machines: Sequence[Machine], config: StageConfig
+) -> None:
+    """Before any bundle is written, refuse what its apply would refuse before its first task.
+
+    Each bundle has one target, so its plan is judged alone, with that target's variables.
+    """
+    for plan, machine in zip(prepared.plans, machines, strict=True):
+        tasks = certain_tasks([plan], config.plugins.keys())
+        names = sorted({task.module for task in tasks})
+        staged = {name: config.plugins[name](machine) for name in names}
+        handshakes = {name: each.handshake for name, each in staged.items() if each.handshake}
+        if handshakes:
+            refuse_violations(prepared, [plan], tasks, handshakes)
 
 
 def _engine_libraries(

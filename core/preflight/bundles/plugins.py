@@ -34,6 +34,7 @@ from preflight.plugins.inspection import inspect
 from preflight.plugins.launch import plugin_environment
 from preflight.plugins.own_files import own_files
 from preflight.plugins.pins import pin_mismatch
+from preflight.plugins.protocol import Handshake
 from preflight.plugins.requirements import bundle_python_problem, has_dependencies, install_for
 from preflight.project.settings import Settings
 from preflight.warnings import NamedWarning, Warn
@@ -56,10 +57,14 @@ runpy.run_path(script, run_name="__main__")
 
 
 class StagedPlugin(NamedTuple):
-    """A plugin's manifest entry, and a folder with its files under their names in a bundle."""
+    """A plugin's manifest entry, and a folder with its files under their names in a bundle.
+
+    ``handshake`` is missing if the copy cannot start on the controller.
+    """
 
     module: BundledModule
     root: Path
+    handshake: Handshake | None = None
 
 
 def as_bundled(
@@ -150,7 +155,8 @@ async def stage_plugin(
     elif not (obstacle := "" if copy.launcher else not_executable_reason(path)):
         (result,) = await inspect([copy], emit=lambda event: None, settings=settings)
         if result.handshake is not None:
-            return StagedPlugin(replace(module, version=result.handshake.version), root)
+            module = replace(module, version=result.handshake.version)
+            return StagedPlugin(module, root, result.handshake)
         obstacle = result.error_line.replace(str(path), str(build.path))
         is_for_elsewhere = is_foreign and (has_packages or build.path != plugin.path)
         if not is_for_elsewhere and not (has_packages and python != PYTHON_VERSION):

@@ -287,7 +287,7 @@ def _add_module(
     """Return a module's manifest entry. For a plugin, also add its files."""
     if name not in config.plugins:
         return BundledModule(name=name, kind="builtin")
-    module, root = config.plugins[name](machine)
+    module, root, _ = config.plugins[name](machine)
     for file in sorted(root.rglob("*")):
         if file.is_file() and "__pycache__" not in file.relative_to(root).parts:
             mode = 0o755 if file.stat().st_mode & 0o100 or file == root / module.path else 0o644

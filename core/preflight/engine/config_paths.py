@@ -8,38 +8,48 @@ has never run it. So a plugin whose handshake is not cached is asked first.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from preflight.engine.preparation import Prepared
-from preflight.engine.validation import refresh_descriptors
 from preflight.parsing.nested import texts_in
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.plugins.inspection import inspect
 from preflight.project.playbook.model import playbook_folders
 from preflight.project.playbook.plugin_sources import SourceLookup, declared_paths, may_be_path
 from preflight.system import packed
 from preflight.templating.scope import has_template
 
 
-def with_config_paths(
-    prepared: Prepared, on_unknown: Callable[[str], None] = lambda _: None
-) -> Prepared:
-    """Fill in ``config_paths``. ``on_unknown`` gets the name of a plugin that cannot be asked."""
+def plugins_with_config_files(prepared: Prepared) -> list[DiscoveredPlugin]:
+    """Return the plugins that the run uses, and whose config may name a file."""
     names = {name for name in prepared.playbook.plugins if _may_name_files(prepared, name)}
-    if not names:
-        return prepared
-    names &= {task.module for plan in prepared.plans for task in plan.all_tasks}
+    if names:
+        names &= {task.module for plan in prepared.plans for task in plan.all_tasks}
+    return [plugin for plugin in prepared.discovery.plugins if plugin.name in names]
+
+
+async def with_config_paths(
+    prepared: Prepared,
+    plugins: Sequence[DiscoveredPlugin],
+    on_unknown: Callable[[str], None] = lambda _: None,
+) -> Prepared:
+    """Fill in the ``config_paths`` of ``plugins``, and start those that are not cached to do so.
+
+    ``on_unknown`` gets the name of a plugin that cannot be asked.
+    """
     now = time.time()
-    plugins = [
-        replace(plugin, config_paths=_declared(prepared, plugin, on_unknown), run_began_at=now)
-        if plugin.name in names
-        else plugin
-        for plugin in prepared.discovery.plugins
-    ]
-    return replace(prepared, discovery=replace(prepared.discovery, plugins=plugins))
+    completed: list[DiscoveredPlugin] = []
+    for plugin in prepared.discovery.plugins:
+        if plugin in plugins:
+            paths = await _declared(prepared, plugin, on_unknown)
+            completed.append(replace(plugin, config_paths=paths, run_began_at=now))
+        else:
+            completed.append(plugin)
+    return replace(prepared, discovery=replace(prepared.discovery, plugins=completed))
 
 
 def _may_name_files(prepared: Prepared, plugin: str) -> bool:
@@ -50,13 +60,15 @@ def _may_name_files(prepared: Prepared, plugin: str) -> bool:
     )
 
 
-def _declared(
+async def _declared(
     prepared: Prepared, plugin: DiscoveredPlugin, on_unknown: Callable[[str], None]
 ) -> tuple[str, ...]:
     cache = DescriptorCache()
     if cached := cache.get(plugin):
         return declared_paths(cached.config_schema)
-    (inspection,) = refresh_descriptors(prepared, plugin)
+    (inspection,) = await inspect(
+        [plugin], emit=lambda _: None, settings=prepared.settings, descriptors=cache
+    )
     if inspection.handshake:
         return declared_paths(inspection.handshake.config_schema)
     on_unknown(plugin.name)

@@ -10,14 +10,16 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
+from typing import TYPE_CHECKING
 
 from preflight.engine.preparation import Prepared
 from preflight.errors import PreflightError, Problem, sort_problems
 from preflight.interfaces.effects import on_path, overlaps
 from preflight.modules import BUILTINS, is_builtin
 from preflight.plan.offline import OfflineRenderer
+from preflight.plan.planner import TargetPlan
 from preflight.plugins import timeouts
 from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
@@ -29,6 +31,9 @@ from preflight.project.playbook.plugin_sources import is_command_line
 from preflight.templating.template import has_template
 from preflight.validation.prerender import later_items, prerender, prerender_item
 from preflight.validation.tasks import is_certain_to_run
+
+if TYPE_CHECKING:
+    from preflight.plugins.protocol import Handshake
 
 
 def tasks_without_schema(prepared: Prepared) -> list[TaskSpec]:
@@ -45,13 +50,17 @@ def tasks_without_schema(prepared: Prepared) -> list[TaskSpec]:
     if not uncached:
         return []
     rewritten = set(_rewritten_plugins(prepared, uncached))
+    return certain_tasks(prepared.plans, uncached.keys() - rewritten)
+
+
+def certain_tasks(plans: Sequence[TargetPlan], plugins: Collection[str]) -> list[TaskSpec]:
+    """Return the tasks of ``plugins`` that are certain to run on a target, and must not fail."""
     found: dict[str, TaskSpec] = {}
-    for plan in prepared.plans:
+    for plan in plans:
         renderer = OfflineRenderer(plan.vars)
         for task in plan.all_tasks:
-            is_open = task.module in uncached and task.module not in rewritten
             is_new = task.key not in found and task.key not in plan.skipped_by_tag
-            if is_open and is_new and is_certain_to_run(task, renderer):
+            if task.module in plugins and is_new and is_certain_to_run(task, renderer):
                 found[task.key] = task
     return list(found.values())
 
@@ -118,12 +127,23 @@ async def refuse_bad_params(
         )
     finally:
         notice.cancel()
-    playbook, renderer = prepared.playbook, OfflineRenderer.shared_by(prepared.plans)
-    problems: list[Problem] = []
     # The handshakes are used directly, since the cache may not be writable.
-    for name, handshake in ((each.plugin.name, each.handshake) for each in inspections):
-        if handshake is None:
-            continue
+    handshakes = {each.plugin.name: each.handshake for each in inspections if each.handshake}
+    refuse_violations(prepared, prepared.plans, tasks, handshakes)
+
+
+def refuse_violations(
+    prepared: Prepared,
+    plans: Sequence[TargetPlan],
+    tasks: Sequence[TaskSpec],
+    handshakes: Mapping[str, Handshake],
+) -> None:
+    """Raise :class:`ConfigError` if a plugin's schemas reject its config or one of ``tasks``."""
+    playbook, renderer = prepared.playbook, OfflineRenderer.shared_by(plans)
+    problems: list[Problem] = []
+    for name, handshake in handshakes.items():
+        if not any(task.module == name for task in tasks):
+            continue  # the plugin may never start, and then its config does not matter
         with suppress(InvalidSchemaError):  # the run warns of it
             schema = Schema(handshake.config_schema or {})
             for message in schema.early_violations(playbook.plugins.get(name, {})):

@@ -8,6 +8,7 @@ import logging
 import os
 import shutil
 import socket
+from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack, suppress
 from functools import cache, partial
 from types import TracebackType
@@ -28,7 +29,7 @@ from preflight.engine.concurrent_runs import (
     wait_for_runs,
     without_released,
 )
-from preflight.engine.config_paths import with_config_paths
+from preflight.engine.config_paths import plugins_with_config_files, with_config_paths
 from preflight.engine.halted_changes import HaltedChanges, is_edited
 from preflight.engine.note_settings import change_settings, note_settings
 from preflight.engine.preparation import Prepared
@@ -117,6 +118,9 @@ class Engine:
     without the setting ``processes``, and they may be forks of this process. A check whose report
     nobody reads is cheaper without ``estimates_uploads``. Runs with the same ``slots`` share one
     concurrency.
+
+    ``validate_plugins`` is awaited on entry, once the run has claimed its targets. It may start
+    plugins, and refuses the run by raising :class:`ConfigError`.
     """
 
     def __init__(
@@ -127,17 +131,17 @@ class Engine:
         owns_process: bool = False,
         estimates_uploads: bool = True,
         slots: SlotPool | None = None,
+        validate_plugins: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
         request, vault, project = prepared.request, prepared.vault, prepared.project.folder
         if request.trace_wire is not None and request.cluster:
             raise ConfigError("--trace-wire needs a single process: omit --cluster")
-        if not request.bundle:
-            prepared = with_config_paths(prepared)
         self._prepared = prepared
         self._request = request
         self._owns_process = owns_process
         self._estimates_uploads = estimates_uploads
         self._slots = slots
+        self._validate_plugins = validate_plugins
         self.bus = Bus()
         self.control = RunControl(self.bus)
         if debug_log.is_enabled():
@@ -189,7 +193,6 @@ class Engine:
             self._warnings += undefined_on_some(
                 prepared.playbook, prepared.project, self._plans, prepared.templates
             )
-        self._warnings += validate_only_errors(prepared)
         if not_masked:
             self._warnings.append(Warn.SECRET_UNREADABLE.saying(not_masked))
         if prepared.playbook.empty_reason:
@@ -236,17 +239,26 @@ class Engine:
     async def __aenter__(self) -> Engine:
         try:
             await self._read_checkout()
-            await self._recall_halts()
-            await self._note_asked_checks()
             await self._open_record()
             is_plain, dry_run = self._request.if_busy == "go", self._request.dry_run
-            if is_plain and not dry_run:  # before the workers, which can take seconds to start
-                claim_for_plain_apply(self.folder, self._targets)
+            to_ask = [] if self._request.bundle else plugins_with_config_files(self._prepared)
+            may_start_plugins = bool(to_ask) or self._validate_plugins is not None
+            # Plugins and workers can take seconds to start, and other runs must see this one
+            # meanwhile. But a run that yields to others looks for them as late as it can.
+            claims_early = is_plain or may_start_plugins
+            if claims_early:
+                self._claim_targets()
+            if self._validate_plugins is not None:
+                await self._validate_plugins()
+            if to_ask:
+                self._use_config_paths(await with_config_paths(self._prepared, to_ask))
+            await self._recall_halts()
+            await self._note_asked_checks()
             self._workers = await self._start_workers()
-            if not is_plain:
-                with claiming(self.folder, self._targets, dry_run=dry_run, warn=self.warn_at_start):
-                    self._other_runs = self._find_other_runs()
-            elif self._workers is not None:  # another run may have begun while they started
+            if not claims_early:
+                self._claim_targets()
+            elif is_plain and (may_start_plugins or self._workers is not None):
+                # Another run may have begun while they started.
                 self._other_runs = self._find_other_runs("" if dry_run else self.run_id)
             await self._settle_warnings()
         except BaseException:  # a run that never started leaves no record
@@ -254,6 +266,22 @@ class Engine:
             shutil.rmtree(self.folder, ignore_errors=True)
             raise
         return self
+
+    def _claim_targets(self) -> None:
+        """Make this run visible to others. Raises :class:`ConfigError` if it must leave."""
+        dry_run = self._request.dry_run
+        if self._request.if_busy != "go":
+            with claiming(self.folder, self._targets, dry_run=dry_run, warn=self.warn_at_start):
+                self._other_runs = self._find_other_runs()
+        elif not dry_run:
+            claim_for_plain_apply(self.folder, self._targets)
+
+    def _use_config_paths(self, prepared: Prepared) -> None:
+        """Update the parts of the run that hash the files in the plugins' configs."""
+        self._prepared = prepared
+        self._config = replace(self._config, discovery=prepared.discovery)
+        self._context = replace(self._context, module_inputs=self._config.module_inputs_lookup())
+        self._halts = HaltedChanges(prepared, self._config.bases)
 
     def add_sink(self, sink: Sink) -> None:
         """Send every event of the run to ``sink``."""
@@ -525,6 +553,7 @@ class Engine:
 
     async def _settle_warnings(self) -> None:
         """Complete the warnings of the start. Raises :class:`ConfigError` if any is an error."""
+        self._warnings += validate_only_errors(self._prepared)  # this may start plugins
         if self._request.health == "only" and any(plan.in_pass for plan in self._plans):
             self._warnings = []  # watch reports them for the tasks, and they must not stop health
         suffix = "; waiting for it to finish" if self._request.if_busy == "wait" else ""

@@ -143,10 +143,12 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             state=state,
             notes=self.notes,
             change_settings=self.change_settings,
-            module_inputs=cache(
-                partial(module_inputs, discovery=self.discovery, configs=self.configs)
-            ),
+            module_inputs=self.module_inputs_lookup(),
         )
+
+    def module_inputs_lookup(self) -> Callable[[str], ModuleInputs]:
+        """Return a cached function from a module's name to its inputs on the controller."""
+        return cache(partial(module_inputs, discovery=self.discovery, configs=self.configs))
 
     def _modules(
         self, target: str, scope: Scope, bus: Bus, trace: WireTrace, prestarter: Prestarter

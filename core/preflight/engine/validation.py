@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import TYPE_CHECKING
 
 from preflight.advice import Advice
 from preflight.engine.preparation import Prepared
@@ -35,21 +34,26 @@ from preflight.validation.template_files import selected_files, template_problem
 from preflight.validation.variables import items_in_names, undefined_vars
 from preflight.warnings import NamedWarning, Warn
 
-if TYPE_CHECKING:
-    from preflight.plugins.inspection import Inspection
-
 _TASK_POINTER = re.compile(r"/(tasks|health)/(\d+)/")
 
 
-def blocking_errors(prepared: Prepared) -> list[Problem]:
-    """Return the errors that prevent a run. A variable that only some targets lack is not one."""
-    _ask_about_become(prepared)
+class PluginStartNeededError(Exception):
+    """The validation needs an answer from a plugin, but was told not to start any."""
+
+
+def blocking_errors(prepared: Prepared, *, may_start_plugins: bool = True) -> list[Problem]:
+    """Return the errors that prevent a run. A variable that only some targets lack is not one.
+
+    A run that has not claimed its targets yet must not start a plugin, which can take seconds.
+    Without ``may_start_plugins``, this raises :class:`PluginStartNeededError` instead.
+    """
+    _ask_about_become(prepared, may_start=may_start_plugins)
     files = selected_files(prepared.templates, only_warns=False)
     undefined = undefined_vars(
         prepared.playbook, prepared.plans, on_all=True, files=files, project=prepared.project
     )
     undefined += items_in_names(prepared.playbook, prepared.plans)
-    params = param_errors(prepared, conditional_sources=True)
+    params = param_errors(prepared, conditional_sources=True, may_start_plugins=may_start_plugins)
     return [*undefined, *template_problems(files), *params, *_unasked_placeholder(prepared)]
 
 
@@ -64,23 +68,20 @@ def _unasked_placeholder(prepared: Prepared) -> list[Problem]:
     return [Problem(f"the inventory has no machine yet: {fix}")]
 
 
-def _ask_about_become(prepared: Prepared) -> None:
+def _ask_about_become(prepared: Prepared, *, may_start: bool) -> None:
     """Start the plugins of tasks with ``become``, unless they are known to support it."""
     names = {task.module for task in prepared.playbook.tasks if task.become is not None}
     found = (prepared.discovery.get(name) for name in names)
     cache = DescriptorCache()
     plugins = [p for p in found if p is not None and not (cache.get(p) and may_become(p))]
     if plugins:
-        _refresh(prepared, *plugins)
+        _refresh(prepared, *plugins, may_start=may_start)
 
 
-def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin) -> str:
-    """Return the first error of :func:`refresh_descriptors`, or ""."""
-    return next((each.error for each in refresh_descriptors(prepared, *plugins) if each.error), "")
-
-
-def refresh_descriptors(prepared: Prepared, *plugins: DiscoveredPlugin) -> list[Inspection]:
-    """Start plugins to cache what they declare today."""
+def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin, may_start: bool) -> str:
+    """Start plugins to cache what they declare today. Return the first error, or ""."""
+    if not may_start:
+        raise PluginStartNeededError
     import asyncio
     from concurrent.futures import ThreadPoolExecutor
 
@@ -90,7 +91,8 @@ def refresh_descriptors(prepared: Prepared, *plugins: DiscoveredPlugin) -> list[
         plugins, emit=lambda _: None, settings=prepared.settings, descriptors=DescriptorCache()
     )
     with ThreadPoolExecutor(1) as thread:  # the caller may be running a loop
-        return thread.submit(asyncio.run, asking).result()
+        inspections = thread.submit(asyncio.run, asking).result()
+    return next((each.error for each in inspections if each.error), "")
 
 
 def all_errors(prepared: Prepared) -> list[Problem]:
@@ -248,9 +250,13 @@ _VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
 }
 
 
-def param_errors(prepared: Prepared, *, conditional_sources: bool = False) -> list[Problem]:
+def param_errors(
+    prepared: Prepared, *, conditional_sources: bool = False, may_start_plugins: bool = True
+) -> list[Problem]:
     """Return the params that do not match their module's schema, or that undo another task."""
-    schemas = CachedSchemas(prepared.discovery, lambda plugin: _refresh(prepared, plugin))
+    schemas = CachedSchemas(
+        prepared.discovery, partial(_refresh, prepared, may_start=may_start_plugins)
+    )
     problems = known_param_problems(
         prepared.playbook,
         prepared.discovery,

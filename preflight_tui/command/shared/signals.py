@@ -58,26 +58,32 @@ def abort() -> NoReturn:
     os._exit(EXIT_CANCELLED)
 
 
+async def cancel_on_signal(work: Coroutine[object, object, T]) -> T:
+    """Await ``work``. The first signal cancels the current task, and the second exits at once."""
+    task = asyncio.current_task()
+
+    def on_signal(count: int) -> None:
+        if count > 1 or task is None:
+            abort()
+        task.cancel()
+
+    with counted_signals(on_signal):
+        return await work
+
+
+def run_interruptibly(work: Coroutine[object, object, T]) -> T:
+    """Run ``work`` in a new event loop. Raises :class:`KeyboardInterrupt` if it is cancelled."""
+    try:
+        return asyncio.run(work)
+    except asyncio.CancelledError:
+        kill_all()  # any process that survived the cleanup
+        raise KeyboardInterrupt from None
+
+
 def run_until_signal(work: Coroutine[object, object, T]) -> T:
     """Run ``work`` in a new event loop.
 
     The first signal cancels it and then raises :class:`KeyboardInterrupt`. The second exits
     immediately.
     """
-
-    async def cancellable() -> T:
-        task = asyncio.current_task()
-
-        def on_signal(count: int) -> None:
-            if count > 1 or task is None:
-                abort()
-            task.cancel()
-
-        with counted_signals(on_signal):
-            return await work
-
-    try:
-        return asyncio.run(cancellable())
-    except asyncio.CancelledError:
-        kill_all()  # any process that survived the cleanup
-        raise KeyboardInterrupt from None
+    return run_interruptibly(cancel_on_signal(work))

@@ -1,5 +1,6 @@
 """A first run refuses bad params before any change, but no run that could succeed."""
 
+import json
 import os
 import signal
 
@@ -76,11 +77,12 @@ def test_uncertain_task_beside_a_certain_one_refuses_nothing(folder):
 
 def test_other_commands_start_no_more_than_before(folder):
     project(folder, BAD, health=[GOOD])
-    for command in ("validate", "plan", "status"):
-        preflight(folder, command, "site.yml")
+    for command in (["validate", "site.yml"], ["plan", "site.yml"], ["status"]):
+        outcome = preflight(folder, *command)
+        assert outcome.code == 0, outcome
     assert starts(folder) == 0
-    preflight(folder, "health", "site.yml")
-    assert starts(folder) == 1
+    outcome = preflight(folder, "health", "site.yml")
+    assert (outcome.code, starts(folder)) == (1, 1), outcome  # the check finds a needed change
 
 
 def test_failed_start_is_left_to_the_task(folder):
@@ -107,26 +109,97 @@ def test_earlier_task_may_rebuild_the_plugin(folder, module):
     assert (outcome.code, starts(folder)) == (0, 0), outcome
 
 
-def test_bundle_is_refused_before_any_change(folder):
-    project(folder, BAD)
+@pytest.mark.parametrize("wrong", ["params", "config", "one host"])
+def test_stage_refuses_what_the_bundle_would(folder, wrong):
+    if wrong == "params":
+        project(folder, BAD)
+    elif wrong == "config":
+        plugins = {"probe": {"config": {"txet": 1}}}
+        project(folder, GOOD, declarations=SCHEMA.replace("params", "config"), plugins=plugins)
+    else:
+        hosts = [{"name": name, "transport": "local", "vars": {"v": name}} for name in "ab"]
+        (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+        task = {"module": "probe", "params": {"txet": "{{ v }}"}}
+        project(
+            folder, task, declarations="params_schema = dict(properties=dict(txet={'enum': ['a']}))"
+        )
+    outcome = preflight(folder, "stage", "site.yml")
+    assert (outcome.code, "at /txet" in outcome.err) == (2, True), outcome
+    assert not list(folder.rglob("*.zip"))
+
+
+@pytest.mark.parametrize("keys", [{"ignore_errors": True}, {"when": "facts.os.family == 'none'"}])
+def test_stage_accepts_a_bundle_that_can_succeed(folder, keys):
+    project(folder, BAD | keys)
     assert preflight(folder, "stage", "site.yml").code == 0
     (bundle,) = folder.rglob("*.zip")
-    outcome = preflight(folder, "apply", "--bundle", str(bundle), "-t", "a")
+    assert preflight(folder, "apply", "--bundle", str(bundle), "-t", "a").code == 0
+
+
+def test_bundle_is_refused_before_any_change(folder):
+    project(folder, BAD | {"when": "wanted"}, vars={"wanted": False})
+    assert preflight(folder, "stage", "site.yml").code == 0
+    (bundle,) = folder.rglob("*.zip")
+    outcome = preflight(folder, "apply", "--bundle", str(bundle), "-t", "a", "-e", "wanted=true")
     assert (outcome.code, "/txet: unknown" in outcome.err) == (2, True), outcome
     assert not (folder / "changed").exists()
 
 
+def project_that_starts_its_plugin(folder, reason, declarations):
+    """Write a playbook whose plugin must start before the first task, for one of four reasons."""
+    uncertain = GOOD | {"ignore_errors": True}
+    if reason == "schema":
+        project(folder, GOOD, declarations=declarations)
+    elif reason == "become":
+        project(folder, uncertain | {"become": True}, declarations=declarations)
+    elif reason == "config":
+        plugins = {"probe": {"config": {"file": "site.yml"}}}
+        project(folder, uncertain, declarations=declarations, plugins=plugins)
+    else:  # the cached schema refuses the task, so it is refreshed
+        first_start = f"os.path.exists('{folder}/cached')"
+        body = f"\n    import os\n    if {first_start}: {declarations}\n    else: {SCHEMA}"
+        project(folder, BAD, declarations=f"pass{body}")
+        assert preflight(folder, "plugin", "info", "probe").code == 0
+        (folder / "cached").touch()
+
+
+@pytest.mark.parametrize("if_busy", ["go", "wait", "leave"])
+@pytest.mark.parametrize("reason", ["schema", "become", "config", "stale schema"])
+def test_targets_are_claimed_before_a_plugin_starts(folder, reason, if_busy):
+    gate = folder / "gate"
+    os.mkfifo(gate)
+    wait_once = f"import os; os.path.exists('{gate}') and open('{gate}').read()"
+    project_that_starts_its_plugin(folder, reason, wait_once)
+    (folder / "timer.yml").write_text("tasks: [{debug: {msg: hello}}]")
+    with RunningCommand(folder, ["apply", "site.yml", "--if-busy", if_busy]) as first:
+        with gate.open("w"):  # this returns once the plugin is starting
+            gate.unlink()
+            second = preflight(folder, "apply", "timer.yml", "--if-busy", "leave")
+        assert first.finish() == 0
+    assert (second.code, "is also using a" in second.err) == (2, True), second
+
+
+@pytest.mark.parametrize("task", [BAD, GOOD | {"become": True}], ids=["params", "become"])
+def test_refused_run_leaves_no_record_and_no_claim(folder, task):
+    project(folder, task)
+    assert preflight(folder, "apply", "site.yml").code == 2
+    assert not list(folder.glob(".preflight/runs/*/"))
+    assert not (folder / "changed").exists()
+
+
+@pytest.mark.parametrize("reason", ["schema", "become"])
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_cancel_ends_the_start(folder, number):
+def test_cancel_ends_the_start(folder, number, reason):
     pipe = folder / "pid"
     os.mkfifo(pipe)
     hang = f"import os, pathlib, signal; pathlib.Path('{pipe}').write_text(str(os.getpid()))"
-    project(folder, GOOD, declarations=f"{hang}; signal.pause()")
+    project_that_starts_its_plugin(folder, reason, f"{hang}; signal.pause()")
     with RunningCommand(folder, ["apply", "site.yml"]) as command:
         pid = int(pipe.read_text())
         command.send(number)
         assert command.finish() == 130
     assert gone([pid])
+    assert not list(folder.glob(".preflight/runs/*/"))
     assert not (folder / "changed").exists()
 
 

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import gc
 import os
 import sys
 from argparse import Namespace
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from preflight.engine import Engine
-from preflight.engine.first_schemas import refuse_bad_params, tasks_without_schema
 from preflight.engine.preparation import Prepared
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
 from preflight.events import Event, TaskOutput
@@ -35,8 +33,9 @@ from preflight_tui.command.shared.credentials.sudo_prompt import TerminalPrompt,
 from preflight_tui.command.shared.formats.event_output import sink_for
 from preflight_tui.command.shared.formats.terminal_text import TerminalView
 from preflight_tui.command.shared.running.fetching import show_notice
+from preflight_tui.command.shared.running.plugin_validation import TwoStepValidation
 from preflight_tui.command.shared.running.preparation import prepare_request
-from preflight_tui.command.shared.signals import abort, counted_signals, run_until_signal
+from preflight_tui.command.shared.signals import abort, counted_signals, run_interruptibly
 from preflight_tui.command.shared.terminal.printing import print_error, print_warning
 from preflight_tui.command.shared.terminal.stdout import NonBlockingWriter
 from preflight_tui.command.shared.terminal.streams import silence
@@ -62,7 +61,8 @@ def run_request(
     gc.freeze()
     gc.set_threshold(10_000)  # with the default, collecting takes a twentieth of a run's CPU time
     original_cwd = Path.cwd()  # a retry changes to the folder of the original run
-    prepared = prepare_request(request, args, fetch=True)
+    validation = TwoStepValidation(partial(show_notice, args))
+    prepared = prepare_request(request, args, validation.before_claim, fetch=True)
     warnings = [*warnings, *plain_secret_warnings(getattr(args, "var", []))]
     prepared = replace(prepared, retry_warnings=[*prepared.retry_warnings, *warnings])
 
@@ -84,9 +84,9 @@ def run_request(
             print_error(f"nothing is left to retry in {scope}")
             _name_unfinished_run(original_cwd)
             return 0
-        if tasks := tasks_without_schema(prepared):
-            run_until_signal(refuse_bad_params(prepared, tasks, partial(show_notice, args)))
-        return asyncio.run(_run(prepared, args, original_cwd, on_start, observer))
+        ask_plugins = validation.after_claim(prepared)
+        work = _run(prepared, args, original_cwd, on_start, observer, ask_plugins)
+        return run_interruptibly(work)
     finally:
         if request.bundle:
             from preflight_tui.command.shared.running.bundle_run import finish_bundle_run
@@ -113,6 +113,7 @@ async def _run(
     cwd: Path,
     on_start: Callable[[Path], None],
     observer: Observer | None,
+    ask_plugins: Callable[[], Awaitable[None]] | None,
 ) -> int:
     """Run to completion and return the exit code.
 
@@ -138,7 +139,7 @@ async def _run(
             sudo_questions.stop()
 
     with contextlib.ExitStack() as signal_handlers:
-        async with Engine(prepared, owns_process=True) as engine:
+        async with Engine(prepared, owns_process=True, validate_plugins=ask_plugins) as engine:
             review_file = getattr(args, "save", None) or getattr(args, "reviewed", None)
             advised = prepared.request
             if advised.dry_run:
