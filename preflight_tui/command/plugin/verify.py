@@ -14,9 +14,12 @@ import msgspec
 
 from preflight import debug_log
 from preflight.errors import ConfigError, PreflightError
+from preflight.interfaces.target import Become
 from preflight.parsing.nested import texts_in
-from preflight.plugins.discovery import PREFIX
+from preflight.plugins.discovery import PREFIX, DiscoveredPlugin
 from preflight.plugins.exec_errors import needs_chmod, not_executable_reason
+from preflight.plugins.inspection import inspect
+from preflight.plugins.protocol import BECOME
 from preflight.plugins.verify.driver import kill_all
 from preflight.plugins.verify.inventory_target import connected
 from preflight.plugins.verify.kit import Subject
@@ -32,8 +35,11 @@ from preflight.plugins.verify.targets import (
     MemoryTarget,
 )
 from preflight.project.inventory.hosts import Host
-from preflight.project.inventory.loader import Project, find_project, select
+from preflight.project.inventory.loader import Project, find_project, merge_vars, select
+from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
+from preflight.project.settings import Settings
 from preflight.secrets.hosts import resolve_credentials
+from preflight.secrets.sudo import SudoPasswords
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.targets import make_target
 from preflight.templating.scope import REFERENCE
@@ -45,8 +51,8 @@ from preflight_tui.command.plugin.common import (
 )
 from preflight_tui.command.shared.credentials.prompts import make_prompter
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags, add_target_flag
-from preflight_tui.command.shared.signals import interrupt_on_termination
-from preflight_tui.command.shared.terminal.printing import print_error, print_json
+from preflight_tui.command.shared.signals import interrupt_on_termination, run_until_signal
+from preflight_tui.command.shared.terminal.printing import print_error, print_json, show_warning
 from preflight_tui.views.text.sanitize import plain
 
 
@@ -76,6 +82,12 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
     add_target_flag(parser, "let the plugin make real changes on this one target, such as a mock")
     parser.add_argument(
+        "--become",
+        action="store_true",
+        help="act as root, also in --reset and --look; "
+        f"a password for sudo comes from the variable {PASSWORD_VARIABLE}",
+    )
+    parser.add_argument(
         "--reset",
         metavar="SCRIPT",
         help="with -t or --local: script that undoes the change before each test",
@@ -102,6 +114,8 @@ def run(args: Namespace) -> int:
         hint = "" if is_plugin else f"; expected a plugin such as plugins/{PREFIX}NAME"
         raise ConfigError(f"{argument}: {problem}{hint}")
     command, environment = install_dependencies(plugin)
+    if args.become:
+        _require_become(plugin)
     params, config = load_object("--params", args.params), load_object("--config", args.config)
     secrets = _ProjectSecrets(args)
     if args.target or args.local:  # the in-memory target needs no key, as in CI
@@ -115,6 +129,7 @@ def run(args: Namespace) -> int:
         environment=environment,
         params=params,
         config=config,
+        become=args.become,
     )
     interrupt_on_termination()
     progress = _Progress(enabled=args.output is None and sys.stderr.isatty())
@@ -136,6 +151,18 @@ def run(args: Namespace) -> int:
                 print(plain(line))
     untested = args.strict and untested_reason(verdicts)
     return 1 if untested or not all_passed(verdicts) else 0
+
+
+def _require_become(plugin: DiscoveredPlugin) -> None:
+    """Refuse a plugin that a run would refuse. The scenarios report one that cannot start."""
+    settings = msgspec.convert(find_project(Path.cwd()).settings.overrides(), Settings)
+    plugin = msgspec.structs.replace(plugin, path=plugin.path.absolute())
+    (result,) = run_until_signal(inspect([plugin], emit=lambda _: None, settings=settings))
+    if result.handshake is not None and not result.handshake.has(BECOME):
+        raise ConfigError(
+            f"plugin {plugin.name} does not declare that it supports become: "
+            "set supports_become = True in the plugin, or omit --become"
+        )
 
 
 class _ProjectSecrets:
@@ -211,13 +238,27 @@ class _Progress:
 def _inventory_target(args: Namespace, secrets: _ProjectSecrets, stack: ExitStack) -> KitTarget:
     if args.local or args.answers is not None:
         raise ConfigError("-t names the target: leave out --local and --answers")
-    hosts = select(secrets.project, args.target)
+    return _connect(args, args.target, secrets, stack)
+
+
+def _connect(
+    args: Namespace, selectors: list[str], secrets: _ProjectSecrets, stack: ExitStack
+) -> KitTarget:
+    """Connect to the one selected target until ``stack`` closes."""
+    hosts = select(secrets.project, selectors)
     if len(hosts) != 1:
         raise ConfigError(f"-t selects {len(hosts)} targets: name one")
     host = resolve_credentials(hosts[0], secrets.vault.find)
+    become = None
+    if args.become:
+        if host.transport == "none":
+            raise ConfigError(f"{host.name} is a device, which has no accounts: omit --become")
+        become = Become()
+        passwords = SudoPasswords(secrets.vault.find, show_warning)
+        host = passwords.add_to_host(host, merge_vars(secrets.project, host, {}, ()))
     try:
         target = make_target(host)
-        return stack.enter_context(connected(target, args.reset or "", args.look or ""))
+        return stack.enter_context(connected(target, args.reset or "", args.look or "", become))
     except PreflightError as exc:
         raise ConfigError(f"{hosts[0].name}: {exc.message}") from exc
 
@@ -228,6 +269,8 @@ def _target(args: Namespace, secrets: _ProjectSecrets, stack: ExitStack) -> KitT
     if args.local:
         if args.answers is not None:
             raise ConfigError("--answers applies to the in-memory target, not to --local")
+        if args.become:
+            return _connect(args, ["local"], secrets, stack)
         machine = make_target(Host(name="local", transport="local"))
         return LocalTarget(args.reset or "", args.look or "", machine=machine)
     if args.reset is not None:

@@ -20,6 +20,7 @@ from preflight.events.masking.forms import MIN_SECRET_CHARS
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.protocol import (
+    BECOME,
     COPY,
     DEVICE,
     FILE_ERRORS,
@@ -169,7 +170,15 @@ class CallOutcome(msgspec.Struct, kw_only=True):
 class Conversation:
     """A frame-level conversation. Request ids count up from 1 unless the caller sets them."""
 
-    def __init__(self, driver: Driver, target: KitTarget, monitor: Monitor, limit: int = 0) -> None:
+    def __init__(
+        self,
+        driver: Driver,
+        target: KitTarget,
+        monitor: Monitor,
+        limit: int = 0,
+        *,
+        become: bool = False,
+    ) -> None:
         self.driver = driver
         self.log = FrameLog()
         self.abandoned: set[object] = set()  # operations that the plugin has cancelled
@@ -185,6 +194,7 @@ class Conversation:
         self._target = target
         self._monitor = monitor
         self._limit = limit
+        self._become = become
         self._last_id = 0
         self._pending: dict[str, str] = {}
         self._initialized = False
@@ -194,9 +204,12 @@ class Conversation:
         self.driver.write(data)
 
     def send(self, frame: Mapping[str, object]) -> None:
+        params = frame.get("params")
+        if self._become and frame.get("method") in _CALLS and isinstance(params, dict):
+            frame = {**frame, "params": {"become": {"user": "root"}, **as_dict(frame["params"])}}
         self.send_raw(encode_frame(frame))
         if frame.get("method") == "cancel":
-            self._target.forwards.end(by_cancel=True)
+            self._target.forwards.cancel()
 
     def expect(self, id: object, method: str) -> None:
         """Expect a response to a request that the caller sends itself."""
@@ -227,6 +240,8 @@ class Conversation:
         offered = as_list(overrides.pop("capabilities", []))
         if isinstance(self._target.info, DeviceInfo) and DEVICE not in offered:
             offered = [*offered, DEVICE]
+        if self._become and BECOME not in offered:
+            offered = [*offered, BECOME]
         return {
             "protocol_version": 2,
             "min_protocol_version": 2,
@@ -412,10 +427,12 @@ class Conversation:
         if method is None and id is not None:
             self._record_violation("V2-ID-03", f"unexpected response with id {id_key(id)}")
             return None
-        if method in _CALLS and (cause := self._target.forwards.end(by_cancel=False)):
+        if method is not None and method in _CALLS:
             result = as_dict(frame.get("result"))
-            if error := result.get("error"):
-                frame = {**frame, "result": {**result, "error": f"{error}{cause}"}}
+            own_error = str(result.get("error") or "")
+            error = self._target.forwards.end(method, own_error)
+            if error != own_error and "result" in frame:
+                frame = {**frame, "result": {**result, "error": error}}
         if method == "initialize" and error_code(frame) is None:
             self._initialized = True
             self._may_mask = MASKING in as_list(as_dict(frame.get("result")).get("capabilities"))

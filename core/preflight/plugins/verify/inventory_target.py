@@ -19,7 +19,7 @@ from preflight.events import TargetInfo
 from preflight.events.bus import Bus
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
-from preflight.interfaces.target import NO_SHELL, Device, Target
+from preflight.interfaces.target import NO_SHELL, Become, Device, Target
 from preflight.plugins.files import failure_kind
 from preflight.plugins.protocol import DeviceInfo
 from preflight.plugins.verify.forwarding import KitForwards
@@ -30,13 +30,19 @@ from preflight.plugins.verify.targets import (
     OperationError,
     command_result,
 )
+from preflight.scripting.user_session import in_session
 
 T = TypeVar("T")
 
 
 @contextmanager
-def connected(target: Target, reset_script: str, snapshot_script: str) -> Generator[KitTarget]:
-    """Connect for the duration of the block. Raises :class:`PreflightError`."""
+def connected(
+    target: Target, reset_script: str, snapshot_script: str, become: Become | None = None
+) -> Generator[KitTarget]:
+    """Connect for the duration of the block. Raises :class:`PreflightError`.
+
+    With ``become``, the plugin's operations and the two scripts run as that account.
+    """
     ready, finished = Future[KitTarget](), Future[None]()
 
     async def stay_connected() -> None:
@@ -45,7 +51,9 @@ def connected(target: Target, reset_script: str, snapshot_script: str) -> Genera
                 if isinstance(target, Device):
                     ready.set_result(_Device(target, reset_script, snapshot_script))
                 else:
-                    ready.set_result(_Machine(target, reset_script, snapshot_script))
+                    machine = _Machine(target, reset_script, snapshot_script, become)
+                    await machine.authorize()
+                    ready.set_result(machine)
                 await asyncio.wrap_future(finished)
         except Exception as exc:
             if not ready.done():
@@ -76,7 +84,9 @@ class _Device(LocalTarget):
 class _Machine(LocalTarget):
     """Operations and the two scripts go through the target's transport."""
 
-    def __init__(self, target: Target, reset_script: str, snapshot_script: str) -> None:
+    def __init__(
+        self, target: Target, reset_script: str, snapshot_script: str, become: Become | None
+    ) -> None:
         super().__init__(reset_script, snapshot_script)
         self.info = target.info
         self._loop = asyncio.get_running_loop()
@@ -90,9 +100,17 @@ class _Machine(LocalTarget):
             output=lambda stream, line: None,
             review=NO_REVIEW,
             folder=Path(),
+            become=become,
         )
 
+    async def authorize(self) -> None:
+        """Try ``become`` once, so that a refusal by sudo is not blamed on the plugin."""
+        if self._ctx.become is not None:
+            await self._ctx.exec("exit 0")
+
     def _run(self, script: str) -> dict[str, object]:
+        if self._ctx.become is not None and self.info.runtime_kind == "posix-shell":
+            script = in_session(script, self._ctx.become)
         result = self._wait(self._ctx.exec(script))
         return command_result(result.text, result.error_text, result.exit_code)
 

@@ -110,6 +110,7 @@ class Subject(msgspec.Struct, frozen=True, kw_only=True):
     params: Mapping[str, object] | None = None
     config: Mapping[str, object] | None = None
     target: KitTarget = msgspec.field(default_factory=MemoryTarget)
+    become: bool = False  # whether every call is made for root
 
 
 class InterruptPoint(msgspec.Struct, frozen=True):
@@ -261,12 +262,14 @@ class Kit:
                     describe_start_error(exc, Path(self.subject.command[0]))
                 ) from exc
             with driver:
-                conversation = Conversation(driver, self.target, self.monitor, limit)
+                conversation = Conversation(
+                    driver, self.target, self.monitor, limit, become=self.subject.become
+                )
                 self.conversations.append(conversation)
                 try:
                     yield conversation
                 finally:
-                    self.target.forwards.end(by_cancel=False)
+                    self.target.forwards.end()
 
     @contextlib.contextmanager
     def ready(
