@@ -6,12 +6,15 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.engine.queries import find_plugins
+from preflight.errors import ConfigError, Problem
 from preflight.plugins.discovery import PluginSearch
+from preflight.plugins.requirements import find_uv, has_dependencies
 from preflight.project.inventory.loader import find_project
+from preflight.warnings import Warn
 from preflight_tui.command.plugin.common import install_dependencies
 from preflight_tui.command.shared.flags import add_output_flags
 from preflight_tui.command.shared.running.fetching import make_fetcher
-from preflight_tui.command.shared.terminal.printing import print_error, print_records
+from preflight_tui.command.shared.terminal.printing import print_error, print_records, print_warning
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -33,10 +36,30 @@ def run(args: Namespace) -> int:
             commit = fetch(ref, project.folder).name.rpartition("@")[2]
             rows.append({"name": name, "from": ref, "commit": commit})
     discovery = find_plugins(PluginSearch(), project=project.folder)
-    for name in args.names or sorted(discovery.names):
-        install_dependencies(discovery.named(name)[0])
+    plugins = [discovery.named(name)[0] for name in args.names or sorted(discovery.names)]
+    failures: list[Problem] = []
+    without_uv: list[str] = []
+    for plugin in plugins:  # one failure must not keep the others from being installed
+        try:
+            install_dependencies(plugin)
+        except ConfigError as exc:
+            failures += exc.problems
+            continue
+        if find_uv() is None and has_dependencies(plugin.path):
+            without_uv.append(plugin.name)
+    if without_uv:  # this is no error, since the plugins' own Python may have the packages
+        text = (
+            f"the dependencies of {', '.join(without_uv)} were not installed: install uv, "
+            "or install them yourself for the Python in the plugin's #! line"
+        )
+        try:
+            print_warning(project.warning_policy, Warn.PLUGIN_NEEDS_UV.saying(text))
+        except ConfigError as exc:  # the project has made this warning an error
+            failures += exc.problems
+    if failures:
+        raise ConfigError(failures)
     if rows or args.output == "json":
         print_records(rows, args)
-    else:
+    elif not without_uv:
         print_error("no Git plugins to fetch; the dependencies are installed")
     return 0

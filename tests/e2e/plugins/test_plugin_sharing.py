@@ -75,6 +75,26 @@ def test_later_starts_need_no_index(tmp_path: Path) -> None:
     assert messages(tmp_path) == ["one", "one"]
 
 
+def test_fetch_without_uv_warns_of_each_plugin_with_dependencies(tmp_path: Path) -> None:
+    with_dependency(tmp_path)
+    write_plugin(tmp_path / "plugins", "lights", "1", "import dmx", script_block(["dmx"]))
+    write_plugin(tmp_path / "plugins", "plain", "1", "", "")
+    outcome = preflight(tmp_path, "plugin", "fetch", env=environment(tmp_path, PATH="", UV="none"))
+    assert outcome.code == 0, outcome
+    assert "the dependencies of cms, lights were not installed: install uv" in outcome.err
+    assert "are installed" not in outcome.err
+
+
+def test_fetch_reports_each_failed_installation(tmp_path: Path) -> None:
+    with_dependency(tmp_path)
+    write_plugin(tmp_path / "plugins", "lights", "1", "import dmx", script_block(["dmx"]))
+    env = environment(tmp_path, UV=fake_uv(tmp_path, "echo no such package >&2; exit 1"))
+    outcome = preflight(tmp_path, "plugin", "fetch", env=env)
+    assert outcome.code == 2
+    assert "plugin-cms: uv sync failed" in outcome.err
+    assert "plugin-lights: uv sync failed" in outcome.err
+
+
 def test_lock_file_of_uv_keeps_the_version(tmp_path: Path) -> None:
     plugin = with_dependency(tmp_path)
     lock = ["uv", "lock", "--script", plugin]
