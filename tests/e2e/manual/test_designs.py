@@ -12,10 +12,10 @@ from tests.support.pages import ROOT, files
 
 PAGE = "docs/plugins/designs.md"
 EXIT_CODES = {
-    "a name must match its file": 1,
-    "variables stay with the host": 1,
-    "the host validates params": 2,
-    "a limit that you set": 1,
+    "a plugin's name must match its file name": 1,
+    "variables are never sent to the plugin": 1,
+    "preflight validates the params": 2,
+    "you can set another size limit": 1,
 }
 
 

@@ -13,15 +13,15 @@ PLUGIN = "plugins/preflight-plugin-cms"
 LIST, FILM = "/playlist.json", "/42/film%20%231.mp4"
 FAULTS = {
     "silent": (LIST, None, "timed out"),
-    "empty-list": (LIST, ("application/json", b'{"version": 42, "films": []}'), "lists no films"),
+    "empty-list": (LIST, ("application/json", b'{"version": 42, "films": []}'), "lists no videos"),
     "page-for-list": (LIST, ("text/html", b"Back soon"), "a playlist that is not JSON"),
-    "page": (FILM, ("text/html", b"Back soon"), "sent no film"),
-    "mislabelled-page": (FILM, ("video/mp4", b"\n<!DOCTYPE html>"), "sent no film"),
-    "php-warning": (FILM, ("video/mp4", b"<br />\n<b>Warning</b>"), "sent no film"),
+    "page": (FILM, ("text/html", b"Back soon"), "sent no video"),
+    "mislabelled-page": (FILM, ("video/mp4", b"\n<!DOCTYPE html>"), "sent no video"),
+    "php-warning": (FILM, ("video/mp4", b"<br />\n<b>Warning</b>"), "sent no video"),
     "maintenance": (LIST, MAINTENANCE, "answered 503"),
-    "bare-list": (LIST, ("application/json", b"[]"), "lists no films"),
-    "json": (FILM, ("application/json", b"[]"), "sent no film"),
-    "empty-film": (FILM, ("video/mp4", b""), "sent no film"),
+    "bare-list": (LIST, ("application/json", b"[]"), "lists no videos"),
+    "json": (FILM, ("application/json", b"[]"), "sent no video"),
+    "empty-film": (FILM, ("video/mp4", b""), "sent no video"),
 }
 
 

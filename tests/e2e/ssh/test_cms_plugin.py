@@ -97,7 +97,7 @@ def test_apply_cancel_resume_and_bundle(servers, line, offline, folder, tmp_path
             cancelled = command.end()
         assert cancelled.code == 130, cancelled
         progress = [event for event in events(cancelled, "task_progress") if "plugin" in event]
-        assert [progress[-1][name] for name in ("done", "total", "unit")] == [1, 1, "films"]
+        assert [progress[-1][name] for name in ("done", "total", "unit")] == [1, 1, "videos"]
         assert {path.name for path in kiosk.glob("films/[!.]*")} == {"old.mp4"}
         assert Path(imports.read_text()).is_relative_to(project / "home/.cache/uv")
 
