@@ -60,6 +60,7 @@ tasks:
       that: machine.stdout_lines[0] != 'refused'
       fail_msg: "{{ machine.stdout_lines[-1] }}"
 
+  # The user must apply their own app's task with 'state: absent', and then delete that task before they set the folder.
   - name: Check that the app's name is free
     _check_ahead: true
     when: &has_folder state == 'present' and site_folder ~ media_folder != ''
@@ -107,6 +108,8 @@ tasks:
         + (['mpv'] if media_folder else ['apache2-bin', 'media-types'] if site_folder else []) }}
 
   # A kiosk works without these, and may have no network.
+  # While they are missing, every dry run lists them as a change. Without poppler, everything but PDFs still plays.
+  # A machine with PulseAudio does not get pipewire-alsa, because installing that package would remove PulseAudio.
   - name: Install fonts and drivers
     _check_ahead: true
     when: [*present, "machine.stdout_lines | default([]) | select('match', 'lacks ') | length > 0"]
@@ -163,6 +166,8 @@ tasks:
     when: &has_site state == 'present' and site_folder != ''
     file: {src: "{{ site_folder }}/index.html", dest: /var/lib/preflight-kiosk/first-index.html, create_only: true, show_diff: false}
 
+  # After a change, the browser's extension removes the site's service workers and Cache Storage, and loads the page again.
+  # A site that has neither is loaded only once, unless its page responds too slowly for the extension to find that out.
   - name: Copy site_folder
     when: *has_site
     ignore_warnings: [app_unknown] # it is set up below
@@ -219,6 +224,8 @@ tasks:
     uses: preflight/linux-hours
     with: {screen_hours: "{{ screen_hours }}", state: "{{ state }}"}
 
+  # pdf.lua keeps up to 32 MB of rendered pages in memory, and renders any other pages again in each loop.
+  # While the player loads the next file, small text in a large image looks jagged.
   - name: Write how the folder is shown
     when: *has_folder
     for_each: "{{ ['frames.lua', 'pdf.lua', 'picture.lua', 'slide_names.lua', 'slideshow.lua', 'player.lua', 'player.sh'] if media_folder else ['server.conf', 'any-case.sh'] }}"
@@ -241,6 +248,7 @@ tasks:
       probe: "{{ ['sh', '-c', 'rm $XDG_RUNTIME_DIR/preflight-playing'] if media_folder else 'http://127.0.0.1:28417/' }}"
       desktop: labwc
 
+  # The lockdown also keeps Chromium's warning about a wrong clock from opening the clock settings.
   # This comes first, so that a cancel leaves no browser without it.
   # Chromium skips a policy that it cannot read, so other accounts do not get this one.
   - name: Lock the browser
