@@ -226,13 +226,16 @@ class Dispatcher:
         def open_handle(ctx: Context, index: int | None) -> Handle:
             return Handle(port, ctx, agreement.info, index)
 
+        def open_check_handle(ctx: Context, index: int | None) -> Handle:
+            return Handle(port, ctx, agreement.info, index, is_recheck=True)
+
         error = None  # of the batch as a whole; a recheck reports every error with its item
         wants_recheck = method == "apply" and params.get("recheck") is True
         if wants_recheck and call.ctx.has_capability(protocol.RECHECK):
             from preflight_sdk.recheck import RecheckRun  # most processes never need it
 
             recheck = RecheckRun(self.module, call.ctx, diff=diff, report=reporter.add)
-            recheck.run(request, open_handle)
+            recheck.run(request, {"check": open_check_handle, "apply": open_handle})
         else:
             batch = BatchRun(self.module, method, call.ctx, diff=diff, report=reporter.add)
             error = batch.run(request, open_handle)

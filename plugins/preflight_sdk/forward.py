@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import contextmanager, suppress
+from os import PathLike
 
 from preflight_sdk.errors import HandleError
 
@@ -14,6 +15,11 @@ if TYPE_CHECKING:
     from preflight_sdk.context import Context
 
 
+def path_as_string(value: object) -> object:
+    """Make a socket's path fit for the wire, so that the host can explain why it refuses it."""
+    return value.__fspath__() if isinstance(value, PathLike) else value  # pyright: ignore[reportUnknownVariableType]
+
+
 @contextmanager
 def forwarded(wire: Port, ctx: Context, params: dict[str, object]) -> Generator[tuple[str, int]]:
     """Keep a forward open during the block. A cancel of ``ctx`` ends it."""
@@ -21,12 +27,16 @@ def forwarded(wire: Port, ctx: Context, params: dict[str, object]) -> Generator[
     host, port = result.get("host"), result.get("port")
     if not (isinstance(host, str) and isinstance(port, int)):
         raise HandleError("forward: the host's response has no address")
+    closing = {"handle": result.get("handle")}
     try:
         yield host, port
+    except BaseException:
+        closing["aborted"] = True  # the host need not wait long for an address that is silent
+        raise
     finally:
         # A cancel cuts the connections, which the block may notice first. The response to this
         # request follows the cancel, so the block ends with Cancelled, not with a library's error.
         with suppress(HandleError):  # the forward ends with its call anyway
-            closed = wire.request("close_forward", {"handle": result.get("handle")}, ctx, None)
+            closed = wire.request("close_forward", closing, ctx, None)
             ctx.saw_failure |= closed.get("failed") is True
         ctx.raise_if_cancelled()

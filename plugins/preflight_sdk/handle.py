@@ -24,7 +24,7 @@ from preflight_sdk.errors import (
     OpTimeout,
     too_large,
 )
-from preflight_sdk.forward import forwarded
+from preflight_sdk.forward import forwarded, path_as_string
 from preflight_sdk.protocol import (
     COPY,
     FILE_ERRORS,
@@ -87,8 +87,15 @@ class Handle:
     """
 
     def __init__(
-        self, port: Port, ctx: Context, info: TargetInfo, index: int | None = None
+        self,
+        port: Port,
+        ctx: Context,
+        info: TargetInfo,
+        index: int | None = None,
+        *,
+        is_recheck: bool = False,
     ) -> None:
+        self._is_recheck = is_recheck  # it serves a check within an apply_batch
         self._port = port
         self._index = index
         self._ctx = ctx
@@ -326,11 +333,16 @@ class Handle:
         Connections to it reach ``host`` and ``port`` as the target sees them, until the block ends.
         A cancel cuts them, and the block then raises Cancelled. Raises HandleError for WinRM, for a
         device, and on a host without ``preflight-tui/forward``.
+
+        Connecting always succeeds, so read a reply to know that the service is up. If data is lost
+        after the plugin has closed its socket, the host fails the apply.
         """
         self._require_open()
         if not self._ctx.has_capability(FORWARD):
             raise HandleError(f"forward needs a host with {FORWARD}: upgrade it")
-        params: dict[str, object] = {"host": host, "port": port}
+        params = {"host": path_as_string(host), "port": path_as_string(port)}
+        if self._is_recheck:
+            params["check"] = True
         if self._index is not None:
             params["index"] = self._index
         return forwarded(self._port, self._operation_ctx(), params)

@@ -27,8 +27,11 @@ class RecheckRun:
         self._diff = diff
         self._report = report
 
-    def run(self, batch: Batch, open_handle: OpenHandle) -> None:
-        """Settle the items in order. On cancellation, leave the unfinished ones unreported."""
+    def run(self, batch: Batch, openers: dict[str, OpenHandle]) -> None:
+        """Settle the items in order. On cancellation, leave the unfinished ones unreported.
+
+        ``openers`` has the function that opens a handle, for ``check`` and for ``apply``.
+        """
         gains_from_groups = batch.concurrency > 1 or hasattr(self._module, "check_batch")
         indexes = batch.indexes
         settled, size = 0, 1
@@ -36,11 +39,11 @@ class RecheckRun:
             group = indexes[settled : settled + size]
             if gains_from_groups:
                 size *= 2
-            for index, check in self._results("check", batch, group, open_handle).items():
+            for index, check in self._results("check", batch, group, openers).items():
                 settled += 1
                 result = check
                 if check.get("needs_change") and not check.get("error"):
-                    applied = self._results("apply", batch, [index], open_handle)
+                    applied = self._results("apply", batch, [index], openers)
                     if not applied:
                         return
                     result = {**applied[index], "check": check}
@@ -52,14 +55,14 @@ class RecheckRun:
                     break
 
     def _results(
-        self, method: str, batch: Batch, indexes: list[int], open_handle: OpenHandle
+        self, method: str, batch: Batch, indexes: list[int], openers: dict[str, OpenHandle]
     ) -> dict[int, Entry]:
         """Return the results of some items in order, up to the first that was cancelled."""
         if self._ctx.is_set:
             return {}
         entries: list[Entry] = []
         run = BatchRun(self._module, method, self._ctx, diff=self._diff, report=entries.append)
-        error = run.run(batch, open_handle, indexes) or f"{method}_batch omitted this item"
+        error = run.run(batch, openers[method], indexes) or f"{method}_batch omitted this item"
         reported = {entry["index"]: entry for entry in entries}
         results: dict[int, Entry] = {}
         for index in indexes:

@@ -371,6 +371,12 @@ class FakeTarget:
                 return self._copy(op)
             case "forward":
                 host, port = op.options["host"], op.options["port"]
+                for value in (port, host):
+                    if isinstance(value, str) and "/" in value:
+                        raise HandleError(
+                            f"forward: {value!r} is a path, but Unix sockets are not supported: "
+                            "give a TCP port, or run a client on the target with run_command"
+                        )
                 if (address := self._services.get((host, port))) is None:
                     raise HandleError(
                         f"no service is defined for {host}:{port}: add one with on_forward()"

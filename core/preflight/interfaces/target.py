@@ -9,6 +9,7 @@ from typing import NamedTuple, Protocol, TypeAlias, runtime_checkable
 
 import msgspec
 
+from preflight.errors import TargetError
 from preflight.events import Stream, TargetInfo
 from preflight.warnings import NamedWarning
 
@@ -266,6 +267,21 @@ class FolderTarget(Protocol):
         ...
 
 
+BYTES_IN_TRANSIT = "bytes_in_transit"
+"""An optional extra info of the transport from ``connect_tcp``.
+
+It is a function that returns how much of the written data the target has yet to pass on.
+"""
+
+
+class ConnectRefusedError(TargetError):
+    """A connection to a service was refused for certain, and did not merely time out."""
+
+
+class NothingListensError(ConnectRefusedError):
+    """A connection was refused because no service listens at the address."""
+
+
 @runtime_checkable
 class ForwardingTarget(Protocol):
     """A target that can connect to a service on our behalf."""
@@ -273,7 +289,8 @@ class ForwardingTarget(Protocol):
     async def connect_tcp(self, host: str, port: int, protocol: asyncio.Protocol) -> None:
         """Connect ``protocol`` to an address as the target sees it.
 
-        Raises ``TargetError`` with the reason. After a cancel, the connection may still be made.
+        Raises ``TargetError`` with the reason, which is a :class:`ConnectRefusedError` if nothing
+        listens or the SSH server forbids it. After a cancel, the connection may still be made.
         """
         ...
 

@@ -97,6 +97,7 @@ def _late_outcome(
             connection.forward_results(decode(call.response.result(), BatchResponse).results)
             return "answered", None
         response = decode(call.response.result(), Response)
+        response = connection.ops.forwards.judged(response)  # the cancel may have cut its data
         if call.method == "apply" and not response.error:
             needs_restart = connection.accept(response, ctx)
             result = ApplyResult(message=response.message, needs_restart=needs_restart)

@@ -191,7 +191,7 @@ class PluginConnection:
             # the cancellation may have caused the errors
             results = [result for result in results if not result.error]
         if self._on_results is not None:
-            self._on_results([*map(self.ops.forwards.explained, results)])
+            self.ops.forwards.pass_on(results, self._on_results)
 
     def on_request(self, request: Request) -> None:
         """Serve a handle operation, or ``mask``."""

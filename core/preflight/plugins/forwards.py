@@ -2,7 +2,11 @@
 
 Nothing is sent to the target until the plugin connects, since some services notice an empty
 connection. A refusal therefore comes too late for the operation's result. It is kept, and added to
-the call's error if there is one.
+the call's error if there is one. An apply without an error may still have lost data: see
+``deliveries.py``.
+
+A batch may report an item while that item's data is still on its way. Such a result is held back
+until the data is delivered or lost, and later results wait behind it.
 """
 
 from __future__ import annotations
@@ -10,32 +14,43 @@ from __future__ import annotations
 import asyncio
 import re
 import socket
+from collections import deque
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial
 from itertools import count
-from typing import Annotated, TypeVar
+from typing import Annotated, NamedTuple, TypeVar
 
 import msgspec
 
-from preflight.errors import TargetError
-from preflight.interfaces.target import ForwardingTarget
+from preflight.errors import PreflightError, TargetError
+from preflight.interfaces.target import ForwardingTarget, NothingListensError
+from preflight.plugins import timeouts
+from preflight.plugins.deliveries import Connection, Deliveries
 from preflight.plugins.protocol import BatchResult, Response
 from preflight.plugins.relay import Relay
+from preflight.plugins.relay_ends import POLL_S
 
 R = TypeVar("R", bound=Response)
+OnWarning = Callable[[int | None, str], None]
+Report = Callable[[list[BatchResult]], None]
 
 _LOOPBACK = "127.0.0.1"
-_FLUSH_S = 30.0  # for a service that does not read what is left
+_IPV6_LOOPBACK = "::1"
 _ACCEPT_STEPS = 3  # turns of the event loop from a waiting connection to its relay
 
 
 class ForwardParams(msgspec.Struct, frozen=True):
-    """An address as the target sees it. ``index`` identifies the batch item."""
+    """An address as the target sees it. ``index`` identifies the batch item.
+
+    ``check`` marks a forward that a check opens within an ``apply_batch``.
+    """
 
     port: Annotated[int, msgspec.Meta(ge=1, le=65535)]
     host: str = _LOOPBACK
     index: int | None = None
     cleanup: bool = False
+    check: bool = False
     parent: int | None = None
 
     def __post_init__(self) -> None:
@@ -45,10 +60,50 @@ class ForwardParams(msgspec.Struct, frozen=True):
 
 
 class CloseForwardParams(msgspec.Struct, frozen=True):
-    """The ``handle`` from the result of ``forward``."""
+    """The ``handle`` from the result of ``forward``. ``aborted``: the plugin has given up."""
 
     handle: int
+    aborted: bool = False
     parent: int | None = None
+
+
+def refuse_socket_path(params: Mapping[str, object]) -> None:
+    """Raise ``ValueError`` if the params of a ``forward`` name a Unix socket."""
+    for value in (params.get("port"), params.get("host")):
+        if isinstance(value, str) and "/" in value:
+            raise ValueError(
+                f"{value[:200]!r} is a path, but Unix sockets are not supported: "
+                "give a TCP port, or run a client on the target with run_command"
+            )
+
+
+async def _connect(
+    target: ForwardingTarget, params: ForwardParams, protocol: asyncio.Protocol
+) -> None:
+    """Connect to the service. One that binds to ``localhost`` may listen only on ``::1``."""
+    loop = asyncio.get_running_loop()
+    started_at = loop.time()
+    try:
+        await target.connect_tcp(params.host, params.port, protocol)
+    except NothingListensError:
+        if params.host != _LOOPBACK:
+            raise
+        # A firewall may drop IPv6, so allow little more than the first answer took.
+        limit_s = timeouts.FORWARD_ABANDON_S + 2 * (loop.time() - started_at)
+        with suppress(PreflightError, TimeoutError):
+            async with asyncio.timeout(limit_s):
+                return await target.connect_tcp(_IPV6_LOOPBACK, params.port, protocol)
+        raise
+
+
+async def _accept_waiting_connections() -> None:
+    for _ in range(_ACCEPT_STEPS):
+        await asyncio.sleep(0)
+
+
+class _HeldResult(NamedTuple):
+    result: BatchResult
+    connections: list[Connection]
 
 
 class _Listener:
@@ -59,15 +114,12 @@ class _Listener:
         self._server = server
         self._relays = relays
 
-    async def close(self) -> None:
+    async def close(self, *, is_aborted: bool) -> None:
         """Close it, but deliver what was sent: a plugin may send a cue and leave at once."""
         try:
-            for _ in range(_ACCEPT_STEPS):
-                await asyncio.sleep(0)
+            await _accept_waiting_connections()
             self._server.close()
-            with suppress(TimeoutError):
-                async with asyncio.timeout(_FLUSH_S):
-                    await asyncio.gather(*(relay.flush() for relay in self._relays))
+            await asyncio.gather(*(relay.flush(is_aborted=is_aborted) for relay in self._relays))
         finally:
             self.abort()
 
@@ -84,19 +136,41 @@ class Forwards:
         self._handles = count(1)
         self._listeners: dict[int, _Listener] = {}
         self._failures: dict[int | None, dict[tuple[str, int], str]] = {}  # by item and address
+        self._deliveries = Deliveries()
+        self._is_apply = False
+        self._is_recheck = False
+        self._warn: OnWarning = lambda index, text: None
+        self._judged: set[int] = set()  # a batch's response may repeat a result
+        self._arrived: list[BatchResult] = []  # their connections may not be accepted yet
+        self._held = deque[_HeldResult]()
+        self._report: Report = lambda results: None
+        self._holding: asyncio.Task[None] | None = None
 
-    def begin_call(self) -> None:
+    @property
+    def is_open(self) -> bool:
+        return bool(self._listeners)
+
+    def begin_call(self, method: str, warn: OnWarning, *, is_recheck: bool = False) -> None:
+        """Forget the previous call. ``warn`` gets the item, if any, and a warning's text."""
         self._failures.clear()
+        self._judged.clear()
+        self._deliveries = Deliveries()
+        self._is_apply = method in ("apply", "apply_batch")
+        self._is_recheck = is_recheck
+        self._warn = warn
 
     async def open(self, params: ForwardParams, target: object) -> dict[str, object]:
         """Listen, and return the operation's result. Raises :class:`TargetError`."""
         if not isinstance(target, ForwardingTarget):
             raise TargetError("forward: WinRM cannot forward a port: reach this target over SSH")
         relays: set[Relay] = set()
+        host = f"[{params.host}]" if ":" in params.host else params.host
 
         def accept() -> asyncio.Protocol:
-            connect = partial(target.connect_tcp, params.host, params.port)
-            relay = Relay(connect, partial(self._note_outcome, params))
+            connect = partial(_connect, target, params)
+            relay = Relay(f"{host}:{params.port}", connect, partial(self._note_outcome, params))
+            if self._is_apply and not params.check:
+                self._deliveries.add(params.index, relay)
             relays.add(relay)
             relay.task.add_done_callback(lambda _: relays.discard(relay))
             if not server.is_serving():  # accepted just before the forward ended
@@ -115,19 +189,18 @@ class Forwards:
         await server.start_serving()
         return {**result, "handle": handle}
 
-    async def close(self, handle: int) -> dict[str, object]:
+    async def close(self, handle: int, *, is_aborted: bool = False) -> dict[str, object]:
         """Close a forward, if it is still open, and return the operation's result."""
         if (listener := self._listeners.get(handle)) is None:
             return {"failed": False}
-        await listener.close()
+        await listener.close(is_aborted=is_aborted)
         self._listeners.pop(handle, None)
         params = listener.params
         return {"failed": (params.host, params.port) in self._failures.get(params.index, {})}
 
-    async def close_all(self) -> None:
+    async def close_all(self, *, is_aborted: bool = False) -> None:
         """Close the forwards that a call has left open."""
-        for handle in list(self._listeners):
-            await self.close(handle)
+        await asyncio.gather(*(self.close(each, is_aborted=is_aborted) for each in self._listeners))
 
     def abort(self, *, spare_cleanup: bool = False) -> None:
         """End the forwards and their connections now."""
@@ -141,12 +214,79 @@ class Forwards:
         reasons = [reason for item in items for reason in self._failures.get(item, {}).values()]
         return "".join(f"; {reason}" for reason in list(dict.fromkeys(reasons))[-3:])
 
-    def explained(self, response: R) -> R:
-        """Return a result, with the :meth:`cause` added to its error if it has one."""
-        if not response.error:
-            return response
-        index = response.index if isinstance(response, BatchResult) else None
-        return msgspec.structs.replace(response, error=response.error + self.cause(index))
+    def judged(self, response: R) -> R:
+        """Return the result of a call that has ended, with what its forwards add to it."""
+        return self._judge(response, self._deliveries.claim(None))
+
+    def judged_items(self, results: list[BatchResult]) -> list[BatchResult]:
+        """Like :meth:`judged`, for results of a batch whose data is delivered or lost."""
+        return [self._judge(*held) for held in self._claim(results)]
+
+    def pass_on(self, results: list[BatchResult], report: Report) -> None:
+        """Judge the results of a running batch, and report them as soon as that is possible."""
+        if self._holding is None and not (self._is_apply and self._listeners):
+            report(self.judged_items(results))
+            return
+        # Start anew, to claim the connections before the plugin opens those of its next item.
+        if self._holding is not None and not self._arrived:
+            self._holding.cancel()
+            self._holding = None
+        if self._holding is None:
+            self._holding = asyncio.create_task(self._hold())
+        self._arrived += results
+        self._report = report
+
+    def end_call(self) -> None:
+        """End all forwards now, and report the results that were held back."""
+        self.abort()
+        if self._holding is not None:
+            self._holding.cancel()
+            self._holding = None
+            self._release()
+
+    def warn_of_leftovers(self) -> None:
+        """OnWarning about data that a batch has lost, but that counted for none of its results."""
+        if warning := self._deliveries.leftover_warning():
+            self._warn(None, warning)
+
+    async def _hold(self) -> None:
+        while self._arrived or self._held:
+            if self._arrived:
+                await _accept_waiting_connections()
+            else:
+                await asyncio.sleep(POLL_S)
+            self._release()
+        self._holding = None
+
+    def _release(self) -> None:
+        arrived, self._arrived = self._arrived, []
+        self._held.extend(self._claim(arrived))
+        while self._held and all(each.relay.is_settled for each in self._held[0].connections):
+            self._report([self._judge(*self._held.popleft())])
+
+    def _claim(self, results: list[BatchResult]) -> list[_HeldResult]:
+        held = [_HeldResult(each, self._deliveries.claim(each.index)) for each in results]
+        if results and self._is_recheck:  # each item is reported before the next one starts
+            self._deliveries.forget_shared()
+        return held
+
+    def _judge(self, response: R, connections: list[Connection]) -> R:
+        """Add the :meth:`cause` to an error, and let an apply that lost data fail or warn."""
+        verdict = self._deliveries.verdict(connections)
+        index = None
+        has_applied = True
+        if isinstance(response, BatchResult):
+            index = response.index
+            is_only_checked = self._is_recheck and response.check is None
+            has_applied = not is_only_checked and index not in self._judged
+            self._judged.add(index)
+        if response.error:
+            return msgspec.structs.replace(response, error=response.error + self.cause(index))
+        if has_applied and verdict.error:
+            return msgspec.structs.replace(response, error=verdict.error)
+        if has_applied and verdict.warning:
+            self._warn(index, verdict.warning)
+        return response
 
     def _note_outcome(self, params: ForwardParams, reason: str) -> None:
         failures = self._failures.setdefault(params.index, {})

@@ -49,9 +49,7 @@ class PluginModule:
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Ask the plugin whether change is needed."""
         session, raw = await self._pool.call(self._plugin, "check", args, ctx)
-        response = session.connection.ops.forwards.explained(
-            self._decode(raw, CheckResponse, "check")
-        )
+        response = session.connection.ops.forwards.judged(self._decode(raw, CheckResponse, "check"))
         needs_restart = session.connection.accept(response, ctx)
         if response.error:
             raise FileRules.of(ctx).with_cause(failure_of(response), ctx.item_index)
@@ -68,7 +66,7 @@ class PluginModule:
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Let the plugin make the change."""
         session, raw = await self._pool.call(self._plugin, "apply", args, ctx)
-        response = session.connection.ops.forwards.explained(self._decode(raw, Response, "apply"))
+        response = session.connection.ops.forwards.judged(self._decode(raw, Response, "apply"))
         needs_restart = session.connection.accept(response, ctx)
         if response.error:
             raise ModuleError(response.error)
@@ -199,10 +197,14 @@ class PluginModule:
             )
             if batch.recheck:
                 session.connection.activity.count(RECHECK)
-            raw = await session.request(name, batch.params, ctx, on_results)
+            raw = await session.request(
+                name, batch.params, ctx, on_results, is_recheck=batch.recheck
+            )
             response = self._decode(raw, BatchResponse, name)
             forwards = session.connection.ops.forwards
-            on_results([*map(forwards.explained, response.results)])
+            on_results(forwards.judged_items(response.results))
+            if not response.error:
+                forwards.warn_of_leftovers()
             if batch.has_stopped and not response.error:
                 return
             message = f"plugin {self._plugin.name}: {name} omitted this item"

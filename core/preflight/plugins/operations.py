@@ -26,7 +26,12 @@ from preflight.plugins.files import (
     put_folder_elevated,
     write_file,
 )
-from preflight.plugins.forwards import CloseForwardParams, ForwardParams, Forwards
+from preflight.plugins.forwards import (
+    CloseForwardParams,
+    ForwardParams,
+    Forwards,
+    refuse_socket_path,
+)
 from preflight.plugins.long_output import run_streamed
 from preflight.plugins.protocol import (
     BYTES,
@@ -286,6 +291,8 @@ class OperationServer:
 
     async def _run(self, request: Request, ctx: TaskContext) -> bytes:
         kind = METHODS[request.method]
+        if kind is ForwardParams:
+            _refuse_socket_path(request)
         params = _put_params(request) if kind is PutFileParams else _params(request, kind)
         if params.parent not in (None, self.call_id):
             raise RpcError(OP_FAILED, f"{request.method}: its call {params.parent} has ended")
@@ -295,7 +302,8 @@ class OperationServer:
             self._activity.count(FORWARD)
             return msgspec.json.encode(await self.forwards.open(params, ctx.target))
         if isinstance(params, CloseForwardParams):
-            return msgspec.json.encode(await self.forwards.close(params.handle))
+            closed = await self.forwards.close(params.handle, is_aborted=params.aborted)
+            return msgspec.json.encode(closed)
         self._activity.count(OPERATIONS)
         if isinstance(params, RunCommandParams):
             return await self._run_command(params, ctx)
@@ -396,6 +404,13 @@ def _check_relative_paths(names: list[str]) -> None:
         if not {"", ".", ".."}.isdisjoint(name.split("/")) or "\0" in name:
             message = f"put_folder: {name!r} is not a relative path inside the folder"
             raise RpcError(INVALID_PARAMS, message)
+
+
+def _refuse_socket_path(request: Request) -> None:
+    try:
+        refuse_socket_path(decode(request.params, dict[str, object]))
+    except ValueError as exc:
+        raise RpcError(INVALID_PARAMS, f"{request.method}: {exc}") from exc
 
 
 def _put_params(request: Request) -> PutFileParams:

@@ -1,174 +1,154 @@
-"""Relay one connection of a plugin to a service on its target.
+"""Relay one connection of a plugin to a service on its target, and find out if data was lost.
 
-A relay has two ends. The near one is the socket that the plugin has connected to. The far one is
-a socket or an SSH channel, which is opened only then. Each end writes what it receives to the
-other, and is not read while the other's buffer is full. An end of file is passed on by itself,
-since a client may close its sending side and still wait for the answer.
+The plugin's ``connect`` and ``send`` succeed before the target is reached, so only the relay knows
+whether the data arrived. Data that the target has accepted counts as delivered.
 """
 
 from __future__ import annotations
 
 import asyncio
-import socket
-import struct
-import sys
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import cast
 
 from preflight.errors import PreflightError
+from preflight.interfaces.target import ConnectRefusedError
+from preflight.plugins import timeouts
+from preflight.plugins.relay_ends import POLL_S, FarEnd, NearEnd
 
-_QUIET_S = 0.02  # on loopback, what the plugin has sent arrives well within this
-_RESET_ON_CLOSE = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)  # for SO_LINGER
+Connect = Callable[[asyncio.Protocol], Awaitable[None]]
 
-
-class RelayEnd(asyncio.Protocol):
-    """One end of a relay. The near end may receive before the far one is connected."""
-
-    other: RelayEnd
-
-    def __init__(self) -> None:
-        self.transport: asyncio.Transport | None = None
-        self.ended = asyncio.Event()
-        self.at_eof = False
-        self.is_full = False
-        self.reads = 0
-        self._early = bytearray()  # to write once connected
-        self._is_resuming = False
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self.transport = cast("asyncio.Transport", transport)
-        if self.ended.is_set():  # aborted while it was being opened
-            self.transport.abort()
-        elif self.other.transport is not None:
-            self.other.transport.resume_reading()
-            self.transport.write(bytes(self._early))
-            self._early.clear()
-            if self.other.ended.is_set():
-                self.transport.close()
-            elif self.other.at_eof:
-                self.transport.write_eof()
-
-    def data_received(self, data: bytes) -> None:
-        self.reads += 1
-        if self.other.transport is None:
-            self.other._early += data
-            cast("asyncio.Transport", self.transport).pause_reading()
-        elif not self.other.transport.is_closing():
-            self.other.transport.write(data)
-
-    def eof_received(self) -> bool:
-        self.at_eof = True
-        if self.other.at_eof:
-            self.close()
-            self.other.close()
-        elif self.other.transport is not None and not self.other.transport.is_closing():
-            with suppress(OSError):  # its peer has gone, which that end will notice
-                self.other.transport.write_eof()
-        return True
-
-    def pause_writing(self) -> None:
-        self.is_full = True
-        if self.other.transport is not None and not self._is_resuming:
-            self.other.transport.pause_reading()
-
-    def resume_writing(self) -> None:
-        self.is_full = False
-        # Not now: asyncio is in the middle of a write, and could not cope with a close.
-        asyncio.get_running_loop().call_soon(self._resume_other)
-
-    def _resume_other(self) -> None:
-        """Take all that the other end holds before pausing it again.
-
-        With the first bytes that a resumed channel delivers, asyncssh grants the server a whole
-        new window. If we paused at once, its backlog would grow by a window each time.
-        """
-        if self.is_full or self.other.transport is None:
-            return
-        self._is_resuming = True
-        self.other.transport.resume_reading()
-        self._is_resuming = False
-        if self.is_full:
-            self.other.transport.pause_reading()
-
-    def connection_lost(self, exc: Exception | None) -> None:
-        self.ended.set()
-        self.other.close()
-
-    def close(self) -> None:
-        """Close this end once its buffer is written."""
-        if self.transport is not None:
-            self.transport.close()
-
-    def abort(self) -> None:
-        """Close this end now, or as soon as it is connected."""
-        if self.transport is not None and not self.ended.is_set():
-            self.transport.abort()
-        self.ended.set()
-
-
-class _FarEnd(RelayEnd):
-    def __init__(self, on_broken: Callable[[str], None]) -> None:
-        super().__init__()
-        self._on_broken = on_broken
-
-    def connection_lost(self, exc: Exception | None) -> None:
-        if isinstance(exc, PreflightError):  # the SSH connection, not the service
-            self._on_broken(exc.message)
-        super().connection_lost(exc)
+# A local target refuses faster than a plugin can send. Without this delay of the reset, chance
+# would decide whether the same lost cue is a failure or a warning.
+_RESET_DELAY_S = 0.05
 
 
 class Relay:
     """One connection. ``on_outcome`` gets the reason for a failure, or "" once it is connected."""
 
-    def __init__(
-        self,
-        connect: Callable[[asyncio.Protocol], Awaitable[None]],
-        on_outcome: Callable[[str], None],
-    ) -> None:
-        self._on_outcome = on_outcome
-        self.near = RelayEnd()
-        self._far = _FarEnd(self._fail)
+    def __init__(self, address: str, connect: Connect, on_outcome: Callable[[str], None]) -> None:
+        self.address = address
+        self.is_connected = False  # it stays true after the connection has ended
+        self.failure = ""  # why data was lost, if any was
+        self.is_unnoticed = False  # the failure came too late for the plugin to handle it
+        self.near = NearEnd()
+        self._far = FarEnd(self._on_far_lost)
         self.near.other, self._far.other = self._far, self.near
-        self._opened = asyncio.Event()
+        self._on_outcome = on_outcome
+        self._opened = asyncio.Event()  # also set if that has failed
+        self._is_refused = False
+        self._is_flushing = False
         self.task = asyncio.create_task(self._run(connect))
 
-    async def _run(self, connect: Callable[[asyncio.Protocol], Awaitable[None]]) -> None:
+    @property
+    def has_lost_data(self) -> bool:
+        return self._far.has_lost_data
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether all that the plugin has sent so far is either delivered or lost."""
+        if not self._opened.is_set():
+            return False
+        return self._far.ended.is_set() or not self._far.has_unsent_data
+
+    async def _run(self, connect: Connect) -> None:
         try:
             await asyncio.sleep(0)  # asyncio connects the near end first
             await connect(self._far)
         except PreflightError as exc:
+            self._is_refused = isinstance(exc, ConnectRefusedError)
             self._fail(exc.message)
+            self._far.abort()
+            if self.near.transport is not None:
+                self.near.transport.resume_reading()
+            await _wait(self.near.finished_sending, _RESET_DELAY_S)
+            self.abort()
             return
-        finally:
-            self._opened.set()
-        self._on_outcome("")
+        self.is_connected = True
+        self._opened.set()
+        if not self.failure:
+            self._on_outcome("")
         await self._far.ended.wait()
         await self.near.ended.wait()
 
     def _fail(self, reason: str) -> None:
-        self._on_outcome(reason)  # first, because the plugin may fail as soon as it is cut off
+        """Record a failure. Do this before the reset, since the plugin may fail at once then."""
+        self.failure = reason
+        self._on_outcome(reason)
+
+    def _on_far_lost(self, exc: Exception | None) -> None:
+        self.near.read_waiting()
+        if isinstance(exc, PreflightError):  # the SSH connection, not the service
+            self._far.has_lost_data |= self._far.sent_last
+            self._fail(exc.message)
+            self.is_unnoticed = self.has_lost_data and self._has_plugin_left()
+            self.abort()
+            return
+        self.failure = f"the service at {self.address} ended the connection early"
+        # A service that has answered may have said that it needs no more.
+        if self.has_lost_data and not self._far.reads:
+            self.is_unnoticed = self._has_plugin_left()
+
+    def _has_plugin_left(self) -> bool:
+        return self._is_flushing or self.near.is_closed_by_plugin()
+
+    async def flush(self, *, is_aborted: bool) -> None:
+        """Deliver what the plugin has sent so far, and close the far end.
+
+        ``is_aborted`` means that the plugin has given up, for example after its own timeout.
+        """
+        self._is_flushing = True
+        await self._wait_until_opened(is_aborted=is_aborted)
+        near, far, loop = self.near, self._far, asyncio.get_running_loop()
+        reads = -1
+        position, moved_at = far.position(), loop.time()
+        while not far.ended.is_set():
+            is_quiet = reads == near.reads and not far.is_full
+            if is_quiet or near.finished_sending.is_set():
+                far.accepts_data = False
+                far.close()
+            reads = -1 if far.is_full else near.reads
+            await _wait(far.ended, POLL_S)
+            if far.ended.is_set():
+                return
+            if far.position() != position:
+                position, moved_at = far.position(), loop.time()
+            elif loop.time() - moved_at >= timeouts.FORWARD_STALL_S:
+                self._give_up_on_stall()
+
+    async def _wait_until_opened(self, *, is_aborted: bool) -> None:
+        limit_s = timeouts.FORWARD_ABANDON_S
+        await _wait(self._opened, limit_s)
+        if self._far.has_unsent_data and not is_aborted:
+            await _wait(self._opened, timeouts.FORWARD_OPEN_S - limit_s)
+            limit_s = timeouts.FORWARD_OPEN_S
+        if self._opened.is_set():
+            return
+        if not self.failure:
+            self._fail(f"the target cannot connect to {self.address}: no answer in {limit_s:g} s")
         self.abort()
 
-    async def flush(self) -> None:
-        """Deliver what the plugin has sent so far, and close the far end."""
-        await self._opened.wait()
-        reads = -1
-        while not (self.near.at_eof or self.near.ended.is_set() or self._far.ended.is_set()):
-            if reads == self.near.reads and not self._far.is_full:
-                break
-            reads = -1 if self._far.is_full else self.near.reads
-            await asyncio.sleep(_QUIET_S)
-        self._far.close()
-        await self._far.ended.wait()
+    def _give_up_on_stall(self) -> None:
+        self._fail(f"no data has moved to {self.address} for {timeouts.FORWARD_STALL_S:g} s")
+        self.is_unnoticed = self._far.has_unsent_data
+        # The rest has left this machine, but the SSH server has not confirmed its delivery.
+        self._far.has_lost_data |= self._far.sent_last
+        self.abort()
 
     def abort(self) -> None:
-        """End the connection. The plugin sees a reset, so that half an answer never looks whole."""
-        if self.near.transport is not None and not self.near.transport.is_closing():
-            with suppress(OSError):
-                sock = self.near.transport.get_extra_info("socket")
-                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET_ON_CLOSE)
-        self.near.abort()
+        """End the connection now."""
         self._far.abort()
+        self.near.read_waiting()
+        if self.has_lost_data and not self.failure:
+            self.failure = f"the connection to {self.address} was cut when the call was stopped"
+            self.is_unnoticed = True
+        elif self.has_lost_data and self._is_refused and not self._opened.is_set():
+            self.is_unnoticed = self.near.finished_sending.is_set() and self._has_plugin_left()
+        self.near.abort()
         self._opened.set()
         self.task.cancel()
+
+
+async def _wait(event: asyncio.Event, limit_s: float) -> None:
+    with suppress(TimeoutError):
+        async with asyncio.timeout(limit_s):
+            await event.wait()

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Mapping
+from functools import partial
 
 import msgspec
 
@@ -36,12 +37,14 @@ from preflight.plugins.protocol import (
     RUN_DATA,
     BatchResult,
     Handshake,
+    Response,
     needs_later_version,
 )
-from preflight.plugins.rpc.messages import METHOD_NOT_FOUND, RpcError
+from preflight.plugins.rpc.messages import METHOD_NOT_FOUND, RpcError, decode
 from preflight.plugins.rpc.peer import ConnectionClosedError
 from preflight.plugins.rpc.state import MessageTooLargeError
 from preflight.system.cancellation import run_shielded
+from preflight.warnings import Warn
 
 
 class BatchUnsupportedError(Exception):
@@ -94,6 +97,8 @@ class Session:
         params: bytes,
         ctx: TaskContext,
         on_results: Callable[[list[BatchResult]], None] | None = None,
+        *,
+        is_recheck: bool = False,
     ) -> msgspec.Raw:
         """Send a task's request and return its raw result. Requests must not overlap.
 
@@ -108,11 +113,12 @@ class Session:
         self._count_uses(method, ctx)
         self.connection.bind(ctx, on_results)
         forwards = self.connection.ops.forwards
-        forwards.begin_call()
+        forwards.begin_call(method, partial(_warn_of_lost_data, ctx), is_recheck=is_recheck)
         try:
             response = await self._await_response(method, params, ctx)
             await self._wait_for_operations(method)
-            await forwards.close_all()
+            if forwards.is_open:
+                await forwards.close_all(is_aborted=_has_error(response))
             return response
         except RpcError as exc:
             if exc.code == METHOD_NOT_FOUND and method.endswith("_batch"):
@@ -128,7 +134,7 @@ class Session:
             raise await self._crashed(method, time.monotonic() - start, str(exc)) from exc
         finally:
             self.connection.bind(None)
-            forwards.abort()
+            forwards.end_call()
             if self.connection.ops.running:
                 await run_shielded(self.connection.ops.cancel_all(), within_s=STOP_TIMEOUT_S)
 
@@ -194,6 +200,18 @@ class Session:
             noise=(connection.warnings.noise + connection.ops.forwards.cause()).removeprefix("; "),
             stderr=connection.tail.excerpt_since_mark,
         )
+
+
+def _warn_of_lost_data(ctx: TaskContext, index: int | None, text: str) -> None:
+    item_ctx = ctx if index is None else ctx.for_item(index)
+    item_ctx.warn(Warn.PLUGIN_DATA_UNDELIVERED.saying(text))
+
+
+def _has_error(response: msgspec.Raw) -> bool:
+    try:
+        return bool(decode(response, Response).error)
+    except ValueError:  # the caller reports it
+        return True
 
 
 async def open_session(

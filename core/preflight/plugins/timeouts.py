@@ -23,3 +23,12 @@ CLOSE_S = 2.0
 
 SHUTDOWN_S = 10.0
 """The limit for a whole shutdown: :data:`CLOSE_S`, 1 s for SIGTERM and 2 s for SIGKILL."""
+
+FORWARD_OPEN_S = 30.0
+"""The time that closing a forward waits for a connection that is still being opened."""
+
+FORWARD_ABANDON_S = 2.0
+"""Like :data:`FORWARD_OPEN_S`, if the plugin has given up or has sent nothing."""
+
+FORWARD_STALL_S = 30.0
+"""The time that closing a forward waits while none of the plugin's data moves."""

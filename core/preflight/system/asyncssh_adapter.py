@@ -1,4 +1,4 @@
-"""Import asyncssh without warnings, and isolate the two uses of its undocumented API.
+"""Import asyncssh without warnings, and isolate the uses of its undocumented API.
 
 The import is slow, so import this module only when SSH is needed.
 """
@@ -17,7 +17,13 @@ from asyncssh.constants import OPEN_ADMINISTRATIVELY_PROHIBITED  # noqa: E402
 # The import creates no garbage, and scanning its objects would stall each full collection 25 ms.
 gc.freeze()
 
-__all__ = ["OPEN_ADMINISTRATIVELY_PROHIBITED", "asyncssh", "ping", "prefer_rsa_sha512"]
+__all__ = [
+    "OPEN_ADMINISTRATIVELY_PROHIBITED",
+    "asyncssh",
+    "ping",
+    "prefer_rsa_sha512",
+    "send_window",
+]
 
 
 async def ping(connection: asyncssh.SSHClientConnection) -> None:
@@ -26,6 +32,11 @@ async def ping(connection: asyncssh.SSHClientConnection) -> None:
     asyncssh sends this request on its keepalive timer, but has no public way to await the reply.
     """
     await connection._make_global_request(b"keepalive@openssh.com")  # pyright: ignore[reportPrivateUsage]
+
+
+def send_window(channel: asyncssh.SSHTCPChannel[bytes]) -> int:
+    """Return how many more bytes the server is ready to take on a channel."""
+    return channel._send_window  # pyright: ignore[reportPrivateUsage]
 
 
 def prefer_rsa_sha512(key: asyncssh.SSHKeyPair) -> None:

@@ -7,6 +7,9 @@ import socket
 from collections.abc import Iterable, Mapping
 from typing import TypeAlias
 
+from preflight.errors import TargetError
+from preflight.interfaces.target import NothingListensError
+
 AddressInfo: TypeAlias = tuple[int, int, int, str, tuple[object, ...]]
 
 NO_NETWORK = (errno.ENETUNREACH, errno.ENETDOWN)
@@ -45,9 +48,11 @@ def lacks_network(address: AddressInfo) -> bool:
     return False
 
 
-def connect_failure(host: str, port: int, reason: str, *, is_refused: bool) -> str:
-    """Say why a target could not connect to a service."""
+def connect_failure(host: str, port: int, reason: str, *, is_refused: bool) -> TargetError:
+    """Return the error of a target that could not connect to a service."""
     address = format_address(host, port)
     if is_refused:
-        return f"nothing listens on {address} as the target sees it: is the service running?"
-    return f"the target cannot connect to {address}: {reason}"
+        return NothingListensError(
+            f"nothing listens on {address} as the target sees it: is the service running?"
+        )
+    return TargetError(f"the target cannot connect to {address}: {reason}")

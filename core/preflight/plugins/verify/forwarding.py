@@ -12,7 +12,13 @@ from threading import Thread
 
 import msgspec
 
-from preflight.plugins.forwards import CloseForwardParams, ForwardParams, Forwards
+from preflight.plugins.forwards import (
+    CloseForwardParams,
+    ForwardParams,
+    Forwards,
+    refuse_socket_path,
+)
+from preflight.plugins.protocol import Response
 
 FORWARD_METHODS = {"forward": ForwardParams, "close_forward": CloseForwardParams}
 
@@ -20,6 +26,7 @@ FORWARD_METHODS = {"forward": ForwardParams, "close_forward": CloseForwardParams
 def read_params(method: str, params: Mapping[str, object]) -> ForwardParams | CloseForwardParams:
     """Return an operation's params. Raises ``ValueError``."""
     given = {name: value for name, value in params.items() if value is not None}
+    refuse_socket_path(given)
     return msgspec.convert(given, FORWARD_METHODS[method])
 
 
@@ -40,6 +47,11 @@ class KitForwards:
         self._loop = loop
         self._forwards = Forwards()
         self._is_used = False
+        self._begin_call()
+
+    def _begin_call(self) -> None:
+        """Track the data of every call, since only its response tells which method it was."""
+        self._forwards.begin_call("apply", lambda index, text: None)
 
     def perform(self, method: str, params: Mapping[str, object]) -> dict[str, object]:
         """Open or close a forward. Raises ``ValueError`` or :class:`TargetError`."""
@@ -47,21 +59,29 @@ class KitForwards:
         if isinstance(typed, ForwardParams):
             work = self._forwards.open(typed, self._target)
         else:
-            work = self._forwards.close(typed.handle)
+            work = self._forwards.close(typed.handle, is_aborted=typed.aborted)
         return asyncio.run_coroutine_threadsafe(work, self._loop or _own_loop()).result()
 
-    def end(self, *, by_cancel: bool) -> str:
-        """End the forwards of a call. Return the suffix for its error."""
+    def cancel(self) -> None:
+        """End the forwards of a call that is cancelled."""
+
+        async def cancel() -> None:
+            self._forwards.abort(spare_cleanup=True)
+
+        if self._is_used:
+            asyncio.run_coroutine_threadsafe(cancel(), self._loop or _own_loop()).result()
+
+    def end(self, method: str = "", error: str = "") -> str:
+        """End the forwards of a call that returned ``error``. Return its error in a run."""
 
         async def end() -> str:
-            if by_cancel:
-                self._forwards.abort(spare_cleanup=True)
-                return ""
-            await self._forwards.close_all()
-            cause = self._forwards.cause()
-            self._forwards.begin_call()
-            return cause
+            await self._forwards.close_all(is_aborted=bool(error))
+            response = Response(error=error)
+            if error or method == "apply":
+                response = self._forwards.judged(response)
+            self._begin_call()
+            return response.error
 
         if not self._is_used:
-            return ""
+            return error
         return asyncio.run_coroutine_threadsafe(end(), self._loop or _own_loop()).result()

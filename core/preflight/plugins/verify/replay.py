@@ -281,6 +281,9 @@ def _parse_line(raw: bytes) -> Iterator[_Message]:
 
 def _normalize(frame: Frame, request: Frame) -> Frame:
     """Remove the parts of a frame that may differ. ``request`` is what it responds to, if any."""
+    if frame.get("method") == "forward":  # the SDKs of earlier traces did not send check
+        params = as_dict(frame.get("params"))
+        frame = {**frame, "params": {name: params[name] for name in params if name != "check"}}
     if "method" in frame and "id" in frame:
         return {**frame, "id": None}
     if request.get("method") == "initialize" and isinstance(frame.get("result"), dict):

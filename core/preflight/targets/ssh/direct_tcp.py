@@ -3,13 +3,20 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from typing import cast
 
-from preflight.errors import TargetError
-from preflight.system.asyncssh_adapter import OPEN_ADMINISTRATIVELY_PROHIBITED, asyncssh
+from preflight.interfaces.target import BYTES_IN_TRANSIT, ConnectRefusedError
+from preflight.system.asyncssh_adapter import (
+    OPEN_ADMINISTRATIVELY_PROHIBITED,
+    asyncssh,
+    send_window,
+)
 from preflight.targets.network import connect_failure, format_address
 from preflight.targets.ssh.connection import Connection
 from preflight.targets.ssh.handshake import describe_error
+
+_UNCONFIRMED_BYTES = 3 * 32 * 1024  # OpenSSH widens a window only if more than this is used
 
 
 async def connect_tcp(
@@ -17,20 +24,36 @@ async def connect_tcp(
 ) -> None:
     """See :class:`ForwardingTarget`."""
     session = _TcpSession(connection, protocol)
-    opening = connection.ssh.create_connection(lambda: session, host, port)
+    opening = asyncio.create_task(connection.ssh.create_connection(lambda: session, host, port))
+    opening.add_done_callback(_collect_error)
     try:
         # If this were cancelled, asyncssh would leave the channel open, with nobody to close it.
-        await asyncio.shield(opening)
+        await asyncio.wait([opening])  # unlike a plain await, does not cancel the task
+        opening.result()
     except (OSError, asyncssh.Error) as exc:
         if not (connection.is_open and isinstance(exc, asyncssh.ChannelOpenError)):
             raise connection.lost_error(describe_error(exc)) from exc
         if exc.code == OPEN_ADMINISTRATIVELY_PROHIBITED:
-            raise TargetError(
+            raise ConnectRefusedError(
                 f"the target's SSH server forbids forwarding to {format_address(host, port)}: "
                 "see AllowTcpForwarding and PermitOpen in its sshd_config, and the key's options"
             ) from exc
         is_refused = "refused" in exc.reason.lower()
-        raise TargetError(connect_failure(host, port, exc.reason, is_refused=is_refused)) from exc
+        raise connect_failure(host, port, exc.reason, is_refused=is_refused) from exc
+
+
+def _collect_error(opening: asyncio.Task[object]) -> None:
+    """Keep asyncio from printing the error of an attempt that nobody waits for any more."""
+    if not opening.cancelled():
+        opening.exception()
+
+
+def _bytes_in_transit(channel: asyncssh.SSHTCPChannel[bytes], whole_window: int) -> int:
+    """Return how much sshd has yet to pass on. It would drop that at the end of the run.
+
+    OpenSSH widens the window as the service reads. Other servers may leave it half used for good.
+    """
+    return max(0, whole_window - send_window(channel) - _UNCONFIRMED_BYTES)
 
 
 class _TcpSession(asyncssh.SSHTCPSession[bytes]):
@@ -41,6 +64,9 @@ class _TcpSession(asyncssh.SSHTCPSession[bytes]):
         self._protocol = protocol
 
     def connection_made(self, chan: asyncssh.SSHTCPChannel[bytes]) -> None:
+        if "OpenSSH" in self._connection.ssh.get_extra_info("server_version", ""):
+            in_transit = partial(_bytes_in_transit, chan, send_window(chan))
+            chan.set_extra_info(**{BYTES_IN_TRANSIT: in_transit})
         self._protocol.connection_made(cast("asyncio.Transport", chan))
 
     def data_received(self, data: bytes, datatype: asyncssh.DataType) -> None:

@@ -1,0 +1,471 @@
+"""Data that a forward could not deliver is never a silent success."""
+
+import asyncio
+import json
+import os
+import shutil
+import socket
+import sys
+import textwrap
+from collections.abc import AsyncGenerator, Iterator
+from contextlib import ExitStack, asynccontextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from preflight.plugins import timeouts
+from preflight.plugins.forwards import ForwardParams, Forwards
+from preflight.plugins.launch import plugin_environment
+from preflight.plugins.protocol import FORWARD, BatchResult, Response
+from preflight.plugins.verify.conversation import ConformanceError
+from preflight.plugins.verify.kit import Kit, Subject
+from preflight.plugins.verify.scenarios import SCENARIOS
+from preflight_sdk import CheckResult
+from preflight_sdk.testing import Harness
+from tests.support.command import preflight
+from tests.support.fleet import inventory
+from tests.support.pages import blocks
+from tests.support.services import line_service
+from tests.support.ssh_fixtures import make_target_fixture
+from tests.support.tcp_proxy import proxy
+
+LOCAL = {"inventory": {"hosts": [{"name": "a", "transport": "local"}]}}
+WARNING = "plugin_data_undelivered"
+PLUGIN = """\
+import socket
+from preflight_sdk import ApplyResult, CheckResult, serve
+
+def cue(address):
+    with socket.create_connection(address) as client:
+        client.sendall(b"count\\nGO")
+
+def is_up(address, *, half_close=False):
+    try:
+        with socket.create_connection(address) as client:
+            client.sendall(b"send 3\\n")
+            if half_close:
+                client.shutdown(socket.SHUT_WR)
+            return bool(client.recv(9))
+    except OSError:
+        return False
+
+class Base:
+    name, version = "client", "1.0.0"
+    def check(self, ctx, args, handle):
+        return CheckResult(True)
+    def apply(self, ctx, args, handle):
+        with handle.forward(args["port"]) as address:
+            self.talk(address, args["port"])
+        return ApplyResult()
+    def talk(self, address, port):
+        cue(address)
+
+class Client(Base):
+{}
+
+serve(Client)
+"""
+
+
+@pytest.fixture
+def service():
+    with line_service() as running:
+        yield running
+
+
+@pytest.fixture
+def closed_port() -> Iterator[int]:
+    with socket.socket() as reserved:
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # a plugin may listen on it
+        reserved.bind(("127.0.0.1", 0))
+        yield reserved.getsockname()[1]
+
+
+@pytest.fixture
+def silent_port() -> Iterator[int]:
+    """A port that gives no answer, because its queue is full."""
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as server, ExitStack() as stack:
+        for _ in range(3):
+            waiting = stack.enter_context(socket.socket())
+            waiting.setblocking(False)
+            waiting.connect_ex(server.getsockname())
+        yield server.getsockname()[1]
+
+
+@asynccontextmanager
+async def distant(server) -> AsyncGenerator[dict[str, object]]:
+    """Return the config of a target with 20 ms of latency."""
+    async with proxy(server.port, delay_s=0.01) as line:
+        host = {"port": line.port, "host_key_policy": "accept-new"}
+        yield inventory(server, ["a"], a=host)
+
+
+@pytest.fixture(params=["local", "ssh"])
+async def hosts(request, servers):
+    if request.param == "local":
+        yield LOCAL
+        return
+    async with distant(servers.get()) as config:
+        yield config
+
+
+def write(folder: Path, hosts, members: str, *ports: object) -> Path:
+    """Write a project with one task, which is a loop if there are several ports."""
+    plugin = folder / "plugins/preflight-plugin-client"
+    plugin.parent.mkdir()
+    code = textwrap.indent(textwrap.dedent(members or "pass"), " " * 4)
+    plugin.write_text(f"#!{sys.executable}\n{PLUGIN.format(code)}")
+    plugin.chmod(0o755)
+    (folder / "preflight.yml").write_text(json.dumps(hosts))
+    task: dict[str, object] = {"module": "client", "params": {"port": ports[0]}}
+    if len(ports) > 1:
+        task |= {"for_each": ports, "params": {"port": "{{ item }}"}}
+    (folder / "site.yml").write_text(json.dumps({"tasks": [task]}))
+    return plugin
+
+
+class Run:
+    def __init__(self, folder: Path, command: str, *flags: str) -> None:
+        outcome = preflight(folder, command, "site.yml", "--output", "json", *flags)
+        self.code, self.text = outcome.code, outcome.out + outcome.err
+        self.events: list[dict[str, Any]] = [json.loads(line) for line in outcome.out.splitlines()]
+        self.has_warned = any(event.get("code") == WARNING for event in self.events)
+
+    def statuses(self, kind: str = "task_finished") -> list[str]:
+        return [event["status"] for event in self.events if event["type"] == kind]
+
+
+async def run(folder: Path, command: str = "apply", *flags: str) -> Run:
+    """Run in a thread, so that this event loop can serve the proxy."""
+    return await asyncio.to_thread(Run, folder, command, *flags)
+
+
+async def test_cue_fails_if_nothing_listens(tmp_path, hosts, closed_port):
+    write(tmp_path, hosts, "", closed_port)
+    applied = await run(tmp_path)
+    assert (applied.code, applied.statuses()) == (1, ["failed"]), applied.text
+    assert f"was lost: nothing listens on 127.0.0.1:{closed_port}" in applied.text
+
+
+async def test_cue_to_a_name_fails_if_nothing_listens(tmp_path, hosts, closed_port):
+    members = """
+        def apply(self, ctx, args, handle):
+            with handle.forward(args["port"], "localhost") as address:
+                cue(address)
+            return ApplyResult()
+    """
+    write(tmp_path, hosts, members, closed_port)
+    assert "was lost: nothing listens on localhost" in (await run(tmp_path)).text
+
+
+async def test_cue_fails_if_forwarding_is_forbidden(tmp_path, servers, service):
+    async with distant(servers.get("AllowTcpForwarding no")) as hosts:
+        write(tmp_path, hosts, "", service.port)
+        applied = await run(tmp_path)
+    assert applied.code == 1, applied.text
+    assert "was lost: the target's SSH server forbids forwarding" in applied.text
+
+
+@pytest.mark.tier("full")
+async def test_cue_fails_in_a_worker(tmp_path, servers, closed_port):
+    write(tmp_path, inventory(servers.get(), ["a", "b"]), "", closed_port)
+    assert (await run(tmp_path, "apply", "--processes", "2")).statuses() == ["failed", "failed"]
+
+
+async def test_polling_until_the_service_is_up_succeeds(tmp_path, hosts, closed_port):
+    members = """
+        def talk(self, address, port):
+            cue(address)
+            assert not is_up(address)
+            with socket.create_server(("127.0.0.1", port)) as server:
+                cue(address)
+                server.accept()[0].makefile().read()
+    """
+    write(tmp_path, hosts, members, closed_port)
+    applied = await run(tmp_path)
+    assert (applied.statuses(), applied.has_warned) == (["changed"], False), applied.text
+
+
+@pytest.mark.parametrize("half_close", [False, True])
+async def test_polling_until_the_service_is_down_warns(tmp_path, hosts, closed_port, half_close):
+    members = f"""
+        def talk(self, address, port):
+            with socket.create_server(("127.0.0.1", port)) as server:
+                cue(address)
+                server.accept()[0].makefile().read()
+            assert not is_up(address, half_close={half_close})
+    """
+    write(tmp_path, hosts, members, closed_port)
+    applied = await run(tmp_path)
+    assert (applied.code, applied.statuses(), applied.has_warned) == (0, ["changed"], True)
+
+
+async def test_refusal_without_data_is_no_problem(tmp_path, hosts, closed_port):
+    members = "def talk(self, address, port): socket.create_connection(address).close()"
+    write(tmp_path, hosts, members, closed_port)
+    applied = await run(tmp_path)
+    assert (applied.statuses(), applied.has_warned) == (["changed"], False), applied.text
+
+
+@pytest.mark.parametrize("items", [1, 3])
+async def test_check_keeps_its_result(tmp_path, hosts, closed_port, items):
+    """In a loop, the later items are checked again within the call that applies."""
+    members = """
+        def check(self, ctx, args, handle):
+            with handle.forward(args["port"]) as address:
+                cue(address)
+                return CheckResult(not is_up(address))
+        def apply(self, ctx, args, handle):
+            return ApplyResult()
+    """
+    write(tmp_path, hosts, members, *[closed_port] * items)
+    applied = await run(tmp_path)
+    assert (applied.statuses(), applied.has_warned) == (["changed"], False), applied.text
+
+
+LOOPS = {
+    "item by item": "",
+    "left open": """
+        blocks = []
+        def apply(self, ctx, args, handle):
+            self.blocks.append(handle.forward(args["port"]))
+            cue(self.blocks[-1].__enter__())
+            return ApplyResult()
+    """,
+    "reported within the block": """
+        def apply_batch(self, ctx, items, handle, report):
+            for item in items:
+                with handle.forward(item.args["port"]) as address:
+                    cue(address)
+                    report(item, ApplyResult())
+    """,
+}
+
+
+@pytest.mark.parametrize("kind", LOOPS)
+async def test_only_the_item_that_lost_data_fails(tmp_path, hosts, service, closed_port, kind):
+    with line_service() as other:
+        write(tmp_path, hosts, LOOPS[kind], service.port, closed_port, other.port)
+        applied = await run(tmp_path)
+    assert applied.statuses("item_finished") == ["changed", "failed", "changed"], applied.text
+
+
+@pytest.mark.skipif(not shutil.which("node"), reason="node is not installed")
+async def test_forward_that_a_plugin_in_another_language_leaves_open(tmp_path, hosts, closed_port):
+    plugin = write(tmp_path, hosts, "", closed_port)
+    handlers = """
+    async function check() { return {needs_change: true}; }
+    async function apply(args, call) {
+      const {host, port} = await call.request('forward', {port: args.port});
+      const client = (await import('node:net')).connect(port, host).on('error', () => {});
+      await new Promise(resolve => client.end('GO', resolve));
+      client.destroy();
+      return {};
+    }
+    """
+    code = blocks("docs/plugins/protocol.md", "js")[0].replace("browser_policy", "client")
+    for name in ("check", "apply"):
+        code = code.replace(f"function {name}(", f"function unused_{name}(")
+    plugin.write_text(code.replace("capabilities: []", f"capabilities: ['{FORWARD}']") + handlers)
+    applied = await run(tmp_path)
+    assert applied.statuses() == ["failed"], applied.text
+    assert "was lost: nothing listens" in applied.text
+
+
+async def test_own_timeout_ends_the_wait_for_a_silent_address(tmp_path, hosts, silent_port):
+    members = """
+        def apply(self, ctx, args, handle):
+            try:
+                with handle.forward(args["port"]) as address:
+                    cue(address)
+                    raise TimeoutError
+            except TimeoutError:
+                return ApplyResult()
+    """
+    write(tmp_path, hosts, members, silent_port)
+    applied = await run(tmp_path)
+    assert (applied.statuses(), applied.has_warned) == (["changed"], True), applied.text
+    assert "no answer in 2 s" in applied.text
+    assert "Traceback" not in applied.text
+
+
+@pytest.mark.tier("full")
+def test_verify_sees_the_failure_of_a_run(tmp_path, closed_port):
+    write(tmp_path, LOCAL, "", closed_port)
+    params = json.dumps({"port": closed_port})
+    outcome = preflight(tmp_path, "plugin", "verify", "client", "--params", params, "--local")
+    assert "was lost: nothing listens" in " ".join(outcome.out.split()), outcome.out
+
+
+def test_trace_from_before_check_was_marked_still_replays(tmp_path):
+    members = """
+        def check(self, ctx, args, handle):
+            try:
+                with handle.forward(args["port"]):
+                    pass
+            except Exception:
+                return CheckResult(True)
+        def apply(self, ctx, args, handle):
+            return ApplyResult()
+    """
+    write(tmp_path, LOCAL, members, 70000, 70001)
+    assert Run(tmp_path, "apply", "--trace-wire", "trace").code == 0
+    lines = [json.loads(line) for line in (tmp_path / "trace").read_text().splitlines()]
+    frames = [line["frame"] for line in lines if line.get("frame", {}).get("method") == "forward"]
+    marks = [frame["params"].pop("check", False) for frame in frames]
+    assert any(marks)
+    (tmp_path / "trace").write_text("".join(json.dumps(line) + "\n" for line in lines))
+    outcome = preflight(tmp_path, "plugin", "replay", "trace", "--plugin", "client")
+    assert outcome.code == 0, outcome
+
+
+class Call:
+    """An apply with one forward, served in this process."""
+
+    def __init__(self, target: object) -> None:
+        self.forwards = Forwards()
+        self.warnings: list[str] = []
+        self._target = target
+        self.forwards.begin_call("apply", lambda index, text: self.warnings.append(text))
+
+    async def send(self, port: int, size: int, index: int | None = None) -> None:
+        """Send ``size`` bytes, or as many as fit, and close the socket."""
+        opened = await self.forwards.open(ForwardParams(port, index=index), self._target)
+        self.sent = 0
+        with socket.create_connection(("127.0.0.1", int(str(opened["port"])))) as client:
+            client.setblocking(False)
+            while self.sent < size and await _is_writable(client):
+                self.sent += client.send(bytes(min(1 << 16, size - self.sent)))
+
+    async def error(self) -> str:
+        await self.forwards.close_all()
+        return self.forwards.judged(Response()).error
+
+
+async def _is_writable(client: socket.socket) -> bool:
+    loop, writable = asyncio.get_running_loop(), asyncio.Event()
+    loop.add_writer(client, writable.set)
+    try:
+        await asyncio.wait_for(writable.wait(), 0.5)
+    except TimeoutError:
+        return False
+    finally:
+        loop.remove_writer(client)
+    return True
+
+
+@pytest.fixture(params=["local", "ssh"])
+async def call(request, servers, folder):
+    async with make_target_fixture(request.param, servers, folder).target as target:
+        yield Call(target)
+
+
+@pytest.fixture
+def listener() -> Iterator[socket.socket]:
+    """A service that reads only when the test does."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.setblocking(False)
+        yield server
+
+
+async def test_apply_fails_if_no_data_moves(call, listener, monkeypatch):
+    monkeypatch.setattr(timeouts, "FORWARD_STALL_S", 0.2)
+    await call.send(listener.getsockname()[1], 100_000_000)
+    assert "was lost: no data has moved to 127.0.0.1" in await call.error()
+
+
+async def test_data_that_the_target_has_accepted_counts_as_delivered(call, listener):
+    await call.send(listener.getsockname()[1], 1000)
+    assert (await call.error(), call.warnings) == ("", [])
+
+
+@pytest.mark.tier("full")
+async def test_closing_waits_while_data_moves(call, listener, monkeypatch):
+    monkeypatch.setattr(timeouts, "FORWARD_STALL_S", 2.0)
+    loop = asyncio.get_running_loop()
+    await call.send(listener.getsockname()[1], 100_000_000)
+    closing = asyncio.create_task(call.error())
+    received = 0
+    with (await loop.sock_accept(listener))[0] as service:
+        while data := await loop.sock_recv(service, 1 << 16):
+            received += len(data)
+            await asyncio.wait([closing], timeout=len(data) / 2_000_000)  # read 2 MB/s
+    assert (await closing, call.warnings, received) == ("", [], call.sent)
+
+
+async def test_apply_fails_if_the_service_dies_with_data_left(call, listener):
+    await call.send(listener.getsockname()[1], 100_000_000)
+    closing = asyncio.create_task(call.error())
+    (await asyncio.get_running_loop().sock_accept(listener))[0].close()
+    assert "ended the connection early" in await closing
+
+
+async def test_item_whose_data_a_cancel_cuts_is_no_success(call, silent_port):
+    reported: list[BatchResult] = []
+    await call.send(silent_port, 10, index=0)
+    call.forwards.pass_on([BatchResult(index=0)], reported.extend)
+    assert not reported
+    call.forwards.end_call()
+    assert "was cut" in reported[0].error
+
+
+async def test_data_that_is_lost_after_its_item_gives_a_warning(call, closed_port):
+    assert not call.forwards.judged_items([BatchResult(index=0)])[0].error
+    await call.send(closed_port, 10)
+    await call.forwards.close_all()
+    call.forwards.warn_of_leftovers()
+    assert ["nothing listens" in warning for warning in call.warnings] == [True]
+
+
+async def test_service_that_listens_only_on_ipv6_is_reached(call):
+    try:
+        server = socket.create_server(("::1", 0), family=socket.AF_INET6)
+    except OSError:
+        pytest.skip("this machine has no IPv6")
+    with server:
+        await call.send(server.getsockname()[1], 10)
+        assert await call.error() == ""
+        with server.accept()[0] as service:
+            assert service.recv(99) == bytes(10)
+
+
+@pytest.mark.parametrize(
+    ("given", "lower", "upper"),
+    [
+        ({}, "127.0.0.1", "127.0.0.1"),
+        ({"no_proxy": "a,.b"}, "a,.b,127.0.0.1", "a,.b,127.0.0.1"),
+        ({"NO_PROXY": "a", "no_proxy": ""}, "a,127.0.0.1", "a,127.0.0.1"),
+        ({"no_proxy": "a", "NO_PROXY": "b, 127.0.0.1"}, "a,127.0.0.1", "b, 127.0.0.1"),
+        ({"no_proxy": "127.0.0.10"}, "127.0.0.10,127.0.0.1", "127.0.0.10,127.0.0.1"),
+        ({"no_proxy": "*"}, "*", "*"),
+    ],
+)
+@pytest.mark.parametrize("variable", ["http_proxy", "HTTPS_PROXY", "all_proxy"])
+def test_forwards_are_exempt_from_a_proxy(variable, given, lower, upper):
+    environment = plugin_environment({variable: "http://127.0.0.1:1", **given})
+    assert (environment["no_proxy"], environment["NO_PROXY"]) == (lower, upper)
+
+
+def test_exemptions_stay_as_they_are_without_a_proxy():
+    environment = plugin_environment({"http_proxy": "", "no_proxy": "a"})
+    assert (environment["no_proxy"], environment.get("NO_PROXY")) == ("a", None)
+
+
+async def test_socket_path_gets_a_clear_error(tmp_path):
+    path, message = "/run/player.sock", "Unix sockets are not supported"
+    command = [str(write(tmp_path, LOCAL, "", path))]
+    assert message in (await run(tmp_path)).text
+
+    class Plugin:
+        def check(self, ctx, args, handle):
+            with handle.forward(Path(path)):
+                return CheckResult(False)
+
+    assert message in Harness(Plugin).check({}).error
+    kit = Kit(
+        Subject(command=command, name="client", environment=os.environ, params={"port": path})
+    )
+    kit.handshake = {"capabilities": [FORWARD]}
+    with pytest.raises(ConformanceError, match=message):
+        SCENARIOS["V2-EX-07"](kit)
