@@ -3,6 +3,9 @@
 Machines that are not visible rest longer, and only a few of them are at work or in their short
 rest at a time. So a large fleet costs a slow line no more than a second page would. One that
 hangs gives up its place after a minute.
+
+Offline machines are listed first, so they tend to take the visible rows. With 200 offline machines,
+a working machine can therefore wait more than five minutes for its refresh.
 """
 
 from __future__ import annotations
