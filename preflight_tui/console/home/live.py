@@ -9,6 +9,15 @@ it has skipped.
 
 A worker ends only after home has read what it found. Otherwise the next refresh could begin before
 a refusal is known.
+
+A refresh logs in once, for the apps and the health checks of all the machine's playbooks, and is
+not recorded as a run. A slow machine keeps its verdict until its health check times out. A machine
+that only waits for its wave in a rollout is still refreshed. Secrets other than login and sudo
+passwords are remembered only while the home screen is live.
+
+An unreachable machine is retried on the usual schedule, and a rejected SSH key every 15 minutes.
+A rejected password waits for ``r``, even if the machine rejected it only because it was booting.
+If only sudo rejected the password, refreshes still test whether the machine is reachable.
 """
 
 from __future__ import annotations
