@@ -1,4 +1,8 @@
-"""Keep the worst targets at the top of the list. The cursor moves with its target."""
+"""Keep the worst targets at the top of the list. The cursor moves with its target.
+
+The cursor initially stays on the worst target. Once the operator selects a target or acts on it,
+the cursor follows that target when the order changes. The thumbnail wall behaves in the same way.
+"""
 
 from __future__ import annotations
 
