@@ -36,12 +36,12 @@ links in `exclude`.
 - A zip file from macOS may contain a folder `__MACOSX`, and a tar file from macOS may contain files
   whose names start with `._`. The task unpacks them like any other file, and a player may then
   mistake `._intro.mp4` for a video. To leave these files out, set `exclude: [__MACOSX, "._*"]`.
-- Some names, such as `.git`, are [always excluded](../transfers.md#excludes).
+- Some names, such as `.git`, are [always excluded](../transfers.md#exclude-files-with-patterns).
 
 ## Fix the encoding of file names in an archive
 
-File names must be [legal on the target](../transfers.md#sources-and-names). In a tar file, the
-names must be in UTF-8.
+File names must be [legal on the target](../transfers.md#file-names-that-are-not-allowed). In a tar
+file, the names must be in UTF-8.
 
 If letters such as `ä` come out wrong, set `encoding`. Windows Explorer stores names in a character
 set (code page) that depends on its language. Without `encoding`, the task reads the names in
@@ -189,19 +189,19 @@ class ArchiveParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
     """The number of leading folders to remove: `1` turns `player-2.1/start.sh` into `start.sh`.
     Files outside those folders are left out. A leading `./` counts as a folder."""
     exclude: list[str] = []
-    """[Patterns](../transfers.md#excludes) for the files to leave out. Write the patterns without
-    the folders that `strip_components` removes."""
+    """[Patterns](../transfers.md#exclude-files-with-patterns) for the files to leave out. Write the
+    patterns without the folders that `strip_components` removes."""
     delete: bool = False
-    """[Removes](../transfers.md#deletion) the files and folders in `dest` that are not in the
-    archive."""
+    """[Removes](../transfers.md#delete-files-that-are-no-longer-in-the-source) the files and
+    folders in `dest` that are not in the archive."""
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
     """An [app](../apps.md) to restart. The task closes the app after the upload, and starts it
     again once the files are in place."""
     build: bool = False
-    """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the actions `linux-app`
-    and `windows-app` do."""
+    """Treats the source as the [build](../apps.md#update-an-app-to-a-new-build) of `app`, as the
+    actions `linux-app` and `windows-app` do."""
     encoding: str | None = None
     """The code page of a zip file's [names](#fix-the-encoding-of-file-names-in-an-archive), such as
     `cp850` in Western Europe or `cp932` in Japan."""

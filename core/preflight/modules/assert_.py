@@ -44,8 +44,8 @@ _COMPARISON = re.compile(r"^[\w.]+ (?:[=!<>]=|[<>]|is (?:not )?defined$)")
 
 class AssertParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     that: str | bool | list[str | bool]
-    """A [condition](../playbooks.md#conditions-when), or a list of conditions. The task fails at
-    the first condition that is false."""
+    """A [condition](../playbooks.md#run-a-task-only-when-a-condition-is-true), or a list of
+    conditions. The task fails at the first condition that is false."""
     fail_msg: Scalar | None = None
     """Advice to show when a condition is false."""
     success_msg: Scalar | None = None

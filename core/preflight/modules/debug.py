@@ -5,8 +5,9 @@
 - debug: {var: facts.os}
 ```
 
-The text appears even without `-v`, with any [secrets](../secrets.md#what-is-hidden) masked. The
-task changes nothing, so it also runs in a dry run and needs no approval in a review.
+The text appears even without `-v`, with any
+[secrets](../secrets.md#which-secrets-are-masked-in-the-output) masked. The task changes nothing, so
+it also runs in a dry run and needs no approval in a review.
 """
 
 from __future__ import annotations

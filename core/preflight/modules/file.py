@@ -16,21 +16,23 @@ of these params, an existing file keeps its content, and a missing file is creat
 
 A `src` file of less than 4 MiB, such as an image, is uploaded in one short exchange, and is
 compressed if that makes it smaller. A larger file takes a few more round trips, so that an
-interrupted upload can [resume](../transfers.md#resuming). In both cases, the old file stays in
-place until the new file is complete.
+interrupted upload can [resume](../transfers.md#resume-an-interrupted-upload). In both cases, the
+old file stays in place until the new file is complete.
 
 See what happens [if the source file changes during an
 apply](../transfers.md#if-the-source-changes-during-an-apply).
 
 If Git ignores the `src` file, a colleague may already have applied a newer version of it. Like
 `sync`, the task then
-[warns you, or does not copy your older version](../transfers.md#films-that-git-ignores).
+[warns you, or does not copy your older
+version](../transfers.md#protect-git-ignored-videos-when-several-people-apply).
 
 ## Set a file's permissions and owner
 
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
 or 0755 if its source is executable. Every account can read such a file, so set a `mode` if the
-source is private or [holds a secret](../secrets.md#files-with-a-secret-in-them).
+source is private or [holds a
+secret](../secrets.md#set-the-permissions-of-a-file-that-contains-a-secret).
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
 [makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.
@@ -216,7 +218,7 @@ class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     """Windows only: removes all permissions that `access` does not list."""
     show_diff: bool | None = None
     """Shows or hides the content in the diff, overriding the rules for
-    [secrets](../secrets.md#hidden-diffs) and
+    [secrets](../secrets.md#when-a-diff-is-hidden-to-protect-secrets) and
     [Windows](../windows-modules.md#when-a-files-diff-is-hidden-on-windows)."""
     create_only: bool = False
     """Writes the content only if the file is missing. Permissions are still corrected."""

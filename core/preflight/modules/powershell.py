@@ -169,7 +169,8 @@ class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown
     """Environment variables."""
     stop_on_error: bool = False
     """Fails at the first cmdlet error, instead of continuing with a warning. In a
-    [health check](../../guides/health.md#checks), the default is `true`."""
+    [health check](../../guides/health.md#modules-that-you-can-use-in-a-health-check), the default
+    is `true`."""
 
     def __post_init__(self) -> None:
         if (self.script is None) == (self.file is None):

@@ -13,7 +13,8 @@ restart, for example after an update. To restart after a change of your own, wri
 `condition: always`, as above.
 
 The task refuses to restart the controller, unless the controller is a Windows PC that connects to
-itself as a remote target. In a [bundle](../../guides/bundles.md#restarts), the task asks you to
+itself as a remote target. In a
+[bundle](../../guides/bundles.md#reboot-a-machine-while-applying-a-bundle), the task asks you to
 restart the target yourself.
 
 ## Detect whether Linux needs a reboot

@@ -35,8 +35,9 @@ ruled out.
 
 ## Compare the screen with a reference image
 
-While the screen looks right, run [`preflight screenshot`](../../guides/fleet.md#screenshots). Copy
-the screenshot from `.preflight/screenshots` to the playbook's folder, because the next screenshot
+While the screen looks right, run
+[`preflight screenshot`](../../guides/fleet.md#take-screenshots-of-the-machines). Copy the
+screenshot from `.preflight/screenshots` to the playbook's folder, because the next screenshot
 replaces it.
 
 `like` compares only the layout and the approximate colours, and passes if the resemblance is at
@@ -57,15 +58,17 @@ The task does not notice:
 
 ## How the screen is captured
 
-The target needs the same [tools and permissions](../../guides/fleet.md#capture-methods) as for
-screenshots. If a capture fails, the task fails too, and the target's health is reported as unknown.
-The display must answer within 30 seconds, or within the task's `timeout` if you set one. If the
-display does not answer in time, the task fails without using its `retries`.
+The target needs the same [tools and
+permissions](../../guides/fleet.md#what-a-machine-needs-for-screenshots) as for screenshots. If a
+capture fails, the task fails too, and the target's health is reported as unknown. The display must
+answer within 30 seconds, or within the task's `timeout` if you set one. If the display does not
+answer in time, the task fails without using its `retries`.
 
 Outside a kiosk's [`screen_hours`](../../guides/opening-hours.md), the task wakes the screen for
 five minutes, without sound. In `preflight watch`, and when the console's home screen refreshes
 automatically, the task
-[leaves the screen dark](../../guides/opening-hours.md#closed-or-dark-by-mistake).
+[leaves the screen
+dark](../../guides/opening-hours.md#tell-a-closed-kiosk-from-a-screen-that-is-off-by-mistake).
 
 If a frame is larger than 0.4 MB, the target sends it as a JPEG at full resolution, provided that
 the target can create a JPEG and that the JPEG is smaller. A passing check usually takes one frame,
@@ -76,8 +79,8 @@ with a quarter of the screen's width and height. This works on labwc, sway and c
 if at least 5% of the small frame is clearly content. Otherwise the task captures the frame again at
 full size, and this second capture does not count towards `frames`.
 
-The console shows the latest frame, and a [rollout](../../guides/waves.md#in-the-console) records a
-thumbnail.
+The console shows the latest frame, and a
+[rollout](../../guides/waves.md#follow-a-rollout-in-the-console) records a thumbnail.
 """
 
 from __future__ import annotations

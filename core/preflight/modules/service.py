@@ -6,8 +6,9 @@
 ```
 
 `restarted` and `reloaded` restart or reload the service on every run. To do so only after another
-task has changed something, add [`on_change`](../playbooks.md#run-a-task-only-after-a-change), which
-makes the task a handler. Both states also start a service that is stopped.
+task has changed something, add
+[`on_change`](../playbooks.md#run-a-handler-only-after-a-change-on_change), which makes the task a
+handler. Both states also start a service that is stopped.
 
 ```yaml
 - name: Player settings

@@ -16,8 +16,9 @@ sees the path without the changes that earlier tasks would make.
 
 You can read a field as `licence.exists` or, as in Ansible, `licence.stat.exists`. Unlike in
 Ansible, links are followed: the fields describe the link's destination, and only `islnk` describes
-the link itself. If the task [cannot tell](../limits.md#when-a-check-cannot-tell) whether the path
-exists, it fails.
+the link itself. If the task [cannot
+tell](../limits.md#when-preflight-cannot-tell-whether-a-file-exists) whether the path exists, it
+fails.
 
 | field | contents |
 | --- | --- |

@@ -27,7 +27,8 @@ its mode in these three cases:
 - Another task of the playbook changes that file, and might therefore set its mode.
 - The source's disk shows every file as executable, as a FAT-formatted USB drive does.
 
-A replaced file keeps its [ACL](../posix-targets.md#writing-files), unless you set `mode`.
+A replaced file keeps its [ACL](../posix-targets.md#how-files-are-replaced-on-linux-and-unix),
+unless you set `mode`.
 
 If other accounts cannot read a file, the diff hides its checksum, because a checksum can give away
 a short secret.
@@ -123,20 +124,22 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     remote_src: Path_ | None = None
     r"""A folder on the target, or a share such as `\\nas\films`, instead of `src`."""
     exclude: list[str] = []
-    """[Patterns](../transfers.md#excludes) for files that the task neither copies nor deletes."""
+    """[Patterns](../transfers.md#exclude-files-with-patterns) for files that the task neither
+    copies nor deletes."""
     delete: bool = False
     """Removes the files and folders in `dest` that are not in the source. The exception is [files
     that Git ignores and that only a colleague has
-    applied](../transfers.md#films-that-git-ignores)."""
+    applied](../transfers.md#protect-git-ignored-videos-when-several-people-apply)."""
     backup: bool = False
-    """[Moves](../transfers.md#backups) each deleted or replaced file to the folder `DEST.saved`,
-    where it is kept for 30 days."""
+    """[Moves](../transfers.md#back-up-deleted-and-replaced-files) each deleted or replaced file to
+    the folder `DEST.saved`, where it is kept for 30 days."""
     keep: list[str] = []
     """Patterns for files that are copied only if missing, and never replaced or deleted."""
     app: AppName | None = None
     """An [app](../apps.md) to close after the upload, and to start once the files are in place."""
     build: bool = False
-    """Treats the source as the [build](../apps.md#a-new-build) of `app`, as the app actions do."""
+    """Treats the source as the [build](../apps.md#update-an-app-to-a-new-build) of `app`, as the
+    app actions do."""
     mode: Mode | int | None = None
     """POSIX only: the mode of all files,
     [in octal or symbolic](file.md#write-symbolic-modes-as-for-chmod), but not a relative mode such

@@ -70,9 +70,9 @@ def _port(target: TargetNames) -> object:
 
 
 NAMES = {
-    MANAGED: Name(f"the text `{MANAGED_TEXT}`", _managed),
+    MANAGED: Name(f"the string `{MANAGED_TEXT}`", _managed),
     "inventory_hostname": Name("the target's name", _name),
-    "inventory_hostname_short": Name("that name up to its first dot", _short_name),
+    "inventory_hostname_short": Name("the target's name up to its first dot", _short_name),
     "group_names": Name("the target's groups in alphabetical order, or `ungrouped`", _group_names),
     "ansible_host": Name("the target's address", _address),
     "ansible_user": Name(
@@ -98,7 +98,7 @@ NAMES = {
         "such as `12.11`, `24.04` or `10.0.22631.0`", hint="write `facts.os.version`"
     ),
     "ansible_distribution_major_version": Name(
-        "such as `12`, as text", hint="write `facts.os.version | split('.') | first`"
+        "such as `12`, as a string", hint="write `facts.os.version | split('.') | first`"
     ),
     "ansible_distribution_release": Name(
         "such as `bookworm`; undefined on Windows", hint="write `facts.os.codename`"
@@ -141,7 +141,7 @@ NAMES = {
         hint="for the account that logs in, write env.USER, or on Windows env.USERNAME",
     ),
     "ansible_user_dir": Name(
-        "that account's home folder; only on Linux",
+        "the login account's home directory; only on Linux",
         hint="for the account that logs in, write `env.HOME`, or on Windows env.USERPROFILE",
     ),
 }

@@ -70,7 +70,7 @@ def tutorial():
 def with_own_app(playbook):
     """Do what the guide says: each of its blocks replaces the entry that the text names."""
     guide = (ROOT / "docs/guides/own-app.md").read_text("utf-8")
-    section = guide.partition("\n## On Windows\n")[2].partition("\n## ")[0]
+    section = guide.partition("\n## Run your own app on Windows\n")[2].partition("\n## ")[0]
     steps = re.findall(r'(?is)replace the \w+ "(.+?)" with .*?```yaml\n(.*?)```', section)
     assert len(steps) == section.count("```yaml")
     for name, block in steps:

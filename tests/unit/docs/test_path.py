@@ -17,8 +17,9 @@ def _linked_pages(text: str, folder: Path) -> list[Path]:
 
 def _path() -> list[Path]:
     sections = (DOCS / "README.md").read_text("utf-8").split("\n## ")
-    (section,) = (text for text in sections if text.startswith("The path to a safe fleet\n"))
-    return _linked_pages(section, DOCS)
+    (section,) = (text for text in sections if text.startswith("Get started\n"))
+    steps = re.findall(r"^\d+\. .+", section, re.MULTILINE)
+    return _linked_pages("\n".join(steps), DOCS)
 
 
 def test_path_leads_from_the_installation_to_alerts():

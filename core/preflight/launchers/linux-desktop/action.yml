@@ -2,19 +2,19 @@ name: preflight/linux-desktop
 description: Finds the desktop and prepares it for linux-app, linux-browser and linux-screen, which use this action.
 
 inputs:
-  username: {type: string, default: "", description: "the account whose desktop is detected; defaults to the one that signs in automatically"}
+  username: {type: string, default: "", description: "the account whose desktop is detected; defaults to the account that logs in automatically"}
   desktop:
     type: string
     default: ""
     choices: ["", x11, gnome, plasma, labwc, sway, cage]
-    description: the desktop to set up (x11, gnome, plasma, labwc, sway or cage); defaults to the one detected
-  screen: {type: bool, default: false, description: the screen must stay on}
+    description: the desktop to set up (x11, gnome, plasma, labwc, sway or cage); defaults to the detected desktop
+  screen: {type: bool, default: false, description: whether the calling action disables screen blanking}
   rotate:
     type: int
     default: 0
     choices: [0, 90, 180, 270]
     description: "the clockwise rotation that is needed: 0, 90, 180 or 270"
-  hide_pointer: {type: bool, default: false, description: the pointer must be hidden}
+  hide_pointer: {type: bool, default: false, description: whether the calling action hides the mouse pointer}
 
 tasks:
   - name: Find the desktop

@@ -2,7 +2,7 @@ name: preflight/linux-hours
 description: Keeps the screen dark and silent at night for linux-kiosk, which uses this action.
 
 inputs:
-  screen_hours: {default: [], description: the periods in which picture and sound are on}
+  screen_hours: {default: [], description: the hours during which the display and the sound are on}
   state: {type: string, default: present, choices: [present, absent], description: "present, or absent to remove the hours"}
 
 # linux-kiosk has checked the hours, and restarts its session after a change here.

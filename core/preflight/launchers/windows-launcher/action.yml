@@ -3,7 +3,7 @@ description: Installs the launcher for windows-app and windows-browser, which bo
 
 inputs:
   name: {type: string, required: true, description: the app's name}
-  username: {type: string, required: true, description: "the account, or Users for whoever signs in"}
+  username: {type: string, required: true, description: "the account, or Users for whoever logs in"}
 
 tasks:
   - name: Write the launcher

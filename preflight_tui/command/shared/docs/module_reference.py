@@ -34,7 +34,7 @@ _SECTION_START = re.compile(r"^(?=##? )", re.MULTILINE)
 _INPUT_TABLE = re.compile(r"^\| input \| default \| description \|(\n\|.*)*", re.MULTILINE)
 _SHARED_TABLES = {"Apps": "preflight/linux-app"}  # it has all the inputs of windows-app too
 _TYPE_NAMES: dict[type[types.Type], str] = {
-    types.StrType: "text",
+    types.StrType: "string",
     types.IntType: "number",
     types.FloatType: "number",
     types.BoolType: "boolean",
@@ -158,7 +158,9 @@ def _requirements(builtin: Builtin) -> str:
     """Return a sentence that says where a module works."""
     names = _platforms(builtin)
     if builtin.requires.root:
-        names[names.index("POSIX")] += " (as [root](../playbooks.md#root-rights-with-sudo-become))"
+        names[names.index("POSIX")] += (
+            " (as [root](../playbooks.md#run-tasks-as-root-with-sudo-become))"
+        )
     *others, last = names
     return f"Works on {', '.join(others)} and {last}." if others else f"Works on {last}."
 
@@ -206,7 +208,8 @@ def _ansible_modules() -> str:
         cell = ", or ".join(f"{_link(module)}: `{params}`" for module, params in builtins.items())
         choices.setdefault(cell, []).append(f"`{name}`")
     return _table(
-        ("Ansible", "here"), ((", ".join(names), cell) for cell, names in choices.items())
+        ("Ansible", "what to use in preflight"),
+        ((", ".join(names), cell) for cell, names in choices.items()),
     )
 
 
