@@ -28,6 +28,7 @@ WITH_ROLES = [
         "roles_9313b7d/format-7.zip",
         "roles_4a449d3/format-7.zip",
         "roles_e7470c2/format-7.zip",
+        "roles_a2cfbba/format-7.zip",
         "exhibit_76811d0/format-7.zip",
     )
 ]

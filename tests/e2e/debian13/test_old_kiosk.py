@@ -21,7 +21,7 @@ def write_playbook(folder, **inputs):
     (folder / "site.yml").write_text(json.dumps({"become": True, "tasks": tasks}))
 
 
-@pytest.fixture(params=["0.11.0", "0.12.0", "0.13.0", "0.14.0"])
+@pytest.fixture(params=["0.11.0", "0.12.0", "0.13.0", "0.14.0", "0.15.0"])
 def old_kiosk(request, tmp_path, tmp_path_factory):
     with Debian13(tmp_path / "first") as machine, Site(machine, 8080) as site:
         machine.stand_in_for_systemd()
@@ -84,5 +84,34 @@ def test_launcher_alone_and_then_the_player_take_the_upgrade(tmp_path, tmp_path_
             assert machine.try_run(script).returncode == code
 
         run(tmp_path, "preflight apply site.yml")
+        machine.run("preflight-app health")
+        run(tmp_path, "preflight check site.yml --exit-code")
+
+
+def test_list_of_folders_from_0_15_is_upgraded_in_place(tmp_path, tmp_path_factory):
+    for name in ("town/a.png", "branch/b [mo-su 2min].png"):
+        (tmp_path / name).parent.mkdir()
+        Image.new("RGB", (64, 36), "green").save(tmp_path / name)
+    (tmp_path / "branch/damaged.png").write_text("x")
+    write_playbook(tmp_path, media_folder=["town", "branch"], slideshow=True)
+    list_files = "cd /var/lib/preflight-kiosk/media && find * -type f -printf '%p %i\\n' | sort"
+
+    with Debian13(tmp_path / "first") as machine:
+        machine.stand_in_for_systemd()
+        write_inventory(tmp_path, first=machine)
+        config_file = tmp_path / "preflight.yml"
+        config = json.loads(config_file.read_text()) | {"warnings": {"media_unplayable": "error"}}
+        config_file.write_text(json.dumps(config))
+        old = Release("0.15.0", tmp_path_factory.mktemp("release"))
+        outcome = old.preflight(tmp_path, "apply", "site.yml")
+        assert outcome.code == 1, outcome
+        files_with_inodes = machine.run(list_files)
+        paths = [line.rpartition(" ")[0] for line in files_with_inodes.splitlines()]
+        assert paths == ["1-town/a.png", "2-branch/b [mo-su 2min].png"]
+        assert "CANNOT SHOW:\n  branch/damaged.png\n" in run(tmp_path, "preflight slides")
+
+        (tmp_path / "branch/damaged.png").unlink()
+        run(tmp_path, "preflight apply site.yml")
+        assert machine.run(list_files) == files_with_inodes
         machine.run("preflight-app health")
         run(tmp_path, "preflight check site.yml --exit-code")

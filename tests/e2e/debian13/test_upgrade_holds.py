@@ -30,6 +30,8 @@ SHOWS = "grep -rqs {}-exhibit /etc/preflight /var/lib/preflight-kiosk/site"
         ("0.13.0", "site_folder"),
         ("0.14.0", "url"),
         ("0.14.0", "site_folder"),
+        ("0.15.0", "url"),
+        ("0.15.0", "site_folder"),
     ],
 )
 def test_upgrade_releases_no_held_page(tmp_path, tmp_path_factory, version, content, ending):

@@ -1027,6 +1027,7 @@ def test_swap_restarts_every_app_that_runs_from_the_folder(exhibit):
         ("9313b7d", 5),
         ("4a449d3", 5),
         ("e7470c2", 5),
+        ("a2cfbba", 5),
     ],
 )
 def test_launcher_since_0_7_keeps_its_app_and_is_replaced_at_a_restart(

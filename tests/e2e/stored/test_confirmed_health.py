@@ -56,8 +56,10 @@ def test_a_history_without_records_serves_both_releases(project, tmp_path_factor
     assert "unhealthy" in old.preflight(project, "status").out
 
 
-def test_confirmation_of_0_14_is_read(project, tmp_path_factory):
-    old = Release("0.14.0", tmp_path_factory.mktemp("old"))
+@pytest.mark.tier("full", "0.14.0")
+@pytest.mark.parametrize("version", ["0.14.0", "0.15.0"])
+def test_confirmation_of_an_earlier_release_is_read(project, tmp_path_factory, version):
+    old = Release(version, tmp_path_factory.mktemp("old"))
     for run_id in ("first", "second"):
         old.preflight(project, "health", "site.yml", "-t", "a", "--run-id", run_id)
     shutil.rmtree(runs_folder(project))

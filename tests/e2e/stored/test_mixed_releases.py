@@ -27,6 +27,7 @@ pytestmark = pytest.mark.tier("full")
 
 TODAY = "today"
 VERSIONS = (*COMMITS, TODAY)
+SINCE_0_10 = VERSIONS[VERSIONS.index("0.10.0") :]
 PLUGIN = Path(__file__).with_name("roles_0c8820c") / "project/plugins"
 LAST_COPY = {"old.mp4": b"no checkout has this film"}
 
@@ -243,7 +244,7 @@ def with_page(laptop, dest, **keys):
     return laptop
 
 
-@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", "0.12.0", "0.13.0", "0.14.0", TODAY])
+@pytest.mark.parametrize("version", SINCE_0_10)
 def test_review_with_finder_files_applies_as_shown(computer, player, version):
     laptop = with_page(computer(version), player)
     laptop.run("check", "site.yml", "--save", "review.json")
@@ -345,7 +346,7 @@ def test_only_a_declared_config_file_is_bundled(computer, player):
     assert read_tree(player) == {"here": b"bad"}
 
 
-@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", "0.12.0", "0.13.0", "0.14.0", TODAY])
+@pytest.mark.parametrize("version", SINCE_0_10)
 def test_change_with_a_config_file_is_held(computer, player, version):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
     laptop = computer(version)
@@ -375,7 +376,7 @@ def with_login(laptop, player, ignore="token", **keys):
     return laptop
 
 
-@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", "0.12.0", "0.13.0", "0.14.0", TODAY])
+@pytest.mark.parametrize("version", SINCE_0_10)
 def test_login_counts_for_no_review_or_status(computer, player, version):
     laptop = with_login(computer(version), player)
     today = partial(preflight, laptop.folder)
@@ -395,7 +396,7 @@ def test_login_counts_for_no_review_or_status(computer, player, version):
 
 
 @pytest.mark.parametrize("ignore", ["token", "token\nca.pem"], ids=["one", "both"])
-@pytest.mark.parametrize("version", ["0.10.0", "0.11.0", "0.12.0", "0.13.0", "0.14.0", TODAY])
+@pytest.mark.parametrize("version", SINCE_0_10)
 def test_change_with_a_login_is_held(computer, player, version, ignore):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
     laptop = with_login(computer(version), player, ignore, rollout={"waves": 1}, health=health)

@@ -1,4 +1,4 @@
-"""The real 0.13.0 and 0.14.0 agree on the hours that they accept, and share the history."""
+"""The real 0.13.0 to 0.15.0 agree on the hours that they accept, and share the history."""
 
 import json
 import random
@@ -50,7 +50,7 @@ def release(tmp_path_factory):
     return cache(lambda version: Release(version, tmp_path_factory.mktemp("release")))
 
 
-@pytest.mark.parametrize("version", ["0.13.0", "0.14.0"])
+@pytest.mark.parametrize("version", ["0.13.0", "0.14.0", "0.15.0"])
 def test_generated_hours_keep_their_timetable(release, tmp_path, version):
     rng, cases = random.Random(0), ["9am-5pm; mon 8am-7pm, 9am-5pm"]
     days, times = (DAYS, TIMES) if version == "0.13.0" else (DAYS + DATES, [*TIMES, "closed"])
@@ -64,8 +64,13 @@ def test_generated_hours_keep_their_timetable(release, tmp_path, version):
         assert result == {"timetable": lines, "problem": ""}, hours
 
 
-@pytest.mark.parametrize("version", ["0.13.0", "0.14.0"])
-def test_history_loses_only_its_dates_to_an_old_release(release, tmp_path, version):
+@pytest.mark.parametrize(
+    ("version", "rewritten_hours_down"),
+    [("0.13.0", [1, 0, 8, 8, 2]), ("0.14.0", [1, 0, 8, 8, 2]), ("0.15.0", [1, 0, 0, 3, 2])],
+)
+def test_history_loses_only_its_dates_and_only_to_a_release_before_0_15(
+    release, tmp_path, version, rewritten_hours_down
+):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
     project, history = find_project(tmp_path), History()
     monday = int(datetime(2027, 1, 4, tzinfo=UTC).timestamp())
@@ -83,12 +88,16 @@ def test_history_loses_only_its_dates_to_an_old_release(release, tmp_path, versi
     write_history(tmp_path, history)
     assert hours_down() == [1, 0, 0, 3, 2]
     release(version).python(tmp_path, REWRITE_HISTORY)
-    assert hours_down() == [1, 0, 8, 8, 2]
+    assert hours_down() == rewritten_hours_down
     assert history.make_room_for(days[-1] - 1)
     assert [since for since, _ in history.machines["a"].hours] == days[:2]
 
 
-def test_history_of_0_14_gives_the_report_that_it_gave_there(release, tmp_path):
+@pytest.mark.parametrize(
+    ("version", "fields"),
+    [("0.14.0", ["dated_hours"]), ("0.15.0", ["shared_lists", "shared_hours"])],
+)
+def test_old_history_gives_the_report_that_it_gave_there(release, tmp_path, version, fields):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
     rng, now, passes = random.Random(0), int(time.time()), []
 
@@ -105,9 +114,10 @@ def test_history_of_0_14_gives_the_report_that_it_gave_there(release, tmp_path):
         cafe = {"timezone": "UTC", "open": ["mon closed", *periods], "closed": [day(10)]}
         hours = {"a": [house], "b": [cafe], "c": [house, cafe]}
         passes.append([at, {name: rng.choice(["up", "offline"]) for name in hours}, hours])
-    old = release("0.14.0")
+    old = release(version)
     old.python(tmp_path, WRITE_HISTORY, json.dumps(passes))
-    assert b'"dated_hours":[[' in history_path(tmp_path).read_bytes()
+    for field in fields:
+        assert f'"{field}":[[' in history_path(tmp_path).read_text()
 
     def report(run):
         rows = json.loads(run(tmp_path, "status", "--downtime", "30d", "--output", "json").out)

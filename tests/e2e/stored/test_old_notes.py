@@ -1,10 +1,10 @@
-"""The records and notes of two unfinished applies of 0.7.0 to 0.14.0 still guide the next one.
+"""The records and notes of two unfinished applies of 0.7.0 to 0.15.0 still guide the next one.
 
 Each commit wrote its ``records`` (its ``.preflight``) and ``notes`` in a copy of PROJECT. Only
 the paths and the name of the controller were replaced. Never regenerate them.
 
 - The run ``failed`` of ``restart.yml`` changed a, and failed before its handler. In 0.14.0, it
-  had ``--if-busy wait``.
+  had ``--if-busy wait``. In 0.15.0, it was a plain apply, which writes a claim too.
 - The rollout ``halted`` of ``site.yml`` had ``-t b,c``. It broke b, and left c untouched.
 """
 
@@ -22,15 +22,14 @@ from preflight.engine.concurrent_runs import find_active_runs
 from preflight.request import Request
 from preflight.run.link.protocol import SOCKET_NAME
 from tests.support.folders import write_tree
+from tests.support.releases import COMMITS
 from tests.support.site import Site
 
 PROJECT = Path(__file__).with_name("rollout_0c8820c") / "project"
 NOTES = "home/.local/state/preflight-tui/notes"
 
 
-@pytest.fixture(
-    params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3", "e7470c2"]
-)
+@pytest.fixture(params=COMMITS.values())
 def stored(request):
     return Path(__file__).with_name(f"rollout_{request.param}")
 
@@ -130,8 +129,9 @@ async def test_checks_that_0_12_asked_for_stay_asked_until_an_edit(site):
     assert not await is_asked()
 
 
-def test_claim_of_0_14_stands_for_a_run_that_has_no_events_yet(site, monkeypatch):
-    restore(site, Path(__file__).with_name("rollout_e7470c2"), "records")
+@pytest.mark.parametrize("version", ["0.14.0", "0.15.0"])
+def test_claim_stands_for_a_run_that_has_no_events_yet(site, monkeypatch, version):
+    restore(site, Path(__file__).with_name(f"rollout_{COMMITS[version]}"), "records")
     monkeypatch.chdir(site.folder / ".preflight/runs/failed")  # a socket's path must be short
     Path("events.ndjson").write_text("")
     with socket.socket(socket.AF_UNIX) as engine:

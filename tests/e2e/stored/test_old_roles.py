@@ -1,4 +1,4 @@
-"""What releases 0.7.0 to 0.14.0 stored for a playbook with two roles and a plugin still holds.
+"""What releases 0.7.0 to 0.15.0 stored for a playbook with two roles and a plugin still holds.
 
 Each commit wrote these files in a copy of PROJECT, as root and with KEY. Never regenerate
 them, and do not edit the project.
@@ -20,6 +20,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.folders import read_tree, write_tree
+from tests.support.releases import COMMITS
 from tests.support.site import Site
 
 PROJECT = Path(__file__).with_name("roles_0c8820c") / "project"
@@ -50,9 +51,7 @@ EDITS = {
 as_root = pytest.mark.skipif(os.getuid() != 0, reason="the digests cover the login, which was root")
 
 
-@pytest.fixture(
-    params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3", "e7470c2"]
-)
+@pytest.fixture(params=COMMITS.values())
 def stored(request):
     return Path(__file__).with_name(f"roles_{request.param}")
 

@@ -1,4 +1,4 @@
-"""What 0.7.0 to 0.14.0 noted of two checkouts still keeps one from undoing the other's work.
+"""What 0.7.0 to 0.15.0 noted of two checkouts still keeps one from undoing the other's work.
 
 Each commit wrote the targets' ``notes``, and anna's ``.preflight/synced``, in three applies from
 the second commit of PROJECT. Never regenerate them, and do not edit the project.
@@ -18,6 +18,7 @@ import pytest
 
 from tests.support.folders import read_tree, write_tree
 from tests.support.isolation import is_isolated
+from tests.support.releases import COMMITS
 from tests.support.site import Site
 
 PROJECT = Path(__file__).with_name("team_0c8820c") / "project"
@@ -81,9 +82,7 @@ class Checkout(Site):
         return self.apply("-t", "hall", "--tags", tag, code=code)
 
 
-@pytest.fixture(
-    params=["0c8820c", "76811d0", "0e942b5", "0bde79c", "1db43fb", "9313b7d", "4a449d3", "e7470c2"]
-)
+@pytest.fixture(params=COMMITS.values())
 def stored(request):
     return Path(__file__).with_name(f"team_{request.param}")
 

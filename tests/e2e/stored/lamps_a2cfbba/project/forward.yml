@@ -1,0 +1,2 @@
+tasks:
+  - {name: Ask, module: lamp, params: {step: forward}}

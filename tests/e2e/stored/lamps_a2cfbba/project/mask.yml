@@ -1,0 +1,2 @@
+tasks:
+  - {name: Log in, module: lamp, params: {step: mask}}

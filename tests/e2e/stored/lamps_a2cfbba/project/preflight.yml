@@ -1,0 +1,4 @@
+project: museum
+inventory:
+  hosts:
+    - {name: hall, transport: local}
