@@ -33,11 +33,12 @@ from preflight.bundles.zipapp import (
 )
 from preflight.engine.bundle_preparation import source_params
 from preflight.engine.config_paths import plugins_with_config_files, with_config_paths
-from preflight.engine.first_schemas import certain_tasks, refuse_violations
+from preflight.engine.first_schemas import certain_tasks, refuse_violations, schema_violations
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import gather_facts
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.modules import BUILTINS
+from preflight.plan.offline import OfflineRenderer
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.secrets.hosts import resolve_credentials
 from preflight.system.locks import file_lock
@@ -289,15 +290,27 @@ def _refuse_bad_plugin_params(
 ) -> None:
     """Before any bundle is written, refuse what its apply would refuse before its first task.
 
-    Each bundle has one target, so its plan is judged alone, with that target's variables.
+    Each bundle has one target, so its plan is judged alone, with that target's variables. A task
+    that may not run gets a warning instead, since its bundle can still succeed.
     """
     for plan, machine in zip(prepared.plans, machines, strict=True):
-        tasks = certain_tasks([plan], config.plugins.keys())
+        tasks = [
+            task
+            for task in plan.all_tasks
+            if task.module in config.plugins and task.key not in plan.skipped_by_tag
+        ]
         names = sorted({task.module for task in tasks})
         staged = {name: config.plugins[name](machine) for name in names}
         handshakes = {name: each.handshake for name, each in staged.items() if each.handshake}
-        if handshakes:
-            refuse_violations(prepared, [plan], tasks, handshakes)
+        if not handshakes:
+            continue
+        refuse_violations(prepared, [plan], certain_tasks([plan], names), handshakes)
+        renderer = OfflineRenderer(plan.vars)
+        enabled = [task for task in tasks if not renderer.is_disabled(task)]
+        for problem in schema_violations(prepared, [plan], enabled, handshakes):
+            config.warn(
+                Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(f"if this task runs, it fails: {problem}")
+            )
 
 
 def _engine_libraries(

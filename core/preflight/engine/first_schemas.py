@@ -139,6 +139,17 @@ def refuse_violations(
     handshakes: Mapping[str, Handshake],
 ) -> None:
     """Raise :class:`ConfigError` if a plugin's schemas reject its config or one of ``tasks``."""
+    if problems := schema_violations(prepared, plans, tasks, handshakes):
+        raise prepared.warning_policy.refusal(problems, prepared.project.warnings)
+
+
+def schema_violations(
+    prepared: Prepared,
+    plans: Sequence[TargetPlan],
+    tasks: Sequence[TaskSpec],
+    handshakes: Mapping[str, Handshake],
+) -> list[Problem]:
+    """Return what the plugins' schemas reject in ``tasks``, and in those plugins' configs."""
     playbook, renderer = prepared.playbook, OfflineRenderer.shared_by(plans)
     problems: list[Problem] = []
     for name, handshake in handshakes.items():
@@ -155,5 +166,4 @@ def refuse_violations(
                 with suppress(PreflightError):  # a template's error is not about the schema
                     errors = schema.early_violations(prerender(task, renderer).params)
                     problems += [task.problem(f"{name}: {message}") for message in errors]
-    if problems:
-        raise prepared.warning_policy.refusal(sort_problems(problems), prepared.project.warnings)
+    return sort_problems(problems)

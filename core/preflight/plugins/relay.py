@@ -20,6 +20,9 @@ Connect = Callable[[asyncio.Protocol], Awaitable[None]]
 # A local target refuses faster than a plugin can send. Without this delay of the reset, chance
 # would decide whether the same lost cue is a failure or a warning.
 _RESET_DELAY_S = 0.05
+# Node's `socket.end(cue)` ends only the sending side, and the plugin then returns without reading.
+# This is its time to return. A plugin that is waiting for a reply gets the reset afterwards.
+_RETURN_DELAY_S = 0.1
 
 
 class Relay:
@@ -36,7 +39,7 @@ class Relay:
         self._on_outcome = on_outcome
         self._opened = asyncio.Event()  # also set if that has failed
         self._is_refused = False
-        self._is_flushing = False
+        self._flushing = asyncio.Event()  # the plugin has closed the forward, or has returned
         self.task = asyncio.create_task(self._run(connect))
 
     @property
@@ -61,6 +64,8 @@ class Relay:
             if self.near.transport is not None:
                 self.near.transport.resume_reading()
             await _wait(self.near.finished_sending, _RESET_DELAY_S)
+            if self.near.finished_sending.is_set() and not self._has_plugin_left():
+                await _wait(self._flushing, _RETURN_DELAY_S)
             self.abort()
             return
         self.is_connected = True
@@ -89,14 +94,14 @@ class Relay:
             self.is_unnoticed = self._has_plugin_left()
 
     def _has_plugin_left(self) -> bool:
-        return self._is_flushing or self.near.is_closed_by_plugin()
+        return self._flushing.is_set() or self.near.is_closed_by_plugin()
 
     async def flush(self, *, is_aborted: bool) -> None:
         """Deliver what the plugin has sent so far, and close the far end.
 
         ``is_aborted`` means that the plugin has given up, for example after its own timeout.
         """
-        self._is_flushing = True
+        self._flushing.set()
         await self._wait_until_opened(is_aborted=is_aborted)
         near, far, loop = self.near, self._far, asyncio.get_running_loop()
         reads = -1

@@ -129,9 +129,10 @@ def test_stage_refuses_what_the_bundle_would(folder, wrong):
 
 
 @pytest.mark.parametrize("keys", [{"ignore_errors": True}, {"when": "facts.os.family == 'none'"}])
-def test_stage_accepts_a_bundle_that_can_succeed(folder, keys):
+def test_stage_only_warns_of_a_bundle_that_can_succeed(folder, keys):
     project(folder, BAD | keys)
-    assert preflight(folder, "stage", "site.yml").code == 0
+    staged = preflight(folder, "stage", "site.yml")
+    assert (staged.code, "at /txet: unknown" in staged.err) == (0, True), staged
     (bundle,) = folder.rglob("*.zip")
     assert preflight(folder, "apply", "--bundle", str(bundle), "-t", "a").code == 0
 

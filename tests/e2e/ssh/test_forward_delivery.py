@@ -21,6 +21,7 @@ from preflight.plugins.protocol import FORWARD, BatchResult, Response
 from preflight.plugins.verify.conversation import ConformanceError
 from preflight.plugins.verify.kit import Kit, Subject
 from preflight.plugins.verify.scenarios import SCENARIOS
+from preflight.targets.local.target import LocalTarget
 from preflight_sdk import CheckResult
 from preflight_sdk.testing import Harness
 from tests.support.command import preflight
@@ -146,6 +147,20 @@ async def test_cue_fails_if_nothing_listens(tmp_path, hosts, closed_port):
     applied = await run(tmp_path)
     assert (applied.code, applied.statuses()) == (1, ["failed"]), applied.text
     assert f"was lost: nothing listens on 127.0.0.1:{closed_port}" in applied.text
+
+
+@pytest.mark.parametrize("delay_s", [0, 0.02])
+async def test_cue_that_ends_only_its_sending_side_fails(closed_port, delay_s):
+    """Node's ``socket.end(cue, done)`` keeps the socket open while the plugin returns."""
+    forwards, target = Forwards(), LocalTarget("a")
+    forwards.begin_call("apply", lambda index, text: None)
+    address = await forwards.open(ForwardParams(port=closed_port), target)
+    with socket.create_connection(("127.0.0.1", address["port"])) as client:
+        client.sendall(b"GO")
+        client.shutdown(socket.SHUT_WR)
+        await asyncio.sleep(delay_s)  # the plugin's answer takes longer than the refusal
+        await forwards.close_all()
+    assert "was lost: nothing listens" in forwards.judged(Response()).error
 
 
 async def test_cue_to_a_name_fails_if_nothing_listens(tmp_path, hosts, closed_port):
