@@ -5,7 +5,7 @@ inputs:
   url: {type: string, default: "", description: "the URL of the page to show; to show your own app, set neither url nor a folder"}
   site_folder: {type: string, default: "", description: "a folder on the controller that contains an index.html, to show as a website"}
   media_folder: {default: "", description: "a folder of videos and images on the controller, or a list of such folders, to play in a loop"}
-  slideshow: {type: bool, default: false, description: "with media_folder, also show PDFs, and let a tag in square brackets in a file's name set when and for how long the file is shown"}
+  slideshow: {type: bool, default: false, description: "with media_folder, also show PDFs. To schedule a file, put its dates or its duration in square brackets in its name"}
   screen_hours: {default: [], description: "the hours during which the display and the sound are on, such as ['tue-sun 09:30-18:00']; defaults to always"}
   username: {type: string, default: kiosk, description: "the account that runs the kiosk; it is created if it is missing"}
   allowed_urls: {default: [], description: "the sites that visitors may open in addition to the site of the start page; by default, all sites are allowed"}
