@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 
 from preflight.project.inventory.loader import find_project
-from preflight.watch.history import DAY_S, UP, History, history_path, write_history
+from preflight.watch.history import DAY_S, UP, DowntimeHistory, history_path, write_history
 from tests.support.bench_run import GOAL_MISSED
 from tests.tui.terminal import PYTHON
 
@@ -28,7 +28,7 @@ def _write_year(folder):
     config = {"project": "museum", "watch": {"hours": hours}, "inventory": inventory}
     (folder / "preflight.yml").write_text(json.dumps(config))
     (folder / "site.yml").write_text("targets: all\ntasks: [debug: {msg: hi}]")
-    watch, history, now = find_project(folder).watch, History(), int(time.time())
+    watch, history, now = find_project(folder).watch, DowntimeHistory(), int(time.time())
     for at in range(now // 3600 * 3600 - 365 * DAY_S, now, 3600):
         if watch.is_open("", (), at):  # 90 times a week
             verdicts = {name: UP if rng.randrange(90) else rng.choice(_CAUSES) for name in names}

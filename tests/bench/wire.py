@@ -28,7 +28,7 @@ from preflight.plugins.rpc.state import (  # noqa: E402
     StateMachine,
     Violation,
 )
-from preflight.records.run_folders import History  # noqa: E402
+from preflight.records.run_folders import RecordWriter  # noqa: E402
 
 MIB = 1024 * 1024
 LIMIT = 64 * MIB
@@ -149,8 +149,8 @@ def sdk(script: Path, up: int, down: int, count: int) -> None:
 
 def events(folder: Path, *, secrets: int) -> None:
     """Measure the event bus while it writes the run record."""
-    bus, history, count = Bus("bench"), History(folder), 50_000
-    bus.add_sink(history)
+    bus, writer, count = Bus("bench"), RecordWriter(folder), 50_000
+    bus.add_sink(writer)
     for number in range(secrets):
         bus.hide(f"secret number {number}")
     event = TaskOutput(target="box", task="one", lines=[Line("out", "x" * 60)] * 5)
@@ -158,7 +158,7 @@ def events(folder: Path, *, secrets: int) -> None:
     for _ in range(count):
         bus.emit(event)
     took, cpu = time.perf_counter() - start, time.process_time() - cpu
-    history.close()
+    writer.close()
     print_row(f"bus and record, {secrets} secrets", count, took, cpu, 0)
 
 

@@ -257,7 +257,7 @@ async def test_asking_keeps_what_a_run_has_asked_for_meanwhile():
     sources = Sources(Orders({}, {}, {}, ["alpha"]), PluginSearch(), "", None)
     assert await sources.playbooks_of("alpha") == []
     await run("health", "site.yml", "-t", "alpha")
-    await sources.note_asked()
+    await sources.record_asked()
     assert (await refresh(), checked()) == ("", ["alpha", "alpha"])
 
 

@@ -60,7 +60,7 @@ from preflight.project.playbook.ad_hoc import NOT_KEPT, has_secret
 from preflight.records.gallery import Gallery
 from preflight.records.last_seen import LastSeenRecorder
 from preflight.records.run_folders import (
-    History,
+    RecordWriter,
     create_run_folder,
     is_pass,
     is_script_in,
@@ -491,15 +491,15 @@ class Engine:
     async def _open_record(self) -> None:
         """Start the run's record, and serve it to consoles."""
         record_order(self.folder)
-        history = History(self.folder)
+        writer = RecordWriter(self.folder)
         save_request(self._request, self.folder)
-        self._stack.callback(history.close)
-        self.bus.add_sink(history)
+        self._stack.callback(writer.close)
+        self.bus.add_sink(writer)
         self._stack.callback(self._trace.close)
         link = await self._stack.enter_async_context(
             LinkServer(
                 self.folder,
-                history.path,
+                writer.path,
                 self.control,
                 inspect=self._inspector.start,
                 show_wire=self._show_wire,
@@ -508,7 +508,7 @@ class Engine:
         )
 
         def serve(event: Event) -> None:
-            if not history.failed:
+            if not writer.failed:
                 link.wake()
                 return
             forget_request(self.folder)  # a retry would repeat the work that the record lacks

@@ -297,7 +297,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         if decided is not None:
             self.emit(decided)
             if decided is event:
-                self.note(event.summary)
+                self.report_progress(event.summary)
 
     def mention(self, remark: NamedWarning, *, stops: bool = True) -> None:
         """Report correct work in a plain line, unless the user ignores or forbids it by name."""
@@ -310,7 +310,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     def _ignores(self, name: str) -> bool:
         return name in self.ignored_warnings or self.run.warning_gate.policy.is_ignored(name)
 
-    def note(self, message: str) -> None:
+    def report_progress(self, message: str) -> None:
         """Add a line about progress, such as a wait, to the task's error output."""
         self.output("err", message)
 

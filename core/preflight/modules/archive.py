@@ -372,7 +372,9 @@ class ArchiveModule(StateModule[ArchiveParams, ArchiveState | None]):
             await self.extract(state, staged.root, ctx)
             digests = await folders_of(ctx).digests(staged.root, [part.name for part in files])
         except ModuleError as exc:
-            ctx.note(f"unpacking through the controller instead of on the target: {exc.message}")
+            ctx.report_progress(
+                f"unpacking through the controller instead of on the target: {exc.message}"
+            )
             return False
         return digests == list(state.folder.plan.files.values())
 

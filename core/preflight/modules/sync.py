@@ -296,7 +296,9 @@ async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: Task
             updated = await update_folder(found, stage, ctx)
             return updated._replace(revised=updated.revised or revised)
         except FilesSavedError as saved:
-            ctx.note(f"a file of {params.src} was saved during the upload: reading it again")
+            ctx.report_progress(
+                f"a file of {params.src} was saved during the upload: reading it again"
+            )
             source, rereads = saved.source, rereads - 1
             goal = checked._replace(source=partial(_select, params, source))
             vanished = checked.select(found.dest).keys() - goal.select(found.dest).keys()

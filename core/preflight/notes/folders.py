@@ -30,7 +30,7 @@ UNKNOWN = ""
 REMOVED = "-"
 
 
-class History(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
+class FileHistory(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
     """A file's ``version``, the checkout that made it so, and its ``former`` ones, latest first."""
 
     version: str = UNKNOWN
@@ -40,7 +40,7 @@ class History(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True, 
     unused: int = 0  # release 0.7.0 has a time in this place
     is_single: bool = False  # it comes from a ``file`` task, and not from the source of a ``sync``
 
-    def then(self, version: str, checkout: str) -> History:
+    def then(self, version: str, checkout: str) -> FileHistory:
         """Return the history after ``checkout`` has applied ``version``."""
         if version == self.version:
             return self
@@ -55,7 +55,7 @@ class History(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True, 
         return version in self.former and not is_own
 
 
-Histories = dict[str, History]
+FileHistories = dict[str, FileHistory]
 """The history of each file by its :func:`note_key`. The latest removal comes last."""
 
 
@@ -101,7 +101,7 @@ class FolderNote(msgspec.Struct, frozen=True, kw_only=True):
     ``groups`` and ``latest`` are about a source that Git ignores as a whole.
     """
 
-    histories: Histories = {}
+    histories: FileHistories = {}
     is_complete: bool = False
     groups: list[Group] = []
     latest: Latest | None = None
@@ -116,8 +116,8 @@ class _Stored(msgspec.Struct, kw_only=True, omit_defaults=True):
     """
 
     version: Literal[1]
-    files: Histories | None = None
-    single_files: Histories = {}
+    files: FileHistories | None = None
+    single_files: FileHistories = {}
     is_complete: bool = False
     groups: list[Group] = []
     latest: Latest | None = None

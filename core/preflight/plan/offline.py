@@ -151,9 +151,9 @@ class OfflineRenderer:
         return Rendered(value, None, self._depends_on_target, self._secrets)
 
     def _partly_known(self, known: Mapping[str, object]) -> dict[str, object]:
-        return dict(known) if self._use_defaults else _PartlyKnown(known, self._note_unknown)
+        return dict(known) if self._use_defaults else _PartlyKnown(known, self._record_unknown)
 
-    def _note_unknown(self) -> None:
+    def _record_unknown(self) -> None:
         self._depends_on_target = True
 
     def _read_secret(self, name: str) -> str | bytes | None:

@@ -170,15 +170,15 @@ class PluginConnection:
             )
         )
 
-    def note_failure(self, ctx: TaskContext) -> None:
+    def record_failure(self, ctx: TaskContext) -> None:
         """Have the frames of the latest call recorded."""
         if self._tap is not None:
-            self._tap.note_failure(ctx.task)
+            self._tap.record_failure(ctx.task)
 
     def accept(self, response: Response, ctx: TaskContext) -> bool | None:
         """Take a result of this plugin; see :func:`preflight.plugins.results.accept`."""
         if response.error:
-            self.note_failure(ctx)
+            self.record_failure(ctx)
         if isinstance(response, CheckResponse | BatchResult) and response.changes:
             self.activity.count(DIFF)
         if response.data or response.warnings or response.needs_restart is not None:

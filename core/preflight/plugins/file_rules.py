@@ -119,13 +119,13 @@ class FileRules:
     def show_diff(self, index: int) -> bool | None:
         return self._show_diff.get(index)
 
-    def note_read(self, path: str, data: bytes, ctx: TaskContext) -> None:
+    def record_read(self, path: str, data: bytes, ctx: TaskContext) -> None:
         """Note a file's content, since the plugin's diff may have only a part of it."""
         self._read.add(path)
         if is_sensitive(_as_text(data), ctx):
             self._private.add(path)
 
-    def note_mirror(self, folder: str, source: Path, ctx: TaskContext) -> None:
+    def record_mirror(self, folder: str, source: Path, ctx: TaskContext) -> None:
         """Note a copy with ``delete``, and warn if another item has the same folder."""
         index, other = self._mirrors.setdefault(folder.rstrip("/"), (ctx.item_index, source))
         if index != ctx.item_index and other != source:
@@ -136,11 +136,11 @@ class FileRules:
                 ctx,
             )
 
-    def note_builtin(self, changes: Iterable[Change]) -> None:
+    def record_builtin(self, changes: Iterable[Change]) -> None:
         """Note the changes of ``compare``, which the plugin may pass on."""
         self._from_builtins.update((PlainChange.of(change), change) for change in changes)
 
-    def note_implied(self, changes: Iterable[Change], ctx: TaskContext) -> None:
+    def record_implied(self, changes: Iterable[Change], ctx: TaskContext) -> None:
         """Note what ``compare`` found beside its changes, such as the owner of a new file."""
         self._implied.setdefault(ctx.item_index, {}).update(dict.fromkeys(changes))
 

@@ -157,8 +157,8 @@ async def copy_source(params: CopyParams, ctx: TaskContext, *, apply: bool) -> b
         args = {"dest": params.path, "create_only": True, **permissions_of(params)}
         check = await ctx.run.call_builtin("file", args, _for_builtin(ctx), False)
         changes = [change for change in check.changes if change.path != params.path]
-        FileRules.of(ctx).note_implied(check.implied, ctx)
-    FileRules.of(ctx).note_builtin(changes)
+        FileRules.of(ctx).record_implied(check.implied, ctx)
+    FileRules.of(ctx).record_builtin(changes)
     return msgspec.json.encode({"changes": [*map(PlainChange.of, changes)]})
 
 
@@ -175,7 +175,7 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
         module = "sync"
         args["delete"] = params.delete
         if params.delete:
-            rules.note_mirror(params.path, source, ctx)
+            rules.record_mirror(params.path, source, ctx)
     else:
         module = "file"
         args["show_diff"] = rules.show_diff(ctx.item_index)
@@ -184,7 +184,7 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
     if check.forecast and params.mode is None:
         await rules.warn_if_exposed(params.path, check.forecast.leaves.data or b"", ctx)
-    rules.note_implied(check.implied, ctx)
+    rules.record_implied(check.implied, ctx)
     return ctx.visible_changes(msgspec.structs.replace(check, implied=[]))
 
 

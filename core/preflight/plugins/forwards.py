@@ -168,7 +168,7 @@ class Forwards:
 
         def accept() -> asyncio.Protocol:
             connect = partial(_connect, target, params)
-            relay = Relay(f"{host}:{params.port}", connect, partial(self._note_outcome, params))
+            relay = Relay(f"{host}:{params.port}", connect, partial(self._record_outcome, params))
             if self._is_apply and not params.check:
                 self._deliveries.add(params.index, relay)
             relays.add(relay)
@@ -288,7 +288,7 @@ class Forwards:
             self._warn(index, verdict.warning)
         return response
 
-    def _note_outcome(self, params: ForwardParams, reason: str) -> None:
+    def _record_outcome(self, params: ForwardParams, reason: str) -> None:
         failures = self._failures.setdefault(params.index, {})
         if reason:
             failures[params.host, params.port] = reason

@@ -238,7 +238,7 @@ class PluginLoop:
             assert result.failure is not None
             delays = self._options.retry_delays[self._retries[result.index] :]
             notice = retry_notice(result.failure, delays[0], len(delays))
-            self._ctx.for_item(result.index).note(notice)
+            self._ctx.for_item(result.index).report_progress(notice)
             self._retries[result.index] += 1
             longest_s = max(longest_s, delays[0])
         if longest_s:

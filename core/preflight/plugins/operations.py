@@ -339,13 +339,13 @@ class OperationServer:
             case CopyParams():
                 return await copy_source(params, ctx, apply=method == "copy")
             case GetFileParams():
-                FileRules.of(ctx).note_read(params.path, b"", ctx)  # even if it is missing
+                FileRules.of(ctx).record_read(params.path, b"", ctx)  # even if it is missing
                 limit = self._peer.machine.peer_limit
                 max_bytes = (limit - _ENVELOPE_BYTES) // 4 * 3  # allow for base64
                 if params.offset is not None:
                     return await self._chunks.get(params, ctx, max_bytes)
                 data = await ctx.get_file(params.path, limit_bytes=max_bytes)
-                FileRules.of(ctx).note_read(params.path, data, ctx)
+                FileRules.of(ctx).record_read(params.path, data, ctx)
                 return msgspec.json.encode({"data": data})
             case PutFileParams() if params.offset is not None:
                 await self._chunks.put(params, ctx)
@@ -486,7 +486,7 @@ class ChunkedTransfers:
         file.seek(offset)
         data = file.read(min(chunk.max_bytes or max_bytes, max_bytes))
         if offset == 0:
-            FileRules.of(ctx).note_read(chunk.path, data, ctx)
+            FileRules.of(ctx).record_read(chunk.path, data, ctx)
         eof = offset + len(data) >= size
         if offset == 0 and not eof:
             self._activity.count(CHUNKS)

@@ -41,7 +41,7 @@ class SchemaPatterns:
         """Return a checker for the schema itself, which notes a bad pattern but accepts it."""
         checker = FormatChecker(())
         checker.checkers.update(Draft202012Validator.FORMAT_CHECKER.checkers)
-        checker.checks("regex")(self._note_if_unreadable)
+        checker.checks("regex")(self._record_if_unreadable)
         return checker
 
     def keywords(self) -> dict[str, _Keyword]:
@@ -59,7 +59,7 @@ class SchemaPatterns:
             },
         }
 
-    def _note_if_unreadable(self, pattern: object) -> bool:
+    def _record_if_unreadable(self, pattern: object) -> bool:
         if isinstance(pattern, str):
             try:
                 compile_regex(pattern)

@@ -124,7 +124,7 @@ class Session:
             if exc.code == METHOD_NOT_FOUND and method.endswith("_batch"):
                 self.supports_batches = False
                 raise BatchUnsupportedError from exc
-            self.connection.note_failure(ctx)
+            self.connection.record_failure(ctx)
             name = self.connection.plugin.name
             raise response_error(name, method, exc, forwards.cause()) from exc
         except MessageTooLargeError as exc:

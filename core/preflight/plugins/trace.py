@@ -158,7 +158,7 @@ class Tap:
             text = msgspec.json.encode(kept).decode()
         self._emit(frame, text, value)
 
-    def note_failure(self, task: str) -> None:
+    def record_failure(self, task: str) -> None:
         """Have the latest call's frames kept, once per task, since a loop may fail many times."""
         self._holds_failure |= task not in self._failed_tasks
         self._failed_tasks.add(task)

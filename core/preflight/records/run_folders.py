@@ -33,7 +33,7 @@ _RUN_ID = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,63}")
 _TAIL_BYTES = 64 * 1024  # how much of a record's end is read to find its last event
 
 
-class History:
+class RecordWriter:
     """An event sink that writes a run's record."""
 
     name = "the record"

@@ -192,7 +192,7 @@ async def put_content(
         except PreflightError as exc:
             if exc.reason not in CONNECTION_LOST:
                 raise
-        ctx.note("the connection was lost: reconnecting")
+        ctx.report_progress("the connection was lost: reconnecting")
         written = await _put_staged(dest, content, mode, ctx, old)
         if not is_windows(ctx):
             # After a power cut, the first attempt's temporary file is still there. A plain upload

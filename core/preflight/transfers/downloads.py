@@ -125,7 +125,7 @@ class Download(NamedTuple):
             await spool.measure()
             if response.error:
                 await self._raise_unless_resumable(request, response, spool)
-                ctx.note(f"resuming the download: {response.error}")
+                ctx.report_progress(f"resuming the download: {response.error}")
                 continue
             actual = await spool.digest()
             if actual != self.sha256 and not request.decode and self._needs_decoding(response):

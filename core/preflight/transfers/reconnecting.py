@@ -32,7 +32,7 @@ async def reconnecting(read: Callable[[TaskContext], Awaitable[T]], ctx: TaskCon
             except PreflightError as exc:
                 if exc.reason not in CONNECTION_LOST:
                     raise
-            ctx.note("the connection was lost: reconnecting")
+            ctx.report_progress("the connection was lost: reconnecting")
             ctx = replace(ctx, batch=None)  # that batch has failed
             await asyncio.sleep(pause_s)
         return await read(ctx)

@@ -51,7 +51,7 @@ async def rereading(
                 raise
             if not await run_in_thread(partial(_is_saved, path)):
                 raise
-        ctx.note(f"{name} was saved during the upload: reading it again")
+        ctx.report_progress(f"{name} was saved during the upload: reading it again")
         ctx, signature = replace(ctx, checked_state=None), current_signature(path)
         upload = again
     return await upload(ctx)

@@ -297,7 +297,9 @@ class Staging:
         """Wait before the next attempt, or raise if it is time to give up."""
         if self._failing_since is None:
             self._failing_since = time.monotonic()
-            self._ctx.note("the connection was lost: reconnecting to resume the transfer")
+            self._ctx.report_progress(
+                "the connection was lost: reconnecting to resume the transfer"
+            )
         elapsed_s = time.monotonic() - self._failing_since
         if elapsed_s >= RECONNECT_S:
             message = f"the transfer to {self._dest} was interrupted, and resumes in the next run"
@@ -352,7 +354,9 @@ class Staging:
                     f"{part.source} changed while it was sent, or arrived damaged: "
                     f"{Advice.SEND_WHEN_WRITTEN}"
                 )
-        self._ctx.note("the data of an interrupted transfer was damaged: sending it again")
+        self._ctx.report_progress(
+            "the data of an interrupted transfer was damaged: sending it again"
+        )
         return None
 
     async def _expect_space(self, staged: Tree, needed_bytes: int) -> None:
@@ -386,7 +390,7 @@ class Staging:
             return staged
         await self._folders.discard(staged.root, stale)
         if (size := sum(staged.entries[name].size for name in stale)) >= _NOTED_BYTES:
-            self._ctx.note(
+            self._ctx.report_progress(
                 f"removed {format_bytes(size)} of an unfinished upload to {self._dest}, "
                 "which this update does not need",
             )

@@ -24,7 +24,7 @@ from preflight.watch.history import (
     KEPT_DAYS,
     NOT_KNOWN,
     UP,
-    History,
+    DowntimeHistory,
     Machine,
     Stretch,
 )
@@ -99,7 +99,7 @@ class Timeline(NamedTuple):
 
 
 def timelines(
-    history: History, config: WatchConfig, hosts: Iterable[Host], period: Span
+    history: DowntimeHistory, config: WatchConfig, hosts: Iterable[Host], period: Span
 ) -> dict[str, Timeline]:
     """Return timelines that cover ``period``. A machine without a history has today's hours."""
     opened, counted = dict[bytes, list[Span]](), dict[object, list[Span]]()

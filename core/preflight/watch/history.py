@@ -61,7 +61,7 @@ class Machine(msgspec.Struct):
 
     verdicts: list[tuple[int, str]] = []
     hours: HoursEntries = []
-    # Only the file has these. ``History`` moves them to ``hours``; see ``stored_hours.py``.
+    # Only the file has these. ``DowntimeHistory`` moves them to ``hours``; see ``stored_hours.py``.
     shared_hours: SharedEntries = []
     dated_hours: HoursEntries = []  # as 0.14.0 stored them: in full, for each machine
 
@@ -70,7 +70,7 @@ class Machine(msgspec.Struct):
             for hours in entry:
                 read_hours(hours.open)  # raises if the file is damaged
 
-    def note_hours(self, now: int, hours: list[Hours]) -> None:
+    def record_hours(self, now: int, hours: list[Hours]) -> None:
         if not self.hours or self.hours[-1][1] != hours:
             self.hours.append((now, hours))
 
@@ -82,7 +82,7 @@ class Undo(NamedTuple):
     stretch: Stretch | None = None
 
 
-class History(msgspec.Struct):
+class DowntimeHistory(msgspec.Struct):
     format: int = 1
     same_hold: Stretch = Stretch(0, 0, 0)  # the passes since ``--every`` last changed the hold
     watched: list[Watched] = []
@@ -153,7 +153,7 @@ class History(msgspec.Struct):
         self.serial = max(self.version + 1, now)
         before, self.same_hold = self.same_hold, Stretch(since, now, hold_s)
         for name, own_hours in hours.items():
-            self.machines.setdefault(name, Machine()).note_hours(now, own_hours)
+            self.machines.setdefault(name, Machine()).record_hours(now, own_hours)
         for name, verdict in verdicts.items():
             entries = self.machines[name].verdicts
             if not entries or entries[-1][1] != verdict:
@@ -189,20 +189,20 @@ def history_path(project: Path) -> Path:
     return project / ".preflight" / "watch" / "history.json"
 
 
-def read_history(project: Path) -> History:
+def read_history(project: Path) -> DowntimeHistory:
     """Raises ``OSError``, or ``ValueError`` if the file is damaged."""
     path = history_path(project)
     try:
-        history = read_json(path, History)
+        history = read_json(path, DowntimeHistory)
     except (FileNotFoundError, NotADirectoryError):
-        return History()
+        return DowntimeHistory()
     with suppress(OSError, ValueError):
-        if (reserve := read_json(reserve_of(path), History)).version > history.version:
+        if (reserve := read_json(reserve_of(path), DowntimeHistory)).version > history.version:
             return reserve
     return history
 
 
-def write_history(project: Path, history: History) -> OSError | None:
+def write_history(project: Path, history: DowntimeHistory) -> OSError | None:
     packer = HoursPacker()
     machines = {
         name: {"verdicts": machine.verdicts, **packer.pack(machine.hours)}

@@ -10,7 +10,7 @@ from preflight.watch.history import (
     CLOSED,
     NOT_KNOWN,
     UP,
-    History,
+    DowntimeHistory,
     history_path,
     read_history,
     write_history,
@@ -58,10 +58,10 @@ def verdict_of(outcome: Outcome, *, was_up: bool) -> str:
     return UP if was_up or outcome.status != "checking" else NOT_KNOWN
 
 
-def _read_or_set_aside(project: Project) -> tuple[History, str]:
+def _read_or_set_aside(project: Project) -> tuple[DowntimeHistory, str]:
     try:
         return read_history(project.folder), ""
     except ValueError:
         path = history_path(project.folder)
         replace(path, kept := path.with_suffix(".damaged"))
-        return History(), f"{kept} is damaged: the history of downtime begins again"
+        return DowntimeHistory(), f"{kept} is damaged: the history of downtime begins again"

@@ -14,7 +14,7 @@ from preflight.watch.history import (
     DAY_S,
     NOT_KNOWN,
     UP,
-    History,
+    DowntimeHistory,
     history_path,
     read_history,
     write_history,
@@ -63,7 +63,7 @@ def test_passes_from_cron_without_alerts_make_the_history(site):
 
 
 def test_text_and_strip(site):
-    history = History()
+    history = DowntimeHistory()
     noon = int(datetime.now().astimezone().replace(hour=12, minute=0, second=0).timestamp())
     for hour in range(-5 * 24, -24):
         verdict = "offline" if hour in (-72, -71) else UP
@@ -184,7 +184,7 @@ def test_one_pass_with_a_fast_clock_neither_erases_nor_stops_the_history(site, l
 
 
 def test_saved_report_has_its_period_and_the_machines_that_have_left(site):
-    history, now = History(), int(time.time())
+    history, now = DowntimeHistory(), int(time.time())
     history.add_pass(now - 40 * DAY_S, {"older": UP}, {"older": []})
     history.add_pass(now - DAY_S, {"gone": "offline", "a": UP}, {"gone": [], "a": []})
     write_history(site.folder, history)
@@ -198,7 +198,7 @@ def test_saved_report_has_its_period_and_the_machines_that_have_left(site):
 
 
 def test_outage_that_goes_on_shows_no_end(site):
-    history, now = History(), int(time.time())
+    history, now = DowntimeHistory(), int(time.time())
     for ago_s, verdict in ((900, "offline"), (600, UP), (300, "offline")):
         history.add_pass(now - ago_s, {"a": verdict}, {"a": []})
     write_history(site.folder, history)
@@ -208,7 +208,7 @@ def test_outage_that_goes_on_shows_no_end(site):
 
 @pytest.mark.parametrize(("now", "is_taken_back"), [(150, False), (250, True)])
 def test_history_of_0_11_gives_up_only_its_last_pass_for_a_clock(now, is_taken_back):
-    history = History()
+    history = DowntimeHistory()
     for at in (100, 200, DAY_S):
         history.add_pass(at, {"a": UP}, {"a": []})
     history.undo = None  # 0.11.0 stored none

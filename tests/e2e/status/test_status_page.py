@@ -22,7 +22,7 @@ from preflight.project.inventory.loader import find_project
 from preflight.records.gallery import Gallery, Screenshot
 from preflight.records.last_seen import Sighting
 from preflight.status.targets import TargetStatus
-from preflight.watch.history import UP, History, write_history
+from preflight.watch.history import UP, DowntimeHistory, write_history
 from preflight_tui.command.shared.formats.status_page import status_page
 from tests.support.site import Site, sh
 from tests.support.x11 import x_server
@@ -133,7 +133,7 @@ def test_200_screens_of_noise_stay_under_5_mb(site):
     png, names = noise((480, 270)), [f"kiosk-{number}" for number in range(200)]
     for name in names:
         add_picture(site, name, png)
-    history = History()
+    history = DowntimeHistory()
     for step in range(-360, 0):  # each day has times up, down and not known
         verdicts = dict.fromkeys(names, "offline" if step % 2 else UP)
         history.add_pass(int(time.time()) + step * 7200, verdicts, {name: [] for name in names})

@@ -12,7 +12,13 @@ from preflight.project.inventory.loader import find_project
 from preflight.project.watch import Hours
 from preflight.templating.template import Scope, render
 from preflight.watch.downtime import timelines
-from preflight.watch.history import DAY_S, History, history_path, read_history, write_history
+from preflight.watch.history import (
+    DAY_S,
+    DowntimeHistory,
+    history_path,
+    read_history,
+    write_history,
+)
 from tests.support.command import preflight
 from tests.support.releases import Release
 
@@ -72,7 +78,7 @@ def test_history_loses_only_its_dates_and_only_to_a_release_before_0_15(
     release, tmp_path, version, rewritten_hours_down
 ):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
-    project, history = find_project(tmp_path), History()
+    project, history = find_project(tmp_path), DowntimeHistory()
     monday = int(datetime(2027, 1, 4, tzinfo=UTC).timestamp())
     days = [monday + day * DAY_S for day in range(5)]
     dated = "10am-6pm; tue closed; 2027-01-06 closed; 2027-01-07 10am-1pm"

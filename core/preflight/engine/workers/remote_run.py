@@ -181,10 +181,10 @@ class RemoteTargetRun(TargetRun):
             case HealthChecked():
                 self.health[event.phase] = event
             case TargetUnreachableEvent():
-                self.report.note_unreachable(event)
+                self.report.record_unreachable(event)
             case TargetFinished():
                 self._final_event = event
-                self.report.note_end(event)
+                self.report.record_end(event)
                 self._calls.put_nowait(None)
             case _:
                 pass

@@ -43,10 +43,10 @@ from preflight.modules.folders.undoing import (
 from preflight.notes.folders import (
     REMOVED,
     UNKNOWN,
+    FileHistories,
+    FileHistory,
     FolderNote,
     Group,
-    Histories,
-    History,
     name_key,
     note_key,
     read_folder_note,
@@ -66,7 +66,7 @@ from preflight.transfers.other_tasks import managed_by_others, set_by_others
 from preflight.transfers.tree import Tree
 from preflight.warnings import NamedWarning, Warn
 
-_DOUBTFUL = History(is_doubtful=True)
+_DOUBTFUL = FileHistory(is_doubtful=True)
 _MIRRORING = {Warn.FOLDER_EMPTIED, Warn.OTHERS_FILES_DELETED}
 """A run that ignores both deletes everybody's films that it lacks. A setting never does."""
 
@@ -138,7 +138,7 @@ class IgnoredFiles:
                 kept |= names
         return kept
 
-    async def _older_versions(self, ctx: TaskContext) -> dict[str, History]:
+    async def _older_versions(self, ctx: TaskContext) -> dict[str, FileHistory]:
         """Return the uploads whose version another checkout has replaced or removed."""
         if not (self._ignored and self._ignored.names):
             return {}
@@ -147,7 +147,7 @@ class IgnoredFiles:
         if not uploads or not (note := (await self._read_note(ctx)).histories):
             return {}
         own = await self._checkout_id(create=False)
-        older: dict[str, History] = {}
+        older: dict[str, FileHistory] = {}
         for name in uploads:
             history, version = note.get(self._key(name)), version_of(differing[name])
             if history and history.is_undone_by(version, own, self._applied.get(self._fold(name))):
@@ -274,7 +274,7 @@ class IgnoredFiles:
         if synced != self._synced:
             await self._save(synced)
 
-    async def _note_with(self, matching: dict[str, str], ctx: TaskContext) -> Histories:
+    async def _note_with(self, matching: dict[str, str], ctx: TaskContext) -> FileHistories:
         """Return a copy of the note's histories in which these versions are the current ones."""
         before = await self._read_note(ctx)
         note = before.histories.copy()
@@ -287,7 +287,7 @@ class IgnoredFiles:
             note[self._key(name)] = self._history(note, name).then(version, own)
         return note
 
-    def _note_owners(self, note: Histories, groups: list[Group]) -> None:
+    def _note_owners(self, note: FileHistories, groups: list[Group]) -> None:
         """Copy who applied each doubtful file, as 0.7.0 skips the groups of a complete note."""
         owners = {key: owner for each in groups for owner in each.checkouts for key in each.files}
         for name in map(self._fold, self._not_in_source()):
@@ -295,7 +295,7 @@ class IgnoredFiles:
                 note[note_key(name)] = replace(_DOUBTFUL, checkout=owner)
 
     async def _note_departures(
-        self, note: Histories, now: Comparison, tracked: Collection[str]
+        self, note: FileHistories, now: Comparison, tracked: Collection[str]
     ) -> None:
         """Note the files that were deleted, and drop those that Git has taken over."""
         for name in tracked:
@@ -311,7 +311,7 @@ class IgnoredFiles:
             if version := self._removable.get(name):
                 note[self._key(name)] = history.then(version, own).then(REMOVED, own)
 
-    def _history(self, note: Histories, name: str) -> History:
+    def _history(self, note: FileHistories, name: str) -> FileHistory:
         """Return the history of an ignored file of the source. Git's answer settles any doubt."""
         history = replace(note.get(self._key(name), _DOUBTFUL), is_single=False)
         is_settled = self._ignored and not self._ignored.problem
@@ -337,7 +337,7 @@ class IgnoredFiles:
         return names and names - managed_by_others(goal, goal.select(dest), dest, ctx)
 
     async def _applied_among(
-        self, histories: dict[str, History], ctx: TaskContext
+        self, histories: dict[str, FileHistory], ctx: TaskContext
     ) -> dict[str, str]:
         """Return the versions of those files whose content this checkout has applied."""
         own = await self._checkout_id(create=False)
@@ -367,7 +367,7 @@ class IgnoredFiles:
             self._note = await read_folder_note(ctx.target, self._folder)
         return self._note
 
-    async def _write_note(self, histories: Histories, ctx: TaskContext) -> None:
+    async def _write_note(self, histories: FileHistories, ctx: TaskContext) -> None:
         before = await self._read_note(ctx)
         note = replace(before, histories=histories, is_complete=True, needs_rewrite=False)
         is_written = note == before or await write_folder_note(ctx.target, self._folder, note)

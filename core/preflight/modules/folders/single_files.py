@@ -31,8 +31,8 @@ from preflight.modules.folders.undoing import holds_back_files, not_noted_warnin
 from preflight.notes.folders import (
     REMOVED,
     UNKNOWN,
+    FileHistory,
     FolderNote,
-    History,
     note_key,
     read_folder_note,
     version_of,
@@ -95,7 +95,7 @@ class SingleFiles:
         async with self._reading:
             if copy.folder not in self._notes:
                 self._notes[copy.folder] = await read_folder_note(ctx.target, copy.folder)
-        history = self._notes[copy.folder].histories.get(note_key(copy.name), History())
+        history = self._notes[copy.folder].histories.get(note_key(copy.name), FileHistory())
         own = await run_in_thread(partial(self._memory.checkout_id, create=False))
         if not history.is_undone_by(copy.version, own, synced.applied.get(copy.name)):
             return False
@@ -138,7 +138,7 @@ class SingleFiles:
         """Return a note in which these copies are the current versions. Blocks."""
         own, histories = self._memory.checkout_id(create=True), note.histories.copy()
         for copy in copies:
-            history = histories.get(note_key(copy.name), History())
+            history = histories.get(note_key(copy.name), FileHistory())
             if history.version == UNKNOWN:
                 history = history.then(copy.found, own)
             history = history.then(copy.version, own)

@@ -203,7 +203,7 @@ async def _inspect_as_system(
             result = await call_as_system("winget_package-check", params, own.temp, ctx)
             state = msgspec.convert(result | {"temp": own.temp, "is_system": True}, _WingetState)
             if not (failure := state.problem):
-                ctx.note(f"{problem}: running it as SYSTEM")
+                ctx.report_progress(f"{problem}: running it as SYSTEM")
                 return state
         except (ModuleError, TargetError) as exc:
             if isinstance(exc, TargetError) and exc.reason is not Reason.TARGET_ERROR:

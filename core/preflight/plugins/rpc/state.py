@@ -274,10 +274,10 @@ class StateMachine:
             was_sent = isinstance(id, int) and 0 < id <= self._outgoing.last
             # A JSON log line may also have an id.
             if not was_sent and (b'"jsonrpc"' in frame or b'"result"' in frame):
-                self._note_unknown_id(id, events)
+                self._record_unknown_id(id, events)
         return response_label(method or "")
 
-    def _note_unknown_id(self, id: Id, events: list[Incoming]) -> None:
+    def _record_unknown_id(self, id: Id, events: list[Incoming]) -> None:
         self.unknown_id_count += 1
         expected = self._outgoing.oldest()
         if expected is not None and expected != self._last_suspect_id:

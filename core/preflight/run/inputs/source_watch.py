@@ -25,15 +25,15 @@ class SourceWatch:
         self._changed: set[str] = set()
         self._last_read_at = 0.0  # in Unix time
 
-    def note(self, name: str, path: Path) -> None:
-        """Note a source that is about to be read."""
+    def record(self, name: str, path: Path) -> None:
+        """Record a source that is about to be read."""
         signature, self._last_read_at = current_signature(path), time.time()
         _, first_signature = self._first_seen.setdefault(name, (path, signature))
         if signature != first_signature:
             self._changed.add(name)
 
-    def note_folder(self, name: str, snapshot: FolderSnapshot) -> None:
-        """Note the snapshot that stands for a folder, which may be older than the task."""
+    def record_folder(self, name: str, snapshot: FolderSnapshot) -> None:
+        """Record the snapshot that stands for a folder, which may be older than the task."""
         self._folders[name] = snapshot
 
     def reset(self) -> None:

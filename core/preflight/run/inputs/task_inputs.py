@@ -265,10 +265,10 @@ class TaskInputs:
         """Watch a source and return its :meth:`digest`. ``folders`` is shared by the run."""
         if name not in self._snapshots:
             path = self.resolve(name)
-            self.source_watch.note(name, path)
+            self.source_watch.record(name, path)
             if packed.isdir(path):
                 folder = await folder_snapshot(path, folders)
-                self.source_watch.note_folder(name, folder)
+                self.source_watch.record_folder(name, folder)
                 self._snapshots[name] = folder.digest
             else:
                 self._snapshots[name] = await self.digest(name)

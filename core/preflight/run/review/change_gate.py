@@ -76,7 +76,7 @@ class ChangeGate:
             if self.losses.get(path) != stamp:
                 raise difference([path], CHANGED)
         if check.forecast is not None:
-            self._target.note_write(check.forecast)
+            self._target.record_write(check.forecast)
         changes = [*check.changes, *check.implied]
         self._target.created.update(change.path for change in changes if change.before is None)
 

@@ -90,7 +90,7 @@ class TargetReview(msgspec.Struct):
         is_affected = any(overlaps(change, touch) for change in changed for touch in touches)
         return is_affected and all(any(reaches(each, path) for each in written) for path in deleted)
 
-    def note_write(self, file: FileForecast) -> None:
+    def record_write(self, file: FileForecast) -> None:
         """Record the content that an allowed write leaves, whether it succeeds or fails."""
         contents = [file.leaves] if file.found is None else [file.leaves, file.found]
         self._own_content[file.resource] = set(map(_content_digest, contents))

@@ -361,7 +361,7 @@ class Rollout:
         member.is_resumed &= not first_check.earlier.has_later_apply
         if self._awaited.pop(target, None):  # it has come online, under --wait-for-targets
             member.is_resumed = True
-        self._proof.note(member, [*first_check.has, *first_check.needs])
+        self._proof.record(member, [*first_check.has, *first_check.needs])
         if not first_check.is_up_to_date:
             member.health = self._runs[target].health.get("before")
             self._set_aside(member, State.QUEUED)
@@ -383,7 +383,7 @@ class Rollout:
         member = self._members[target]
         if not self._are_unedited(sources):
             return "stop"
-        self._proof.note(member, [change])
+        self._proof.record(member, [change])
         if self._must_wait and (absent := self._awaited_by(member, [change])):
             self._halt_for(absent)
             return "stop"

@@ -35,8 +35,8 @@ class Proof:
         # handler that is never triggered would put each target into a round of its own.
         self._unlikely: set[Part] = set()
 
-    def note(self, member: Member, changes: Iterable[TaskChange]) -> None:
-        """Note the values of changes that a target has or needs."""
+    def record(self, member: Member, changes: Iterable[TaskChange]) -> None:
+        """Record the values of changes that a target has or needs."""
         self._versions.add_user(member, (digest for _, digest in _parts(member, changes)))
 
     def next_round(self, candidates: Sequence[Member]) -> list[Member]:

@@ -50,7 +50,7 @@ class Turn:
     async def admit(self, stage: Stage) -> bool:
         return await self._gate.admit(self._name, stage)
 
-    async def note_check(self, inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
+    async def record_check(self, inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
         """The ``on_checked`` of the first check."""
         if needed := [each for each in results if each.needs_change]:
             self._needs[inputs.spec.key] = identify(inputs, self._plan, needed)

@@ -68,9 +68,9 @@ class Consoles:
             need, answer = tried
             if need.is_login:
                 self._with_login.add(need.target)
-                self._logins.note(need, answer, accepted=result.accepted)
+                self._logins.record(need, answer, accepted=result.accepted)
             else:
-                self._keyring.note(result.target, answer, accepted=result.accepted)
+                self._keyring.record(result.target, answer, accepted=result.accepted)
         if self._consoles:
             _send(self._consoles[0], result)
 

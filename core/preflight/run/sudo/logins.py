@@ -17,7 +17,7 @@ class LoginPasswords:
         self._shared: SudoAnswer | None = None
         self._refused: set[tuple[str, str]] = set()  # target and password
 
-    def note(self, need: SudoNeed, answer: SudoAnswer, *, accepted: bool) -> None:
+    def record(self, need: SudoNeed, answer: SudoAnswer, *, accepted: bool) -> None:
         if accepted:
             self._accepted[need.target, need.account] = answer.password
             if answer.is_shared:

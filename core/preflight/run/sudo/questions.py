@@ -61,7 +61,7 @@ class Keyring:
         self._latest: SudoAnswer | None = None
         self._refused: set[tuple[str, SudoAnswer]] = set()
 
-    def note(self, target: str, answer: SudoAnswer, *, accepted: bool) -> None:
+    def record(self, target: str, answer: SudoAnswer, *, accepted: bool) -> None:
         if accepted:
             self.accepted[target] = self._latest = answer
             self._refused.discard((target, answer))
@@ -128,9 +128,9 @@ class Questions:
         if result.accepted is None:
             return
         if need.is_login:
-            self._logins.note(need, answer, accepted=result.accepted)
+            self._logins.record(need, answer, accepted=result.accepted)
             return
-        self._keyring.note(target, answer, accepted=result.accepted)
+        self._keyring.record(target, answer, accepted=result.accepted)
         if not result.accepted:
             self._refused.add((need.account, answer))
             self._refusers.add(target)

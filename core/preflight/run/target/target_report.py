@@ -72,10 +72,10 @@ class TargetReport:
         """Whether ``--allow-offline`` excuses the target."""
         return self.ending == "offline" and self._may_be_off
 
-    def note_login(self) -> None:
+    def record_login(self) -> None:
         self._was_connected = True
 
-    def note_unreachable(self, event: TargetUnreachableEvent) -> None:
+    def record_unreachable(self, event: TargetUnreachableEvent) -> None:
         """Keep what the exit code depends on. The event may come from a worker."""
         self._may_be_off = not (event.was_connected or event.proxy_not_run)
 
@@ -259,7 +259,7 @@ class TargetReport:
             was_connected=self._was_connected,
             proxy_not_run=isinstance(exc, ProxyCommandError),
         )
-        self.note_unreachable(event)
+        self.record_unreachable(event)
         self._context.emit(event)
         self.health_unknown("after", exc.message, is_unreachable=True)
         for task in self._plan.tasks[:1]:
@@ -300,11 +300,11 @@ class TargetReport:
             warning=warning,
             no_contact=no_contact,
         )
-        self.note_end(event)
+        self.record_end(event)
         self._context.emit(event)
         return status
 
-    def note_end(self, event: TargetFinished) -> None:
+    def record_end(self, event: TargetFinished) -> None:
         self.has_unreviewed_change = event.reason == Reason.NOT_AS_REVIEWED
         self.has_edits = bool(event.last_change and event.last_change.has_edits)
         own = "unhealthy" if event.reason == Reason.UNHEALTHY else event.no_contact

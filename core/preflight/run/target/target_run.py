@@ -110,9 +110,10 @@ class TargetRun:
                     deadline = report.start + run.wait_for_targets_s
                     if not is_open:
                         # A login counts even if its session dies, or a later attempt fails sooner.
-                        with observe_logins(report.note_login):
+                        with observe_logins(report.record_login):
                             await connect_when_online(target, slot, deadline, run.emit, self._admit)
-                    report.note_login()  # for a borrowed connection, or a transport without logins
+                    # For a borrowed connection, or a transport without logins.
+                    report.record_login()
                     self._note.open(target)
                     scope = await self._build_scope(target)
             except Stopped as stop:
@@ -171,7 +172,7 @@ class TargetRun:
             return report.completed
 
         if turn and is_first:
-            noting = replace(context, on_checked=turn.note_check)
+            noting = replace(context, on_checked=turn.record_check)
             first = FirstCheck(plan, noting, rendered, barriers)
             return await self._check_first(first, context, turn)
         if report.objection and not context.dry_run:

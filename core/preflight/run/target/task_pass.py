@@ -106,7 +106,7 @@ class TaskPass:
         request = self.context.control.request_for(path)
         if spec.key in self._plan.skipped_by_tag:
             if self._would_run_without_tags(task_run, spec):
-                self._note_left_out(spec)
+                self._record_left_out(spec)
             return task_run.skip(Reason.TAG_FILTERED)
         if request is not None:
             return task_run.stopped(Stopped(request, "nothing_running"))
@@ -122,7 +122,7 @@ class TaskPass:
         lacks_results = not self._plan.skipped_by_tag.isdisjoint(spec.reads)
         return lacks_results or not task_run.is_switched_off()
 
-    def _note_left_out(self, spec: TaskSpec) -> None:
+    def _record_left_out(self, spec: TaskSpec) -> None:
         """Keep a handler for one warning about them all. An error must fail its task at once."""
         warning = spec.warning(_LEFT_OUT)
         if self.context.run.warning_gate.policy.is_error(warning.name):

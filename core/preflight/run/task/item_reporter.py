@@ -77,7 +77,7 @@ class SingleReporter:
         raise AssertionError("the condition of a task without a loop is evaluated before it starts")
 
     def checked(self, result: ItemResult) -> None:
-        self._note_check(result)
+        self._record_check(result)
         if result.needs_change:
             self._status = "changed"
             self._message = self._report.predicted_change(result.message or "would change")
@@ -86,7 +86,7 @@ class SingleReporter:
             self._status = "skipped"
 
     def queued(self, result: ItemResult) -> None:
-        self._note_check(result)
+        self._record_check(result)
 
     def applied(self, result: ItemResult) -> None:
         self._failure = result.failure
@@ -114,7 +114,7 @@ class SingleReporter:
     def cancel_remaining(self) -> bool:
         return True
 
-    def _note_check(self, result: ItemResult) -> None:
+    def _record_check(self, result: ItemResult) -> None:
         self._failure = result.failure
         self._message, self._facts = result.message, result.message_facts
         self._report.needs_restart = result.needs_restart

@@ -178,7 +178,7 @@ class TaskJournal:
             return
         for index in self._failed_items:
             if not await self._is_unchanged(index, context_for(index)):
-                self._report.note_change()
+                self._report.record_change()
                 return
 
     async def _is_unchanged(self, index: int, ctx: TaskContext) -> bool:

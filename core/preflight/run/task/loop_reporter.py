@@ -73,7 +73,7 @@ class LoopReporter:
         self._finish_item(index, "skipped", reason=reason)
 
     def checked(self, result: ItemResult) -> None:
-        self._note_upload(result)
+        self._record_upload(result)
         index, changes = result.index, self._visible_changes(result)
         self._needs_restart[index] = result.needs_restart
         message, facts = result.message, result.message_facts
@@ -92,7 +92,7 @@ class LoopReporter:
         self._emit_progress_if_time()
 
     def queued(self, result: ItemResult) -> None:
-        self._note_upload(result)
+        self._record_upload(result)
         index, changes = result.index, self._visible_changes(result)
         self._needs_restart[index] = result.needs_restart
         self.statuses[index] = "queued"
@@ -130,7 +130,7 @@ class LoopReporter:
             report.refusal_reason = refusal.reason
             if status != "failed":
                 if "changed" in self.statuses:
-                    report.note_change()
+                    report.record_change()
                 message = self._introduce_item(index) + report.describe(refusal)
                 return report.finished("skipped", reason=refusal.reason, message=message)
         if self._first_failure is not None:
@@ -181,7 +181,7 @@ class LoopReporter:
         reason = Reason.CANNOT_TELL
         self._finish_item(result.index, "skipped", reason=reason, message=result.message)
 
-    def _note_upload(self, result: ItemResult) -> None:
+    def _record_upload(self, result: ItemResult) -> None:
         if result.check is not None and result.check.to_send_bytes:
             self._report.to_send_bytes[result.index] = result.check.to_send_bytes
             self._report.to_update_bytes[result.index] = result.check.to_update_bytes

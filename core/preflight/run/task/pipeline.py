@@ -135,7 +135,9 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
     async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
         ctx = self.scheduler.context_for(item.index)
-        async with lock_resources(ctx.run.machine, checked.resources, ctx.note) as had_to_wait:
+        async with lock_resources(
+            ctx.run.machine, checked.resources, ctx.report_progress
+        ) as had_to_wait:
             may_reuse = not had_to_wait and self.review.may_reuse_check
             state = checked.reusable_state if may_reuse else None
             second_check = None

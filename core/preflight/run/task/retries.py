@@ -81,6 +81,6 @@ class RetryingModule:
             except PreflightError as exc:
                 if not is_transient(exc):
                     raise
-                ctx.note(retry_notice(exc, delay_s, left))
+                ctx.report_progress(retry_notice(exc, delay_s, left))
             await asyncio.sleep(delay_s)
         return await work()

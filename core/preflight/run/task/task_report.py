@@ -138,11 +138,11 @@ class TaskReport:
         lists = self._inputs.source_names().values()
         return any(exc.source in (*names, ", ".join(names)) for names in lists)  # as sync joins
 
-    def note_change(self) -> None:
+    def record_change(self) -> None:
         """Record that the target has changed, whatever the task's status will be."""
         self._made_change = True
 
-    def note_sent(self, size: int) -> None:
+    def record_sent(self, size: int) -> None:
         self._sent_bytes += size
 
     def started(self, phase: Phase, claims: dict[str, str] | None = None) -> None:

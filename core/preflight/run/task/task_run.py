@@ -350,7 +350,7 @@ class TaskRun:
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
             on_result=self._results.record,
             on_lost_command=self.report.lost_commands.add,
-            on_sent=self.report.note_sent,
+            on_sent=self.report.record_sent,
         )
 
     def _run_environment(self) -> RunEnvironment:
@@ -365,10 +365,10 @@ class TaskRun:
 
     def _pipeline_hooks(self) -> PipelineHooks:
         return PipelineHooks(
-            on_source=self._inputs.source_watch.note,
+            on_source=self._inputs.source_watch.record,
             before_change=self._journal.note_on_target,
             after_upload=partial(self._journal.note_on_target, is_late=True),
-            on_changed=self.report.note_change,
+            on_changed=self.report.record_change,
             seconds_left=self._seconds_left,
             has_own_timeout=self._spec.timeout is not None or self._context.check_has_own_timeout,
             is_health_check=self._spec.is_health,
@@ -513,7 +513,9 @@ async def _run_builtin(
     module = modules.builtin(name)
     check = await module.check(args, ctx)
     if apply and check.needs_change:
-        async with lock_resources(ctx.run.machine, check.resources, ctx.note) as had_to_wait:
+        async with lock_resources(
+            ctx.run.machine, check.resources, ctx.report_progress
+        ) as had_to_wait:
             state = check.state if check.reusable and not had_to_wait else None
             await module.apply(args, replace(ctx, checked_state=state))
     return check

@@ -89,7 +89,7 @@ class Sources:
         self.question = earlier
         return host
 
-    async def note_asked(self) -> None:
+    async def record_asked(self) -> None:
         """Store today's health checks as the ones to repeat, also for a machine that is off."""
         digests: dict[str, dict[str, str]] = {name: {} for name in self._orders.asked}
         for playbook, prepared in self._checks.items():

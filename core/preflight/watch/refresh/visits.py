@@ -68,7 +68,7 @@ class Visits:
         try:
             self._sources = Sources(orders, self._plugins, self._identity, self._sources)
             if orders.asked:  # now, since an edit may come before a machine's turn does
-                await self._sources.note_asked()
+                await self._sources.record_asked()
         except (ConfigError, PreflightError, OSError) as exc:
             for number in orders.orders:
                 self._send(Done(number, str(exc)))

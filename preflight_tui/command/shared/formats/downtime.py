@@ -16,7 +16,7 @@ from preflight.events.types import timestamp
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, select
 from preflight.watch.downtime import Downtime, Span, timelines
-from preflight.watch.history import DAY_S, KEPT_DAYS, History, history_path, read_history
+from preflight.watch.history import DAY_S, KEPT_DAYS, DowntimeHistory, history_path, read_history
 from preflight_tui.command.shared.formats.spreadsheet import print_csv
 from preflight_tui.command.shared.terminal.printing import print_error, print_json, print_table
 
@@ -77,7 +77,7 @@ def _select(project: Project, former: Sequence[str], selectors: Sequence[str]) -
     return select(replace(project, hosts=[*project.hosts, *hosts]), selectors)
 
 
-def _explain_missing_passes(history: History) -> None:
+def _explain_missing_passes(history: DowntimeHistory) -> None:
     sys.stdout.flush()
     if not history.watched:
         print_error(

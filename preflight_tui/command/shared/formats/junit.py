@@ -93,7 +93,7 @@ class _Report:
         self._scripts = OwnScripts()
         self._loops = _FailedItems()
         self._results = Results()
-        self._results.problems.on_report = self._note_finding
+        self._results.problems.on_report = self._record_finding
         self._findings: list[_Finding] = []  # of the current event
         self._elements: dict[tuple[int, str], Element] = {}  # by a problem's identity, and target
 
@@ -130,7 +130,7 @@ class _Report:
             case _:
                 pass
 
-    def _note_finding(self, problem: RunProblem, text: str) -> None:
+    def _record_finding(self, problem: RunProblem, text: str) -> None:
         if problem.kind not in NOTICES:
             self._findings.append(_Finding(problem, problem.saying(text)))
 

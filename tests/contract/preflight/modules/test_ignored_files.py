@@ -17,9 +17,9 @@ from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.transfers import Transfers
 from preflight.notes.folders import (
     REMOVED,
+    FileHistory,
     FolderNote,
     Group,
-    History,
     Keys,
     after_apply,
     name_key,
@@ -249,7 +249,7 @@ async def test_old_version_that_a_colleague_notes_late_is_not_newer(upload, tmp_
 
 @pytest.mark.tier("quick")
 def test_checkout_may_take_back_its_own_version_after_losing_its_memory():
-    history = History().then("first", "anna").then("second", "anna")
+    history = FileHistory().then("first", "anna").then("second", "anna")
     assert not history.is_undone_by("first", "anna", None)
     assert history.is_undone_by("first", "ben", None)
 
@@ -556,7 +556,7 @@ async def test_only_a_removed_film_is_to_be_removed_from_the_source(sync, bench,
 
 
 async def test_note_is_bounded(bench):
-    history = History()
+    history = FileHistory()
     for version in range(15):
         history = history.then(str(version), "anna")
     assert history.former == tuple(map(str, range(13, 3, -1)))

@@ -9,7 +9,7 @@ import pytest
 
 from preflight.events import Counts, RunFinished, RunStarted, TargetCounts
 from preflight.records.run_folders import (
-    History,
+    RecordWriter,
     create_run_folder,
     has_unreadable_runs,
     list_runs,
@@ -20,7 +20,7 @@ from preflight.records.run_folders import (
 
 
 def _run(project: Path, run_id: str, *, at: str, path: str = "x.yml", **fields) -> None:
-    history = History(create_run_folder(project, run_id))
+    history = RecordWriter(create_run_folder(project, run_id))
     fields.setdefault("mode", "apply")
     status, tasks = fields.pop("status", "ok"), Counts(changed=fields.pop("changed", 0))
     fields.setdefault("targets", ["a"])

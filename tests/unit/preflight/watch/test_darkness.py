@@ -10,7 +10,7 @@ from preflight.events import CheckOutcome, HealthChecked
 from preflight.project.watch import Hours, WatchConfig
 from preflight.run.target.health import judge_darkness
 from preflight.watch.alerts import AlertState
-from preflight.watch.history import DAY_S, History
+from preflight.watch.history import DAY_S, DowntimeHistory
 from preflight.watch.observation import Observation
 from preflight.watch.recording import verdict_of
 from preflight.watch.schedule import Outcome
@@ -29,7 +29,7 @@ WEEK = range(START, START + 7 * DAY_S, EVERY_S)
 
 def watch(checks, hours):
     """Make a pass for each time and check. Return those with an open alert, and the downtime."""
-    alerts, history, alerted = AlertState(), History(), []
+    alerts, history, alerted = AlertState(), DowntimeHistory(), []
     for now, found in checks.items():
         check, seen = judge_darkness(found, hours, now), Observation()
         verdict = None if check.is_closed else check.verdict

@@ -10,7 +10,7 @@ import pytest
 
 from preflight.project.watch import Hours, WatchConfig
 from preflight.watch.downtime import timelines
-from preflight.watch.history import DAY_S, NOT_KNOWN, UP, History
+from preflight.watch.history import DAY_S, NOT_KNOWN, UP, DowntimeHistory
 from preflight.watch.observation import Finding
 from preflight.watch.recording import verdict_of
 from preflight.watch.schedule import Outcome
@@ -43,7 +43,7 @@ def figures(history, name, period):
 
 def generated_month(rng, start):
     """Return the history, and for each machine and minute: its verdict, or None if closed."""
-    history, minutes = History(), {name: {} for name in "abcd"}
+    history, minutes = DowntimeHistory(), {name: {} for name in "abcd"}
     hours = dict(zip(minutes, HOURS, strict=True))
     state, held = dict.fromkeys(minutes, EVENTS[0]), dict.fromkeys(minutes, (NOT_KNOWN, 0))
     next_pass = start + 60 * rng.randrange(3000)
@@ -68,7 +68,7 @@ def generated_month(rng, start):
             next_pass += 60 * rng.choices([5, 60, 90, 91, 200, 2000], [150, 30, 5, 5, 5, 1])[0]
         for name, (verdict, until) in held.items():
             minutes[name][now] = (verdict if now < until else NOT_KNOWN) if name in opened else None
-    return msgspec.json.decode(msgspec.json.encode(history), type=History), minutes
+    return msgspec.json.decode(msgspec.json.encode(history), type=DowntimeHistory), minutes
 
 
 @pytest.mark.parametrize("first_day", ["2027-03-01", "2027-10-10"])
@@ -101,7 +101,7 @@ def test_figures_equal_those_of_counting_minutes(first_day):
 
 def test_rare_passes_cost_the_same_for_any_fleet():
     def growth(count):
-        history, names, sizes = History(), [*map(str, range(count))], []
+        history, names, sizes = DowntimeHistory(), [*map(str, range(count))], []
         for now in range(DAY_S, 3 * DAY_S, 2 * 3600):
             history.add_pass(now, dict.fromkeys(names, UP), {name: [] for name in names})
             sizes.append(len(msgspec.json.encode(history)))
@@ -111,7 +111,7 @@ def test_rare_passes_cost_the_same_for_any_fleet():
 
 
 def test_400_days_are_kept():
-    history = History()
+    history = DowntimeHistory()
     history.add_pass(0, {"removed": UP}, {"removed": []})
     for day in range(1, 501):
         history.add_pass(day * DAY_S, {"a": "offline" if day % 2 else UP}, {"a": []}, DAY_S)

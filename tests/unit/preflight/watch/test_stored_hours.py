@@ -6,7 +6,14 @@ import random
 import pytest
 
 from preflight.project.watch import Hours
-from preflight.watch.history import DAY_S, UP, History, history_path, read_history, write_history
+from preflight.watch.history import (
+    DAY_S,
+    UP,
+    DowntimeHistory,
+    history_path,
+    read_history,
+    write_history,
+)
 
 PERIODS = ["2027-12-24 closed", "mon closed", "2027-05-15 10pm-1am", "sat 8am-9am", "sun 24 hours"]
 
@@ -17,7 +24,7 @@ def stored(folder, history):
 
 
 def test_generated_histories_come_back_equal(tmp_path):
-    rng, history = random.Random(0), History()
+    rng, history = random.Random(0), DowntimeHistory()
 
     def hours():
         periods = [*rng.sample(PERIODS, rng.randint(0, 3)), "9am-5pm"]
@@ -56,7 +63,7 @@ def test_dates_are_stored_once_for_each_edit_until_they_are_forgotten(tmp_path):
 
 @pytest.mark.parametrize("lists", [[], [["9-5"], [], []], [["09:00-17:00"], [], ["Easter"]]])
 def test_missing_or_bad_list_counts_as_damaged(tmp_path, lists):
-    history = json.loads(stored(tmp_path, History()))
+    history = json.loads(stored(tmp_path, DowntimeHistory()))
     history["machines"]["a"] = {"shared_hours": [[0, [["UTC", 0, 1, 2]]]]}
     history_path(tmp_path).write_text(json.dumps(history | {"shared_lists": lists}))
     with pytest.raises(ValueError, match=r"missing|not a period|closed"):

@@ -18,9 +18,9 @@ from preflight.modules.folders.ignored_files import IgnoredFiles
 from preflight.notes.folders import (
     REMOVED,
     UNKNOWN,
+    FileHistory,
     FolderNote,
     Group,
-    History,
     Keys,
     Latest,
     name_key,
@@ -40,8 +40,8 @@ from tests.support.modules import workbench
 
 pytestmark = pytest.mark.tier("ci")
 
-THEIRS = History("v1", "colleague")
-DOUBTFUL = History(is_doubtful=True)
+THEIRS = FileHistory("v1", "colleague")
+DOUBTFUL = FileHistory(is_doubtful=True)
 
 
 def tree(root, names):
@@ -156,7 +156,7 @@ async def mine(tmp_path):
 async def test_delete_spares_only_the_versions_that_others_have_applied(mine):
     mine.remember("mine.mp4", "recut.mp4")
     histories = dict.fromkeys(["mine.mp4", "recut.mp4", "theirs.mp4"], THEIRS)
-    await mine.find_note(histories | {"bundled.mp4": History("v1", mine.id)})
+    await mine.find_note(histories | {"bundled.mp4": FileHistory("v1", mine.id)})
     kept = await mine.check("list", "mine.mp4 recut.mp4=v2 theirs.mp4 bundled.mp4 old.html")
     assert kept == {"recut.mp4", "theirs.mp4"}
     assert list(mine.said) == ["ignored_files_kept"]
@@ -164,7 +164,7 @@ async def test_delete_spares_only_the_versions_that_others_have_applied(mine):
 
 
 async def test_check_of_a_new_clone_owns_nothing_and_gives_it_no_name(mine):
-    await mine.find_note({"a.mp4": History("v1", "")})
+    await mine.find_note({"a.mp4": FileHistory("v1", "")})
     assert await mine.check("new.mp4", "a.mp4") == {"a.mp4"}
     assert mine.memory.checkout_id(create=False) == ""
 
@@ -218,9 +218,9 @@ async def test_bundle_spares_a_doubtful_file_only_by_a_complete_note(mine, is_co
 
 async def test_bundle_acts_as_the_checkout_that_staged_it(mine):
     mine.bundle(frozenset({"a.mp4"}))
-    await mine.find_note({"old.mp4": History("v1", "stager")})
+    await mine.find_note({"old.mp4": FileHistory("v1", "stager")})
     await mine.apply("a.mp4", "a.mp4")
-    assert await mine.history("a.mp4") == History("v1", "stager")
+    assert await mine.history("a.mp4") == FileHistory("v1", "stager")
     assert await mine.check("list", "old.mp4") == set()
 
 
@@ -319,8 +319,8 @@ async def test_apply_notes_uploads_and_removals(mine):
     await mine.apply("list a.mp4=v2", "list a.mp4 b.mp4 log")
     assert mine.synced.applied == {"a.mp4": "v2"}
     assert (await mine.note()).histories == {
-        note_key("a.mp4"): History("v2", mine.id, ("v1",)),
-        note_key("b.mp4"): History(REMOVED, mine.id, ("v1",)),
+        note_key("a.mp4"): FileHistory("v2", mine.id, ("v1",)),
+        note_key("b.mp4"): FileHistory(REMOVED, mine.id, ("v1",)),
     }
     assert mine.said == {}
 
@@ -331,18 +331,18 @@ async def test_apply_counts_even_if_it_changes_no_film(mine, memory, step):
     mine.remember("a.mp4", **memory)
     await mine.find_note({})
     await step(mine, "a.mp4", "a.mp4")
-    assert (await mine.note()).histories == {note_key("a.mp4"): History("v1", mine.id)}
+    assert (await mine.note()).histories == {note_key("a.mp4"): FileHistory("v1", mine.id)}
     assert mine.synced.has_note
 
 
 async def test_films_are_noted_before_an_upload_that_may_fail(mine):
     mine.remember()
-    await mine.find_note({"known.mp4": THEIRS, "back.mp4": History(REMOVED)})
+    await mine.find_note({"known.mp4": THEIRS, "back.mp4": FileHistory(REMOVED)})
     source = "list new.mp4 back.mp4 known.mp4=v2 unnoted.mp4=v2 folder.mp4"
     await mine.begin(source, "known.mp4 unnoted.mp4 folder.mp4/")
     for name in "new.mp4", "back.mp4", "folder.mp4":
-        assert await mine.history(name) == History(UNKNOWN)
-    assert await mine.history("unnoted.mp4") == History("v1")
+        assert await mine.history(name) == FileHistory(UNKNOWN)
+    assert await mine.history("unnoted.mp4") == FileHistory("v1")
     assert await mine.history("known.mp4") == THEIRS
     assert await mine.history("list") is None
 

@@ -17,7 +17,7 @@ import pytest
 from preflight.control import RunControl
 from preflight.events import CancelRequested, Diagnostic, Line, TaskOutput, decode
 from preflight.events.bus import Bus
-from preflight.records.run_folders import History
+from preflight.records.run_folders import RecordWriter
 from preflight.run.link.client import LinkClient, LinkError
 from preflight.run.link.protocol import SOCKET_NAME, exited_cleanly, is_listening
 from preflight.run.link.server import LinkServer
@@ -44,7 +44,7 @@ class Run:
         self.bus = Bus("r")
         self.control = RunControl(self.bus)
         self.recorder = Recorder(self.bus)
-        self.history = History(folder)
+        self.history = RecordWriter(folder)
         self.inspected: list[str] = []
         self.wire_shown = 0
         self.bus.add_sink(self.history)

@@ -9,7 +9,7 @@ from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.events import ItemFinished, TaskFinished
 from preflight.plan.completed_tasks import unfinished_tasks
-from preflight.records.run_folders import History, list_runs
+from preflight.records.run_folders import RecordWriter, list_runs
 from preflight.request import Request, retry_request
 from preflight.run.task import retries
 
@@ -104,14 +104,14 @@ async def test_command_with_creates_does_not_start_if_that_cannot_be_saved(apply
 
 
 async def test_run_whose_record_is_cut_short_cannot_be_retried(apply, tmp_path, monkeypatch):
-    write = History.__call__
+    write = RecordWriter.__call__
 
     def fill_the_disk(history, event):
         if isinstance(event, TaskFinished):
             history.close()  # writing now fails
         write(history, event)
 
-    monkeypatch.setattr(History, "__call__", fill_the_disk)
+    monkeypatch.setattr(RecordWriter, "__call__", fill_the_disk)
     await apply({"shell": {"script": "echo once >>log"}})
     (run,) = list_runs(tmp_path)
     with pytest.raises(ConfigError, match="the disk was full: apply the playbook again"):
