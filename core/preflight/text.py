@@ -9,7 +9,10 @@ _ESCAPED_CATEGORIES = frozenset({"Cc", "Cf", "Zl", "Zp"})
 
 
 def escape_controls(text: str) -> str:
-    r"""Replace each control character by an escape such as ``\n``, ``\x1b`` or ``\u202e``."""
+    r"""Replace each control character by an escape such as ``\n``, ``\x1b`` or ``\u202e``.
+
+    Every output format shows the control characters in names, messages and diffs in this way.
+    """
     if text.isprintable():
         return text
     hidden = (char for char in set(text) if unicodedata.category(char) in _ESCAPED_CATEGORIES)

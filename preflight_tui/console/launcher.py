@@ -25,6 +25,7 @@ from preflight_tui.console import engine_process
 from preflight_tui.console.terminal import saved_terminal
 
 REPORT_NAME = "console-error.txt"
+"""The file that holds the traceback of a crash, without the values of variables."""
 
 
 def run(

@@ -1,6 +1,10 @@
 """The only module that uses Textual's private API, for needs that have no public equivalent.
 
 tests/tui/test_textual_adapter.py fails if a Textual upgrade breaks any of them.
+
+The console discards keys that are pressed before it appears. An Esc that arrives together with the
+next key still counts as Esc, except before Tab, Backspace, ``b`` and ``f``, because terminals send
+those pairs for Shift+Tab and for editing by word.
 """
 
 # pyright: reportPrivateUsage=false

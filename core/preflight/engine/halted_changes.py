@@ -71,6 +71,8 @@ class HaltedChanges:
 
         The record is asked about the machines that are ``silent``. Those that have answered have
         their ``notes`` and ``needs``, and may also name machines that this run has not selected.
+
+        The suspects decide this, whether or not the digest still matches.
         """
         prepared, self._notes = self._prepared, notes
         self._held = [
@@ -126,7 +128,22 @@ class HaltedChanges:
     async def tell_waiting_targets(
         self, plans: Sequence[TargetPlan], context: RunContext, outcome: RolloutOutcome
     ) -> None:
-        """Tell the waiting machines of a halt, or of the end of one. A cancel ends it."""
+        """Tell the waiting machines of a halt, or of the end of one. A cancel ends it.
+
+        This logs in to each waiting machine once more, within ``--concurrency``, and adds an entry
+        to its pending-work file. A warning lists the machines that did not store the entry.
+
+        The entry has a digest of all tasks that changed the broken machine. Its *suspects* are
+        those of the tasks that no other machine has passed with the same values, or all of them if
+        that leaves none. A handler is never a suspect.
+
+        - If the rollout halts at a machine that was already broken, the new entry also has the
+          tasks and suspects of the earlier entries.
+        - If the rollout halts while a change is held, the waiting machines that do not have that
+          change's entry get it.
+        - If the rollout leaves the broken machine healthy without changing the others, as a revert
+          does, it logs in to the others to end their wait.
+        """
         if not (context.notes and (outcome.halt or self._notes)):
             return
         run = Run(context.notes.run_id, context.notes.started_at)
@@ -249,7 +266,12 @@ class HaltedChanges:
         return halts
 
     async def _is_edited(self, name: str, halt: Halt) -> bool | None:
-        """Return ``None`` if an upgrade may be the only difference, and the halt has not ended."""
+        """Return ``None`` if an upgrade may be the only difference, and the halt has not ended.
+
+        An edit to a variable of only the waiting machine is an edit for that machine. An edit to a
+        variable of only the broken machine is an edit too, except for the machines that were to get
+        exactly the broken machine's values.
+        """
         if not await self._differs(name, halt):
             return False
         if halt.is_repaired or halt.has_gone_on:

@@ -13,6 +13,11 @@ variables and the target's address. The :class:`Ledger` keeps the latest result 
 
 Each update takes the next ``step``, so the order does not depend on the clock. The structs are
 stored as arrays: add fields at the end, and never reorder them.
+
+Results therefore survive the renaming of a task, runs with different ``--tags`` add up, and a task
+counts once however many playbooks import it. A run with ``-e`` or ``--secret-var`` counts only for
+the tasks that do not use those variables. A result does not count if a source changed while its
+task ran, even if the edit was undone (``run/inputs/source_watch.py``).
 """
 
 from __future__ import annotations

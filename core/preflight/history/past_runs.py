@@ -2,6 +2,8 @@
 
 A run is recorded in its playbook's project. If it was started elsewhere, a symlink in the user's
 state folder records that, so nothing is written to an unrelated folder.
+
+The symlinks are in ``~/.local/state/preflight-tui``, or under ``$XDG_STATE_HOME``.
 """
 
 from __future__ import annotations
@@ -39,7 +41,10 @@ def state_folder() -> Path:
 
 
 def demo_folder() -> Path:
-    """Return the demo's project folder, which persists so that a second demo changes nothing."""
+    """Return the demo's project folder, which persists so that a second demo changes nothing.
+
+    The demo is not reset while one of its runs is in progress.
+    """
     return state_folder() / "demo"
 
 

@@ -10,6 +10,9 @@ The cache has every task's result on every target, which is too much to write fo
 if a reading has only confirmed verdicts, they go into a small second file, which is valid for one
 exact content of the cache. A change of anything else rewrites the cache. It stays complete without
 the second file, as releases up to 0.13 expect.
+
+Both files are in ``.preflight/targets/``, and the second is ``confirmed.json``. Releases up to 0.13
+ignore it, so in a shared checkout they may show an earlier time and reason for the same verdict.
 """
 
 from __future__ import annotations

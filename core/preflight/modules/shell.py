@@ -47,8 +47,8 @@ the command has succeeded, the task again skips it if the path exists.
 A command that restarts the machine can look interrupted, and would then run again. Use the
 param `unless` for such a command, instead of `creates`.
 
-In [a few cases](../../internals/inside-state.md#creates-after-a-failure), such as a failure with
-`ignore_errors`, the next run does not repeat a failed command if its `creates` path exists. It is
+In a few cases, the next run does not repeat a failed command if its `creates` path exists: for
+example, if the task has `ignore_errors`, or if you have renamed the task since the failure. It is
 therefore safest if your command writes to a temporary name, and renames the file on success.
 
 ## Keep a background process running

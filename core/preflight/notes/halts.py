@@ -13,6 +13,15 @@ a suspect is about to make a change            it leaves the entry, and the othe
 A restart can make a broken target look healthy for a while. So ``broken_by`` stays in the note
 until the target has passed a soak, and only the time moves from ``broken_at`` to ``unproven_at``.
 Release 0.10 reads that as an interrupted soak, and also begins its next rollout there.
+
+A suspect also leaves the entry if a rollout gives the machine the same change, and the suspect has
+nothing to do. In an entry or a pending restart, a step that this release does not have stands for
+its whole built-in action.
+
+An unfinished soak is noted before the first change, and removed by the soak's last check. If no
+machine was waiting at a halt, the other machines count as having moved on once they pass a later
+rollout. The controllers' clocks decide whether they have passed a rollout since. Releases before
+0.10 drop parts of a note when they write it.
 """
 
 from __future__ import annotations

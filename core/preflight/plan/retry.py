@@ -172,7 +172,11 @@ def _all_tasks(plans: Sequence[TargetPlan]) -> list[TaskSpec]:
 
 
 def _ambiguous_keys(plans: Sequence[TargetPlan], retry: Retry) -> Iterator[str]:
-    """Yield an error for each name shared by more or fewer tasks than before: keys have shifted."""
+    """Yield an error for each name shared by more or fewer tasks than before: keys have shifted.
+
+    Tasks that share a name, or have none, are identified by their position. If one of them was
+    added or removed, the retry refuses to guess which is which.
+    """
     tasks = _all_tasks(plans) if retry.planned else []
     named = [(step.key, step.name) for step in (*tasks, *actions_of(tasks))]
     slugs = {(*key.rpartition("/")[:2], slug(name)) for key, name in named}

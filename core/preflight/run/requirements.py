@@ -1,4 +1,8 @@
-"""Find all tasks that cannot run on a target, before the first one starts."""
+"""Find all tasks that cannot run on a target, before the first one starts.
+
+The test leaves out tasks that have ``ignore_errors``, and tasks that tags or ``when`` exclude. A
+task whose ``when`` cannot be evaluated yet is included.
+"""
 
 from __future__ import annotations
 

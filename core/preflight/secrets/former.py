@@ -8,6 +8,9 @@ could read the value then can read it now. There are two folders of such copies:
   colleagues and CI jobs too.
 - ``.preflight/secrets`` gets every value that a run has seen. It serves this controller when a
   secret is removed, or replaced by another tool. A rekey closes these to all keys but the caller's.
+
+A rekey leaves ``secrets/former`` alone, so that new colleagues get no old passwords. Bundles
+contain neither folder.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""The secrets of one run. Each is decrypted once, kept only in memory, and masked."""
+"""The secrets of one run. Each is decrypted once, kept only in memory, and masked.
+
+A run decrypts the secrets of its playbook before it contacts a target. A secret's value is never
+rendered as a template. A task receives only the secrets that it names, and a plugin only those in
+its params and config. Workers of ``--cluster`` get only the secrets that the playbook uses. The
+record of a run lists the names of the secrets that it used.
+"""
 
 from __future__ import annotations
 

@@ -241,6 +241,8 @@ def _it_used_other_results(task: _Task, found: _Verdict, entry: Evidence) -> _Ve
 
     That is so if the registering task has run again since, or if it made a change: next time it
     will report "unchanged", and this task may then do something else.
+
+    The steps of a built-in action are trusted to settle in one apply.
     """
     for source in (verdict.evidence for verdict in task.results_read if not verdict.is_routine):
         if source is None:
@@ -312,7 +314,11 @@ def _apply_expiry_rules(task: _Task, found: _Verdict, entry: Evidence) -> _Verdi
 
 
 def _is_routine(task: _Task) -> bool:
-    """Return whether no check can find the task settled, even right after an apply."""
+    """Return whether no check can find the task settled, even right after an apply.
+
+    A command without a guard is pending again after an edit or a failure, and so are the tasks that
+    use its result. A ``when`` that reads a result counts as a guard.
+    """
     spec = task.inputs.spec
     causes = spec.on_change or spec.reads
     if any(task.earlier[key].is_routine for key in causes if key in task.earlier):

@@ -217,6 +217,7 @@ def builtin_action_name(spec: TaskSpec, scopes: Scopes) -> str:
 
 
 def _keep_latest(results: dict[str, TaskState], key: str, result: TaskState | None) -> None:
+    """Keep each task's latest apply, whichever of the playbooks that import the task made it."""
     if result is not None and (key not in results or result.at > results[key].at):
         results[key] = result
 
@@ -230,7 +231,11 @@ def _templates_of(inputs: TaskInputs, stored: Basis | None) -> dict[str, list[st
 def _stays_skipped(
     inputs: TaskInputs, scopes: Scopes, stored: Basis | None, current: Basis
 ) -> bool:
-    """Return whether nothing but another task's result could make a skipped task run."""
+    """Return whether nothing but another task's result could make a skipped task run.
+
+    ``state diff`` cannot tell whether a registered result has changed, so it omits a task that was
+    skipped because of such a result until the task is edited.
+    """
     # Source files are left out of the comparison, because no condition depends on them.
     if stored is None or replace(stored, sources=current.sources, files=current.files) != current:
         return False

@@ -1,4 +1,11 @@
-"""The last known status of a project's targets, from local files only."""
+"""The last known status of a project's targets, from local files only.
+
+After a target's address, port or transport has changed, its last contact and result no longer
+count, and its health is unknown.
+
+After a halt, a waiting target is pending until the playbook's next run on it. The rollout does not
+record which tasks differ, so the number of pending tasks may be unknown.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Handle termination signals on the event loop."""
+"""Handle termination signals on the event loop.
+
+A run treats SIGTERM, SIGHUP and SIGQUIT like Ctrl-C, and still completes its record. A second
+signal kills whatever is still cleaning up, and a third exits immediately. Before the run has begun,
+a signal just ends the command.
+"""
 
 from __future__ import annotations
 

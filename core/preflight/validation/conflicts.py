@@ -10,6 +10,8 @@ Two cases are taken as intended:
 - A task with unknown effects, such as a command, lies between the two. It may need the first value.
 - An object is removed and then created, which is a reset. Or it is created and then removed, with
   a change of module on the way, which is a clean-up.
+
+Only the variables that all targets share are used, and only the first 1,000 items of a loop.
 """
 
 from __future__ import annotations

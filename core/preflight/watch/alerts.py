@@ -4,6 +4,8 @@ An alert stands for the problems of one kind that one pass confirms on one targe
 that fails three checks is one alert. A problem that is confirmed later gets an alert of its own.
 An alert closes when the last of its problems does, and exactly the destinations that were told
 about it hear that. Nothing here reads a clock or a file.
+
+When only some of an alert's problems recover, a ``reminder`` lists the remaining ones.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 It does if it has each task and health check of the import, from the same place in one file, with
 the same defaults, variables and plugin config. Any difference means that both have to be checked.
+
+An imported playbook is normally watched through the playbook that imports it. It is also checked
+alone if the user has run it alone, and the importer gives it other variables or defaults, or cannot
+check all of it. Its alerts stay open while a watched playbook imports it unchanged.
 """
 
 from __future__ import annotations

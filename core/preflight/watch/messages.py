@@ -1,4 +1,9 @@
-"""The messages that destinations receive, as JSON and as text."""
+"""The messages that destinations receive, as JSON and as text.
+
+What a target printed is cut to one line. In ``text`` and with Apprise, it cannot form a mention or
+markup. A long text is shortened to 3,500 characters, or to the limit of the Apprise service. A
+message's ``id`` stands for its entries, and changes only if they do.
+"""
 
 from __future__ import annotations
 

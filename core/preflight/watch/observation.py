@@ -280,6 +280,8 @@ def health_causes(playbook: str, specs: Sequence[TaskSpec]) -> dict[str, tuple[s
 
     The keys of checks that share a name follow their order, so those are known by their params. A
     check passes under both paths, in case it gains or loses a namesake.
+
+    Any other check is identified by its name, and a loop item by its value.
     """
     namesakes = Counter(spec.name for spec in specs)
     causes: dict[str, tuple[str, str]] = {}

@@ -6,6 +6,10 @@ may have arrived without being confirmed; all later ones are gathered in the sec
 
 A destination may refuse a message for its size, or for one notice in it. Such a message is sent in
 halves, and those in halves again, until they are accepted or the notice at fault stands alone.
+
+A message that is not accepted within 30 seconds is tried again after each pass, also after a
+restart of the watcher. It is split if it is refused with HTTP 400, 413 or 422, or fails twice
+without a clear cause.
 """
 
 from __future__ import annotations
@@ -115,7 +119,11 @@ def _set_notices(message: Message, notices: list[Notice]) -> None:
 
 
 def _gather(queue: list[Message]) -> None:
-    """Join all messages after the first, and drop what would let them grow without limit."""
+    """Join all messages after the first, and drop what would let them grow without limit.
+
+    Of the alerts that began and ended while the destination was down, the last two for each target
+    and problem are kept.
+    """
     if len(queue) <= 2:
         return
     notices = [notice for message in queue[1:] for notice in message.notices]

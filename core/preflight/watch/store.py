@@ -1,6 +1,10 @@
 """Keep the alerts in ``.preflight/watch/`` across restarts, even while the disk is full.
 
 Each write has a serial number, which tells whether the file or its reserve is newer.
+
+The reserve has 256 KiB or more. ``history.json`` has its own reserve. If nothing can be saved at
+all, a pass from cron cannot count the passes before it, so it alerts every time that it finds a
+problem.
 """
 
 from __future__ import annotations

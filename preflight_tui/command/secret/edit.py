@@ -1,4 +1,9 @@
-"""``secret edit``: change a secret in the user's editor."""
+"""``secret edit``: change a secret in the user's editor.
+
+The plain text is kept in memory where the system can do that, and is removed afterwards. If
+somebody else changed the secret during the edit, the edited version is saved as ``NAME-2``. An
+empty file changes nothing.
+"""
 
 from __future__ import annotations
 

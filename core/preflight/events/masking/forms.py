@@ -1,4 +1,12 @@
-"""Generate the quoted and encoded forms in which a secret may appear."""
+"""Generate the quoted and encoded forms in which a secret may appear.
+
+A secret is recognised even when it is:
+
+- quoted or escaped, once or twice, for a shell, PowerShell, JSON, Python or XML;
+- encoded in base64 or in a URL;
+- trimmed, cut or wrapped (see ADR 0010);
+- in upper or lower case, if it has at least eight characters.
+"""
 
 from __future__ import annotations
 

@@ -10,6 +10,19 @@ not show that one path lies inside another. So both sides list *marks*, which ne
   decides. The task that writes the film watches ("deleted", "/srv/films"), among others.
 
 A task may be undone if a later apply has left a mark that it watches.
+
+The status thus calls a task ``overwritten`` if another task has since:
+
+- given the same file, service or setting a different value;
+- removed or replaced the task's folder;
+- changed or removed a file that the task, a ``sync``, copied from the controller;
+- changed the task's ``remote_src``, or removed its ``creates`` path.
+
+A ``file_line`` task is also overwritten when another run writes to its file.
+
+The status does not notice when an ``archive`` overwrites the file of another task. Nor does it
+notice when a ``sync`` does so, unless that ``sync`` has ``delete`` and no ``exclude``. In a loop,
+only the first 1,000 items are followed.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Find the deletions whose paths a later result will name, and the folders that they are in."""
+"""Find the deletions whose paths a later result will name, and the folders that they are in.
+
+For such a deletion, the review lists the folder and compares only the names in it, or warns if the
+folder is unknown. In the apply, the task fails instead of deleting or replacing anything that the
+review did not list. So does a task whose path leads through a link that a command switches.
+"""
 
 from __future__ import annotations
 

@@ -167,7 +167,16 @@ class EnforcingReview(TaskReview):
         await self._refuse_foreign_files(earlier, ctx)
 
     async def _refuse_foreign_files(self, earlier: Findings, ctx: TaskContext) -> None:
-        """Refuse to delete a file that is neither in the review nor this run's work."""
+        """Refuse to delete a file that is neither in the review nor this run's work.
+
+        A ``sync`` or ``archive`` that the review showed as ``waits`` may delete an unlisted file
+        only if an earlier task has run a program or changed that folder. Even then, it keeps a file
+        that appeared during a ``wait`` task, provided that its ``become`` account existed by then.
+
+        In a retry, a task that waited for a finished task accepts what it finds, as it would have
+        in a single run. But the target is refused if that task would now delete a file that the
+        review did not list and that no finished task has written.
+        """
         findings, effects = self._findings, self._findings.effects
         # A result, or a link that a program has switched, may have led the task to other folders.
         is_elsewhere = not (earlier.behind_links or findings.places <= earlier.places)

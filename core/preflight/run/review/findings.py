@@ -164,7 +164,12 @@ class Findings:
     async def list_uncertain(
         self, ctx: TaskContext, unchecked: set[int], links: Mapping[Resource, str], *, waits: bool
     ) -> None:
-        """Stamp the paths of which no diff shows what the task will do to them."""
+        """Stamp the paths of which no diff shows what the task will do to them.
+
+        The contents of a system folder are not compared if its ``sync`` or ``archive`` cannot be
+        checked yet. If a ``symlink`` task points a link at another folder, the review lists the
+        files that later tasks may delete in that folder.
+        """
         touches: list[Touch] = []
         for index, args in self._inputs.items.known_args().items():
             effects = self._inputs.effects(args)

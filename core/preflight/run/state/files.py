@@ -1,4 +1,7 @@
-"""Locate, read and write state files."""
+"""Locate, read and write state files.
+
+A damaged state file is reported and left untouched.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,13 @@
 A *guard path*, such as that of ``creates``, shows by its existence that a task or item is done. An
 interrupted command may leave it half made. So the path is saved in a *mark* before the change, and
 later runs do not trust it until the task has succeeded.
+
+In these cases, the next run trusts ``creates`` although the command did not succeed:
+
+- the command never started, because its program or ``working_dir`` was missing;
+- the failure was ignored;
+- the task was renamed, or has no name and was moved, so that it counts as a new task;
+- another run is still writing the file.
 """
 
 from __future__ import annotations

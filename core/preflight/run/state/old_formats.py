@@ -1,4 +1,9 @@
-"""Read the state files of Preflight 1.0, which are versions 1 and 2."""
+"""Read the state files of Preflight 1.0, which are versions 1 and 2.
+
+Those files are ``state/provision.json`` and ``state/targets/NAME.json``, and are read only if a
+target has no state yet. If version 0.1 wrote the state, edits to files and templates are noticed
+only after the next apply.
+"""
 
 from __future__ import annotations
 

@@ -210,7 +210,13 @@ class StateRecorder:
     async def before_change(
         self, target: str, task: str, items: Mapping[int, str], paths: Mapping[int, str]
     ) -> str:
-        """Save the task's triggers and in-progress mark. Return why they are not saved."""
+        """Save the task's triggers and in-progress mark. Return why they are not saved.
+
+        If they cannot be saved, the task changes nothing, because an interrupted run could
+        otherwise forget a restart or trust a half-written file. Results are saved later during the
+        run, and skipped tasks keep their entries. A crash may therefore lose the latest results,
+        but never a pending handler.
+        """
         progress = self._progress[target]
         progress.changing_items[task] = dict(items)
         renewed = self._handlers.by_cause.get(task, ())

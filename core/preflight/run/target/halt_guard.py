@@ -2,6 +2,16 @@
 
 Only a change that may be held is worth a silent check of all tasks before the first runs. An edited
 change stops nothing, so its warning waits until its task has found something to do.
+
+An entry in the note has the digest of the halted change, and lists its *suspects*, the tasks that
+may have broken a machine (``engine/halted_changes.py``). In a plain apply:
+
+- If the digest matches, all tasks are checked silently first. A suspect that would change the
+  machine, or cannot be checked yet, is held.
+- If a held change turns up only during the apply, the warning ``rollout_stopped`` comes just before
+  that task. If the warning is treated as an error, it fails the task.
+- If the digest differs, there is no silent check. The warning comes just before the first suspect
+  that makes a change.
 """
 
 from __future__ import annotations

@@ -86,7 +86,13 @@ class CheckPrefetcher:
         return inputs
 
     def task_ended(self, index: int, task_run: TaskRun, status: Status) -> None:
-        """Discard the answers that a task may have outdated. Its status alone does not tell."""
+        """Discard the answers that a task may have outdated. Its status alone does not tell.
+
+        All answers are discarded after a command, wait, plugin or handler has run, even if it ended
+        ``ok``, and after a task with ``barrier``, even if it was skipped. A change or a failure in
+        an apply discards them too, with one exception: if the task only created a file or folder,
+        or set registry values, the checks that found other such work stay valid.
+        """
         spec, context = self._plan.tasks[index], self._context
         self._awaited_results.discard(spec.key)
         is_apply = not (context.dry_run or context.only_checks)
@@ -131,7 +137,17 @@ class CheckPrefetcher:
         )
 
     def _checks_after(self, index: int, ctx: TaskContext) -> NextChecks | None:
-        """Return what may travel with the last change of a task."""
+        """Return what may travel with the last change of a task.
+
+        The checks of the next tasks are sent together with the change, so a series of new folders,
+        small files and commands costs one round trip each. The target runs the checks after the
+        change and answers separately, so a check that hangs does not delay the change's result. The
+        checks are discarded if the change fails.
+
+        Only checks are sent ahead, never a change. In a reviewed apply, each change still begins
+        with its own inspection. No checks are sent with a plugin's change, or with a task that has
+        a ``timeout`` or a ``concurrency``.
+        """
         spec = self._plan.tasks[index]
         if not (ctx.is_remote and self._max_batch_size):
             return None
@@ -247,6 +263,10 @@ class CheckPrefetcher:
 
         They end at a due command, or a task that cannot be batched. A task that is known to be
         skipped neither ends them nor counts. Errors are left for each task to report when it runs.
+
+        A batch has at most 30 checks, and each item of a loop counts as one check. A skipped task
+        costs no round trip unless it has ``barrier``. A task that reads a registered result can
+        join a batch once that result exists.
         """
         review = TaskReview()  # the task's own review comes in its turn
         review.is_enforced = ctx.review.is_enforced

@@ -2,6 +2,10 @@
 
 Variables and facts stay the same during a run, so only what reads a result has to wait for its
 turn. A task that may not run, or may fail, does not count. The run takes over what was rendered.
+
+If a task has a ``template_error``, that task fails and all other tasks are skipped. The tasks that
+do not count are those that the test of requirements leaves out (``run/requirements.py``), handlers,
+and tasks that need a registered result. A loop counts only if none of its items can be rendered.
 """
 
 from __future__ import annotations

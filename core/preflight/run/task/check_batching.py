@@ -19,6 +19,9 @@ nothing of it is used, and the caller repeats the checks one by one.
 So a batch may be stopped at any moment, and must leave nothing behind. A call that would have to
 clean up, as after loading a registry hive, declines to run in it. Like a call that has failed, it
 is repeated alone in its task's turn, without the batch's time limit.
+
+The time limit of a batch is 20 seconds. Two kinds of check decline to run in a batch: one that has
+to load the registry of a logged-out account, and one that has to start Windows' C# compiler.
 """
 
 from __future__ import annotations
@@ -132,7 +135,12 @@ class CheckedThrough:
 
 
 def can_batch(spec: TaskSpec, context: TargetContext) -> bool:
-    """Return whether a task's checks may share a round trip with others."""
+    """Return whether a task's checks may share a round trip with others.
+
+    A user's own guard, such as ``unless`` or ``check_script``, runs only in its task's turn, so
+    ``shell`` and ``powershell`` are batched only with ``creates``. A user's tasks for packages and
+    Windows features are not batched, because they are slow to check.
+    """
     if spec.check_ahead is True:
         return context.target.info.runtime_kind == "posix-shell"
     if spec.retries or spec.read_only or context.modules.is_plugin(spec.module):

@@ -48,6 +48,12 @@ def classify_failure(
     Any earlier change may supply a missing prerequisite, as a package supplies its service. An
     obstacle can only be cleared by a change that reaches it. A template may lack a field of a
     result, such as the size of a file, if the task ``awaits_results``.
+
+    A failed check is therefore shown as ``waits`` only if an earlier task would change something.
+    An example of an obstacle is a folder where a file should be. The task then fails, as it would
+    in an apply, unless an earlier task changes that path or runs a command. An empty ``src`` with
+    ``delete`` never waits on a remote target, because that target's tasks cannot fill a folder on
+    the controller.
     """
     if exc.reason is Reason.UNKNOWN_VALUE:
         return "ignored", exc

@@ -170,7 +170,19 @@ class ItemScheduler:
         return []
 
     def _schedule(self, result: ItemResult, declared: Effects) -> ItemResult:
-        """Find the earlier items that an item must wait for, and keep what its apply needs."""
+        """Find the earlier items that an item must wait for, and keep what its apply needs.
+
+        All items of a loop are checked before the first is applied. An item therefore waits, and is
+        checked again, if an earlier item:
+
+        - changes the same resource, or a path above or below this item's own path or its
+          ``remote_src``;
+        - is a command with the same ``creates`` or ``unless``, or belongs to a plugin.
+
+        A dry run cannot predict that second check. Every command also tests its ``creates`` again
+        just before it runs. Items that overlap through a hard link, a bind mount or a command go
+        unnoticed.
+        """
         resources, reads = result.resources, _paths_read(declared)
         if reads and not resources and result.failure is not None:  # one may not exist yet
             resources = [touch.resource for touch in declared.changes]

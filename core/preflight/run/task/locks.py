@@ -7,6 +7,13 @@ and holds none while it waits, so there is no deadlock.
 
 Each lock is one byte of a per-user file on the controller. It therefore costs no round trip,
 covers worker processes and other runs, and is released by the system if its holder is killed.
+
+The file is ``preflight-tui/resources.lock`` under ``$XDG_CACHE_HOME`` or ``~/.cache``, so the locks
+do not cover ``--cluster`` workers on different hosts. If the file cannot be written, they cover
+only one process.
+
+On POSIX targets, paths that lead to the same file through symbolic links share a lock. A task's
+locks are released when its connection is lost.
 """
 
 from __future__ import annotations
@@ -43,7 +50,11 @@ _held_mutex = threading.Lock()  # the workers of a cluster may be threads
 
 
 def machine_id(target: Target, address: str) -> str:
-    """Identify the machine behind a target. The host name is not enough: clones share it."""
+    """Identify the machine behind a target. The host name is not enough: clones share it.
+
+    A Linux machine is recognised by its host name and boot ID. Other systems are recognised by
+    their host name and ``address``.
+    """
     address = "" if address.lower() in _LOOPBACK else address.lower()
     return f"{target.info.hostname} {target.account.boot_id or address}"
 

@@ -1,6 +1,9 @@
 """Batch a task's output lines into events, and keep the last ones for error reports.
 
 A line whose end may be the start of a secret is held back until the next line arrives.
+
+The wait is at most a quarter of a second. If no line follows, that start is masked if it has at
+least four characters. A shorter one may be visible.
 """
 
 from __future__ import annotations

@@ -8,6 +8,9 @@ Only the target's answer to that request is fetched ahead. The check is repeated
 that the output, warnings, errors and registered result reach the running task. It gets the answer
 only if it sends exactly the same request. That is why the step need not wait for the results that
 it reads: a wrong forecast of them costs a round trip, and changes nothing else.
+
+Only the built-in Linux actions use ``_check_ahead``. It has no effect in a user's own files, or in
+a bundle.
 """
 
 from __future__ import annotations

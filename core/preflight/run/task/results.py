@@ -156,7 +156,11 @@ class TaskResults:
         return {"message": self._messages.get(index, ""), "data": data}
 
     def _unpredictable(self, status: str) -> dict[str, object]:
-        """Return the fields that depend on an apply that a dry run left out."""
+        """Return the fields that depend on an apply that a dry run left out.
+
+        For a command that has not run, these include whatever depends on ``changed_when`` or
+        ``ignore_errors``. A ``default`` in a template does not replace such an unknown value.
+        """
         if not self._dry_run or status != "changed":
             return {}
         names: list[str] = [*OUTPUT_FIELDS] if self._is_command else []
@@ -283,6 +287,10 @@ def with_earlier_changes(
     """Mark a result, and the loop ``items`` with these digests, as changed by an earlier run.
 
     Also return whether that restores all that a handler could have read in that run.
+
+    A handler that is left over from an earlier run may read the result of the task that triggered
+    it. The output and the list of items in that result come from the current run, so the operator
+    gets a warning. If the current run skips the loop, reading the loop's ``results`` fails.
     """
     result = result.replace(changed=True)
     names = set(result)  # `in` on the result itself would read the field

@@ -1,6 +1,10 @@
 """Render events as plain lines for a pipe, a screen reader or ``-v``, and then the report.
 
 Each state change gets a line, without carriage returns. Untrusted text is sanitized.
+
+Within an action, the tasks that were ok or skipped share one line, such as ``[1-9/12] Set up the
+kiosk: 6 ok, 2 skipped``. If nothing happens for 30 seconds, a line lists the tasks that are still
+running, and their targets.
 """
 
 from __future__ import annotations

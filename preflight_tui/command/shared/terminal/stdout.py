@@ -1,6 +1,9 @@
 """Buffer stdout so that a slow reader never blocks the engine.
 
 The descriptor stays in blocking mode, because other processes may share it.
+
+The command exits when the reader has read everything, or two seconds after a cancel. While the
+reader is more than 32 MiB behind, lines of output are dropped, and stderr reports how many.
 """
 
 from __future__ import annotations
