@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import codecs
 import random
+import re
 
 import pytest
 
@@ -123,6 +124,7 @@ def test_no_edit_changes_the_file_on_every_run() -> None:
     lines = ["a=1", "a=2", "#a=1", "b=1", "[s]", "[t]", "host x", "host y"]
     patterns = ["a=*", "*=1", "*", "host *", "[*", "#a=*", "[s]", "host x"]
     rng = random.Random(7)
+    changed = 0
     for _ in range(2_000):
         text = "\n".join(rng.choices(lines, k=5)).encode()
         anchor = {rng.choice(["after", "before"]): rng.choice(patterns)}
@@ -130,9 +132,18 @@ def test_no_edit_changes_the_file_on_every_run() -> None:
         edit = LineEdit(line=rng.choice(lines), like=rng.choice(patterns), match=match, **anchor)
         try:
             once = edit.apply(text).content
-        except ValueError:
-            continue
+        except ValueError as exc:
+            if str(exc).startswith("would change again on every run"):
+                continue
+            (pattern,) = anchor.values()
+            regex = re.escape(pattern).replace(r"\*", ".*")
+            has_anchor = re.search(f"(?m)^{regex}$", text.decode())
+            if str(exc).startswith("has no line matching") and not has_anchor:
+                continue
+            raise
         assert edit.apply(once).content == once, (text, edit)
+        changed += once != text
+    assert changed > 1_000, "most edits must be made, not refused"
 
 
 def test_a_heading_after_a_heading_is_refused() -> None:

@@ -121,3 +121,11 @@ def test_resolved_overwrites_keep_their_colours_and_spare_a_prefix() -> None:
     text = "\x1b[1;31mbar 10%\r\x1b[0;48;2;1;2;3mBA\x1b[0m\b\b\b\b_"
     assert runs(without_overwrites(text)) == runs(text)
     assert plain_output("pc  " + without_overwrites(text)) == "pc  _Ar 10%"
+
+
+@pytest.mark.parametrize(
+    ("code", "style"),
+    [("30", Sgr(fore=0)), ("40", Sgr(back=0)), ("38;5;0", Sgr(fore=0)), ("48;5;0", Sgr(back=0))],
+)
+def test_a_redrawn_line_keeps_the_colour_black(code: str, style: Sgr) -> None:
+    assert runs(without_overwrites(f"10%\r\x1b[{code}m20%")) == [("20%", style)]
