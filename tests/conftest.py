@@ -57,6 +57,16 @@ def pytest_collectstart() -> None:
     gc.disable()
 
 
+def pytest_deselected(items) -> None:
+    """Do not fail a run over the snapshots of the tests that it leaves out.
+
+    Syrupy takes the snapshot of a deselected variant for an unused one. ``test_snapshots.py`` has
+    a test that finds the snapshots which really are unused.
+    """
+    if items:
+        items[0].config.option.warn_unused_snapshots = True
+
+
 def pytest_collection_finish() -> None:
     """Exclude the imported modules from future garbage collections."""
     gc.enable()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from importlib.metadata import version
+from pathlib import Path
 
 import pytest
 from textual.pilot import Pilot
@@ -61,3 +62,10 @@ def test_screen_matches_snapshot(name: str, snap_compare: Callable[..., bool]) -
         "if the screen should change, as for a new input of the action that it shows, "
         "run: uv run pytest tests/tui/test_snapshots.py --snapshot-update"
     )
+
+
+@pytest.mark.tier("quick")
+def test_every_snapshot_belongs_to_a_screen() -> None:
+    folder = Path(__file__).parent / "__snapshots__" / "test_snapshots"
+    stored = {path.stem for path in folder.iterdir()}
+    assert stored == {f"test_screen_matches_snapshot[{name}]" for name in SHOTS}
