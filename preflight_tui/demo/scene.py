@@ -34,7 +34,7 @@ from preflight.events import (
     TaskStarted,
     encode,
 )
-from preflight.plugins.protocol import BECOME, COPY, DIFF, HOST_CAPABILITIES, PARENT, RUN_DATA
+from preflight.plugins.extensions import BECOME, COPY, DIFF, HOST_CAPABILITIES, PARENT, RUN_DATA
 
 START = datetime(2026, 3, 2, 12, 3, 30, tzinfo=UTC)
 GRACE_MS = 2000

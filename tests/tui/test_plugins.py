@@ -7,10 +7,15 @@ from types import SimpleNamespace
 import pytest
 
 from preflight.events import Capabilities, PluginFailed, PluginReady, PluginStopped, encode
-from preflight.plugins.protocol import DEVICE, FOLDERS, HOST_CAPABILITIES
+from preflight.plugins.extensions import (
+    DEVICE,
+    EXTENSIONS,
+    FOLDERS,
+    HOST_CAPABILITIES,
+    VENDOR_PREFIX,
+)
 from preflight_tui.console.home.demo_tour import Tour
 from preflight_tui.demo.scene import Scene
-from preflight_tui.views.plugins.capability_meanings import MEANINGS, VENDOR_PREFIX
 from tests.tui.harness import Opener, scene_lines
 
 
@@ -134,7 +139,7 @@ async def test_each_thing_is_said_once_and_failures_come_first(console: Opener) 
 
 
 def test_every_capability_has_a_meaning() -> None:
-    assert set(MEANINGS) == {*HOST_CAPABILITIES, FOLDERS, DEVICE}
+    assert set(EXTENSIONS) == {*HOST_CAPABILITIES, FOLDERS, DEVICE}
 
 
 @pytest.mark.parametrize("width", [80, 100, 140])

@@ -21,14 +21,12 @@ from preflight.events import (
 from preflight.interfaces.module import TaskContext
 from preflight.plugins.activity import OUTPUT, Activity
 from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.plugins.extensions import DIFF, MASKING, RESULTS
 from preflight.plugins.launch import PluginProcess
 from preflight.plugins.mask_request import serve_mask
 from preflight.plugins.operations import OperationServer
 from preflight.plugins.pins import unpinned_files
 from preflight.plugins.protocol import (
-    DIFF,
-    MASKING,
-    RESULTS,
     BatchResult,
     CancelParams,
     CheckResponse,

@@ -22,9 +22,9 @@ from preflight.events.plain_change import PlainChange
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.parsing.modes import leaves_reading_open
+from preflight.plugins.extensions import CopyParams, PutFileParams
 from preflight.plugins.file_rules import SCANNED_BYTES, FileRules
 from preflight.plugins.privacy import is_windows, quote_path
-from preflight.plugins.protocol import CopyParams, PutFileParams
 from preflight.plugins.rpc.messages import INVALID_PARAMS, OP_FAILED, RpcError
 from preflight.scripting.posix import FOLLOW, IS_MISSING
 from preflight.system import packed

@@ -12,14 +12,13 @@ until the data is delivered or lost, and later results wait behind it.
 from __future__ import annotations
 
 import asyncio
-import re
 import socket
 from collections import deque
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial
 from itertools import count
-from typing import Annotated, NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar
 
 import msgspec
 
@@ -27,6 +26,7 @@ from preflight.errors import PreflightError, TargetError
 from preflight.interfaces.target import ForwardingTarget, NothingListensError
 from preflight.plugins import timeouts
 from preflight.plugins.deliveries import Connection, Deliveries
+from preflight.plugins.extensions import LOOPBACK, ForwardParams
 from preflight.plugins.protocol import BatchResult, Response
 from preflight.plugins.relay import Relay
 from preflight.plugins.relay_ends import POLL_S
@@ -35,36 +35,8 @@ R = TypeVar("R", bound=Response)
 OnWarning = Callable[[int | None, str], None]
 Report = Callable[[list[BatchResult]], None]
 
-_LOOPBACK = "127.0.0.1"
 _IPV6_LOOPBACK = "::1"
 _ACCEPT_STEPS = 3  # turns of the event loop from a waiting connection to its relay
-
-
-class ForwardParams(msgspec.Struct, frozen=True):
-    """An address as the target sees it. ``index`` identifies the batch item.
-
-    ``check`` marks a forward that a check opens within an ``apply_batch``.
-    """
-
-    port: Annotated[int, msgspec.Meta(ge=1, le=65535)]
-    host: str = _LOOPBACK
-    index: int | None = None
-    cleanup: bool = False
-    check: bool = False
-    parent: int | None = None
-
-    def __post_init__(self) -> None:
-        # sshd would drop the whole connection for a NUL.
-        if not re.fullmatch(r"[\w.:%-]{1,253}", self.host):
-            raise ValueError(f"host {self.host[:80]!r} is not a name or an IP address")
-
-
-class CloseForwardParams(msgspec.Struct, frozen=True):
-    """The ``handle`` from the result of ``forward``. ``aborted``: the plugin has given up."""
-
-    handle: int
-    aborted: bool = False
-    parent: int | None = None
 
 
 def refuse_socket_path(params: Mapping[str, object]) -> None:
@@ -86,7 +58,7 @@ async def _connect(
     try:
         await target.connect_tcp(params.host, params.port, protocol)
     except NothingListensError:
-        if params.host != _LOOPBACK:
+        if params.host != LOOPBACK:
             raise
         # A firewall may drop IPv6, so allow little more than the first answer took.
         limit_s = timeouts.FORWARD_ABANDON_S + 2 * (loop.time() - started_at)
@@ -178,14 +150,14 @@ class Forwards:
             return relay.near
 
         try:
-            sock = socket.create_server((_LOOPBACK, 0))
+            sock = socket.create_server((LOOPBACK, 0))
         except OSError as exc:
             raise TargetError(f"forward: the controller cannot listen: {exc.strerror}") from exc
         # It starts only once it is listed, so that a cancel cannot miss it.
         loop, handle = asyncio.get_running_loop(), next(self._handles)
         server = await loop.create_server(accept, sock=sock, start_serving=False)
         self._listeners[handle] = _Listener(params, server, relays)
-        result: dict[str, object] = {"host": _LOOPBACK, "port": sock.getsockname()[1]}
+        result: dict[str, object] = {"host": LOOPBACK, "port": sock.getsockname()[1]}
         await server.start_serving()
         return {**result, "handle": handle}
 

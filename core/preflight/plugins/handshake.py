@@ -15,11 +15,10 @@ from preflight.errors import PluginError, Reason
 from preflight.events import PluginReady, TargetInfo
 from preflight.plugins import timeouts
 from preflight.plugins.connection import PluginConnection
+from preflight.plugins.extensions import RUN_DATA, RUN_TOKEN
 from preflight.plugins.failures import NotReadyError, start_error
 from preflight.plugins.launch import RunData
 from preflight.plugins.protocol import (
-    RUN_DATA,
-    RUN_TOKEN,
     ConfigureResponse,
     Handshake,
     initialize_params,

@@ -26,10 +26,11 @@ from preflight.interfaces.module import (
 )
 from preflight.plugins.batch import Batch, split_batches
 from preflight.plugins.discovery import DiscoveredPlugin
+from preflight.plugins.extensions import RECHECK
 from preflight.plugins.file_rules import FileRules, with_file_rules
 from preflight.plugins.loop import Batching, PluginLoop
 from preflight.plugins.pool import PluginPool
-from preflight.plugins.protocol import RECHECK, BatchResponse, CheckResponse, Response
+from preflight.plugins.protocol import BatchResponse, CheckResponse, Response
 from preflight.plugins.results import failure_of
 from preflight.plugins.rpc.messages import decode
 from preflight.plugins.session import BatchUnsupportedError, Session

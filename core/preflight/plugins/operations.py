@@ -17,6 +17,24 @@ from preflight.interfaces.target import DEFAULT_KEEP_BYTES, KILLED_CHILDREN, NO_
 from preflight.parsing.text_file import UNEXPANDED
 from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
+from preflight.plugins.extensions import (
+    BYTES,
+    CHUNKS,
+    FILE_ERRORS,
+    FILES,
+    FORWARD,
+    HANDLE_OPERATIONS,
+    PARENT,
+    STREAM,
+    CloseForwardParams,
+    CopyParams,
+    FileParams,
+    ForwardParams,
+    GetFileParams,
+    PutFileParams,
+    PutFolderParams,
+    RunCommandParams,
+)
 from preflight.plugins.file_rules import FileRules
 from preflight.plugins.files import (
     NOT_FOUND,
@@ -26,30 +44,9 @@ from preflight.plugins.files import (
     put_folder_elevated,
     write_file,
 )
-from preflight.plugins.forwards import (
-    CloseForwardParams,
-    ForwardParams,
-    Forwards,
-    refuse_socket_path,
-)
+from preflight.plugins.forwards import Forwards, refuse_socket_path
 from preflight.plugins.long_output import run_streamed
-from preflight.plugins.protocol import (
-    BYTES,
-    CHUNKS,
-    COPY,
-    FILE_ERRORS,
-    FILES,
-    FOLDERS,
-    FORWARD,
-    PARENT,
-    STREAM,
-    CopyParams,
-    GetFileParams,
-    PutFileParams,
-    PutFolderParams,
-    RunCommandParams,
-    is_int,
-)
+from preflight.plugins.protocol import is_int
 from preflight.plugins.rpc.messages import (
     CANCELLED,
     INTERNAL_ERROR,
@@ -70,20 +67,6 @@ from preflight.warnings import Warn
 
 T = TypeVar("T")
 
-METHODS = {
-    "run_command": RunCommandParams,
-    "put_file": PutFileParams,
-    "put_folder": PutFolderParams,
-    "get_file": GetFileParams,
-    "compare": CopyParams,
-    "copy": CopyParams,
-    "forward": ForwardParams,
-    "close_forward": CloseForwardParams,
-}
-
-_WRITING_METHODS = ("put_file", "put_folder", "copy")
-_CAPABILITY_OF = {"put_folder": FOLDERS, "compare": COPY, "copy": COPY}
-_NEGOTIATED = {"compare": COPY, "copy": COPY, "forward": FORWARD, "close_forward": FORWARD}
 _WROTE_IN_DRY_RUN = Warn.PLUGIN_WROTE_IN_CHECK.saying(
     "the plugin's check wrote to the target: it should write only in apply"
 )
@@ -193,10 +176,18 @@ class OperationServer:
         else:
             self._deferred.append(request)
 
+    def _serves(self, method: str) -> bool:
+        """Return whether the method is an operation that this session may use."""
+        operation = HANDLE_OPERATIONS.get(method)
+        if operation is None:
+            return False
+        if not operation.extension or operation.is_served_if_inactive:
+            return True
+        return operation.extension in self.capabilities
+
     def start(self, request: Request) -> None:
         """Start or queue an operation."""
-        needed = _NEGOTIATED.get(request.method)
-        if request.method not in METHODS or (needed and needed not in self.capabilities):
+        if not self._serves(request.method):
             self._peer.send_error(request.id, METHOD_NOT_FOUND, f"unknown method: {request.method}")
         elif self._ctx is None:
             self._peer.send_error(
@@ -220,7 +211,7 @@ class OperationServer:
 
     def reject_unbound(self, request: Request) -> None:
         """Reject an operation from a plugin that is being inspected and has no target."""
-        known = request.method in METHODS
+        known = request.method in HANDLE_OPERATIONS
         code = NO_TARGET if known else METHOD_NOT_FOUND
         message = "there is no target" if known else "unknown method"
         self._peer.send_error(request.id, code, f"{request.method}: {message}")
@@ -290,7 +281,8 @@ class OperationServer:
         return await cleanup.reported(request, self._run(request, ctx), report)
 
     async def _run(self, request: Request, ctx: TaskContext) -> bytes:
-        kind = METHODS[request.method]
+        operation = HANDLE_OPERATIONS[request.method]
+        kind = operation.params
         if kind is ForwardParams:
             _refuse_socket_path(request)
         params = _put_params(request) if kind is PutFileParams else _params(request, kind)
@@ -312,10 +304,10 @@ class OperationServer:
             raise RpcError(OP_FAILED, f"{request.method}: {problem}")
         if ctx.dry_run and request.method == "copy":
             raise RpcError(OP_FAILED, "copy: a dry run changes nothing: use compare")
-        if ctx.dry_run and request.method in _WRITING_METHODS:  # such as a script to probe with
+        if ctx.dry_run and operation.writes:  # such as a script to probe with
             ctx.warn(_WROTE_IN_DRY_RUN)
-        if capability := _CAPABILITY_OF.get(request.method):
-            self._activity.count(capability)
+        if operation.extension:
+            self._activity.count(operation.extension)
         if isinstance(params, PutFileParams) and permissions_of(params):
             self._activity.count(FILES)
         try:
@@ -324,17 +316,12 @@ class OperationServer:
             is_refusal = exc.reason in (Reason.TARGET_ERROR, Reason.MODULE_ERROR)
             if not is_refusal or FILE_ERRORS not in self.capabilities:
                 raise
-            cause = await failure_kind(params.path, ctx, write=request.method in _WRITING_METHODS)
+            cause = await failure_kind(params.path, ctx, write=operation.writes)
             if request.method == "compare" and cause == NOT_FOUND:  # no reason for it to fail
                 cause = await failure_kind(params.path, ctx, write=True)
             raise RpcError(OP_FAILED, exc.message, cause) from exc
 
-    async def _transfer(
-        self,
-        method: str,
-        params: GetFileParams | PutFileParams | PutFolderParams | CopyParams,
-        ctx: TaskContext,
-    ) -> bytes:
+    async def _transfer(self, method: str, params: FileParams, ctx: TaskContext) -> bytes:
         match params:
             case CopyParams():
                 return await copy_source(params, ctx, apply=method == "copy")

@@ -210,8 +210,9 @@ class PluginPool:
 
     async def _start(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:
         from preflight.plugins.connection import PluginConnection
+        from preflight.plugins.extensions import DEVICE, FOLDERS, HOST_CAPABILITIES
         from preflight.plugins.failures import NotReadyError
-        from preflight.plugins.protocol import DEVICE, FOLDERS, HOST_CAPABILITIES, DeviceInfo
+        from preflight.plugins.protocol import DeviceInfo
         from preflight.plugins.session import open_session
 
         info, capabilities = ctx.target.info, HOST_CAPABILITIES

@@ -1,21 +1,22 @@
 """The message types and version negotiation of plugin protocol 2.
 
-Unknown members are ignored when decoding. See docs/plugins/protocol.md.
+Unknown members are ignored when decoding. The extensions and the handle operations are declared in
+``extensions.py``. See docs/plugins/protocol.md.
 """
 
 from __future__ import annotations
 
 import re
-from typing import Annotated, TypeGuard, cast
+from typing import TypeGuard, cast
 
 import msgspec
-from msgspec import Meta
 
 from preflight.errors import PluginError, Reason
 from preflight.events import Capabilities, TargetInfo
 from preflight.events.masking.excerpts import excerpt
 from preflight.events.plain_change import PlainChange
 from preflight.parsing.nested import as_list
+from preflight.plugins.extensions import HOST_CAPABILITIES, PARAMS_SCHEMA, ByteCount
 from preflight.plugins.rpc.messages import NO_COMMON_VERSION, RpcError, decode
 from preflight.plugins.rpc.state import DEFAULT_LIMIT
 
@@ -27,48 +28,6 @@ LATER_VERSIONS = (3, 3)
 Only the number differs. Version 2 is tried first, because its plugins may be equally strict.
 """
 
-PARAMS_SCHEMA = "preflight-tui/params-schema"
-RUN_DATA = "preflight-tui/run-data"
-BATCH = "preflight-tui/batch"
-PARENT = "preflight-tui/parent"
-BYTES = "preflight-tui/bytes"
-DIFF = "preflight-tui/diff"
-CHUNKS = "preflight-tui/chunks"
-FOLDERS = "preflight-tui/folders"
-DEVICE = "preflight-tui/device"
-BECOME = "preflight-tui/become"
-RESULTS = "preflight-tui/results"
-FILE_ERRORS = "preflight-tui/file-errors"
-COPY = "preflight-tui/copy"
-RUN_TOKEN = "preflight-tui/run-token"
-FORWARD = "preflight-tui/forward"
-STREAM = "preflight-tui/stream"
-FILES = "preflight-tui/files"
-RECHECK = "preflight-tui/recheck"
-MASKING = "preflight-tui/mask"
-
-HOST_CAPABILITIES: tuple[str, ...] = (
-    PARAMS_SCHEMA,
-    RUN_DATA,
-    BATCH,
-    PARENT,
-    BYTES,
-    DIFF,
-    CHUNKS,
-    BECOME,
-    RESULTS,
-    FILE_ERRORS,
-    COPY,
-    FILES,
-    RUN_TOKEN,
-    FORWARD,
-    STREAM,
-    RECHECK,
-    MASKING,
-)
-"""The extensions that the host always offers. :data:`FOLDERS` depends on the target."""
-
-_Bytes = Annotated[int, Meta(ge=0, le=2**53)]  # the integer range that all JSON parsers support
 _MENTIONS_LATER_VERSION = re.compile(rf"\bv?{LATER_VERSIONS[0]}\b")
 _CORRECT_IT = "correct its response to initialize"
 _ABOUT_VERSIONS = re.compile("protocol|version", re.IGNORECASE)
@@ -141,8 +100,8 @@ class OutputParams(msgspec.Struct, frozen=True):
 class TaskProgressParams(msgspec.Struct, frozen=True):
     """How far a call has come. A ``total`` of 0 is unknown."""
 
-    done: _Bytes
-    total: _Bytes = 0
+    done: ByteCount
+    total: ByteCount = 0
     unit: str = ""
     parent: int | None = None
 
@@ -151,65 +110,6 @@ class CancelParams(msgspec.Struct, frozen=True):
     """The id of the request to cancel."""
 
     id: int | str
-
-
-class RunCommandParams(msgspec.Struct, frozen=True):
-    """A script for the target's native shell. The untyped members belong to :data:`STREAM`."""
-
-    script: str
-    stream: object = None
-    index: object = None
-    parent: int | None = None
-
-
-class PutFileParams(msgspec.Struct, frozen=True):
-    """A file to write on the target. ``data`` is base64 on the wire.
-
-    With ``offset``, this is a chunk, and ``final`` marks the last one.
-    """
-
-    path: str
-    data: bytes
-    offset: _Bytes | None = None
-    final: bool = False
-    mode: str | None = None
-    owner: str | None = None
-    group: str | None = None
-    parent: int | None = None
-
-
-class PutFolderParams(msgspec.Struct, frozen=True):
-    """A new target directory and the local files to put in it, relative to ``source``."""
-
-    path: str
-    source: str
-    names: list[str]
-    parent: int | None = None
-
-
-class CopyParams(msgspec.Struct, frozen=True):
-    """A file or folder on the controller, and its place on the target.
-
-    Without ``source``, only the permissions of the file ``path`` are meant.
-    """
-
-    path: str
-    source: str | None = None
-    mode: str | None = None
-    owner: str | None = None
-    group: str | None = None
-    delete: bool = False
-    index: int | None = None
-    parent: int | None = None
-
-
-class GetFileParams(msgspec.Struct, frozen=True):
-    """A file to read from the target, or a chunk of it if ``offset`` is set."""
-
-    path: str
-    offset: _Bytes | None = None
-    max_bytes: _Bytes | None = None
-    parent: int | None = None
 
 
 class Handshake(msgspec.Struct, frozen=True, kw_only=True):

@@ -23,18 +23,20 @@ from preflight.plugins.connection import PluginConnection
 from preflight.plugins.crash_cause import quote_stderr
 from preflight.plugins.descriptors import become_refusal
 from preflight.plugins.exec_errors import BUSY_RETRY_DELAYS_S, is_busy
-from preflight.plugins.failures import crash_error, response_error
-from preflight.plugins.handshake import OnHandshake, perform_handshake
-from preflight.plugins.launch import RunData
-from preflight.plugins.protocol import (
+from preflight.plugins.extensions import (
     BATCH,
     BECOME,
     DEVICE,
     HOST_CAPABILITIES,
-    HOST_VERSIONS,
-    LATER_VERSIONS,
     PARAMS_SCHEMA,
     RUN_DATA,
+)
+from preflight.plugins.failures import crash_error, response_error
+from preflight.plugins.handshake import OnHandshake, perform_handshake
+from preflight.plugins.launch import RunData
+from preflight.plugins.protocol import (
+    HOST_VERSIONS,
+    LATER_VERSIONS,
     BatchResult,
     Handshake,
     Response,

@@ -18,8 +18,8 @@ from preflight.interfaces.target import Become
 from preflight.parsing.nested import texts_in
 from preflight.plugins.discovery import PREFIX, DiscoveredPlugin
 from preflight.plugins.exec_errors import needs_chmod, not_executable_reason
+from preflight.plugins.extensions import BECOME
 from preflight.plugins.inspection import inspect
-from preflight.plugins.protocol import BECOME
 from preflight.plugins.verify.driver import kill_all
 from preflight.plugins.verify.inventory_target import connected
 from preflight.plugins.verify.kit import Subject

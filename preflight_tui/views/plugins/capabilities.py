@@ -7,14 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from preflight.events import Capabilities
-from preflight_tui.views.plugins.capability_meanings import (
-    MEANINGS,
-    NEED_A_SHELL,
-    ONLY_FOR,
-    UNKNOWN,
-    VENDOR_PREFIX,
-    Meaning,
-)
+from preflight.plugins.extensions import DEVICE, EXTENSIONS, STREAM, VENDOR_PREFIX, Extension
 from preflight_tui.views.plugins.plugin_text import HINTS, hint_for
 from preflight_tui.views.plugins.processes import Instance, Plugins
 from preflight_tui.views.text.cells import aligned, cell_width
@@ -23,10 +16,10 @@ from preflight_tui.views.text.wording import pluralize
 
 _CAN_WIDTH = 38
 _NAME_WIDTH = 14
-_OPERATIONS = Meaning("run commands, read and write files", "", "request")
-_OUTPUT = Meaning("print its own lines, live", "", "line")
-_DEVICE = f"{VENDOR_PREFIX}device"
-_COUNTED_SINCE = f"{VENDOR_PREFIX}stream"  # a host that offers it also counts uses
+_OPERATIONS = Extension("run commands, read and write files", "", "request")
+_OUTPUT = Extension("print its own lines, live", "", "line")
+_UNKNOWN = Extension("use an extension of its own", "it goes without")
+_COUNTED_SINCE = STREAM  # a host that offers it also counts uses
 
 
 def title(plugins: Plugins, plugin: str) -> str:
@@ -92,7 +85,7 @@ def explain(plugins: Plugins, plugin: str, width: int) -> list[Parts]:
         return _without_handshake(plugins.of(plugin)[0])
     is_counted = plugin in plugins.usage or _COUNTED_SINCE in sides[0].host
 
-    def uses(name: str, meaning: Meaning) -> Parts:
+    def uses(name: str, meaning: Extension) -> Parts:
         if count := plugins.usage.get(plugin, Counter[str]())[name]:
             return [(pluralize(count, meaning.unit), "bold")]
         return [("not used" if is_counted else "not recorded", "muted")]
@@ -105,13 +98,13 @@ def explain(plugins: Plugins, plugin: str, width: int) -> list[Parts]:
         cannot += _with_note(_row(_OPERATIONS, "", False), "a device has no shell", width)
     can.append(_row(_OUTPUT, "(any plugin)", True) + uses("output", _OUTPUT))
     for name in _offered(sides):
-        meaning = MEANINGS.get(name, UNKNOWN)
+        meaning = EXTENSIONS.get(name, _UNKNOWN)
         agreed = sum(name in instance.usable for instance in ready)
         row = _row(meaning, _short_name(name), agreed > 0)
         if not agreed:
             cannot += _with_note(row, f"{_why_not(name, sides)}: {meaning.otherwise}", width)
-        elif name in ONLY_FOR and not ready[0].target:
-            can += _with_note(row, ONLY_FOR[name], width)
+        elif meaning.only_for and not ready[0].target:
+            can += _with_note(row, meaning.only_for, width)
         elif agreed < len(sides):
             note = f"on {agreed} of {len(sides)} machines; elsewhere {meaning.otherwise}"
             can += _with_note([*row, *uses(name, meaning), ("  ", "")], note, width)
@@ -122,15 +115,17 @@ def explain(plugins: Plugins, plugin: str, width: int) -> list[Parts]:
 
 
 def _has_shell(sides: Sequence[Capabilities]) -> bool:
-    return any(_DEVICE not in side.host for side in sides)
+    return any(DEVICE not in side.host for side in sides)
 
 
 def _offered(sides: Sequence[Capabilities]) -> list[str]:
     """Return what either side offers and a target can use, with the unknown ones last."""
     offered = {name for side in sides for name in (*side.host, *side.plugin)}
+    known = [name for name in EXTENSIONS if name in offered]
     if not _has_shell(sides):
-        offered -= NEED_A_SHELL
-    return [name for name in MEANINGS if name in offered] + sorted(offered - MEANINGS.keys())
+        known = [name for name in known if not EXTENSIONS[name].needs_shell]
+    known.sort(key=lambda name: EXTENSIONS[name].rank)
+    return known + sorted(offered - EXTENSIONS.keys())
 
 
 def _short_name(name: str) -> str:
@@ -142,7 +137,7 @@ def _heading(text: str, last_column: str) -> Parts:
     return [(f"{text:<{_CAN_WIDTH + 2}} ", "bold"), (columns, "muted")]
 
 
-def _row(meaning: Meaning, name: str, is_agreed: bool) -> Parts:
+def _row(meaning: Extension, name: str, is_agreed: bool) -> Parts:
     mark = ("✓ ", "ok") if is_agreed else ("- ", "warning")
     return [mark, (f"{meaning.can:<{_CAN_WIDTH}} ", ""), (f"{name:<{_NAME_WIDTH}} ", "muted")]
 
@@ -157,7 +152,7 @@ def _with_note(row: Parts, note: str, width: int) -> list[Parts]:
 def _why_not(name: str, sides: Sequence[Capabilities]) -> str:
     if not any(name in side.plugin for side in sides):
         return "not offered by the plugin"
-    return ONLY_FOR.get(name, "not offered by preflight")
+    return EXTENSIONS.get(name, _UNKNOWN).only_for or "not offered by preflight"
 
 
 def _without_handshake(instance: Instance) -> list[Parts]:

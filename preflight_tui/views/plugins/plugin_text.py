@@ -6,7 +6,7 @@ from collections import Counter
 from datetime import tzinfo
 
 from preflight.events import Capabilities, PluginPlace
-from preflight_tui.views.plugins.capability_meanings import VENDOR_PREFIX
+from preflight.plugins.extensions import VENDOR_PREFIX
 from preflight_tui.views.plugins.processes import SYMBOLS, Instance, Plugins
 from preflight_tui.views.text.clock import format_duration, time_of_day
 from preflight_tui.views.text.parts import Parts, label

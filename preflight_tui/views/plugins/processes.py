@@ -24,7 +24,7 @@ from preflight.events import (
     TargetStarted,
 )
 from preflight.plugins.crash_cause import crash_cause, find_cause
-from preflight_tui.views.plugins.capability_meanings import ONLY_FOR
+from preflight.plugins.extensions import EXTENSIONS
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
 
 MAX_STDERR_LINES = 200
@@ -105,7 +105,10 @@ class Instance(msgspec.Struct):
     def usable(self) -> list[str]:
         """The agreed capabilities. Without a target, also those that only a target can decide."""
         offered = [] if self.target else self.capabilities.plugin
-        return [*self.capabilities.negotiated, *(name for name in offered if name in ONLY_FOR)]
+        for_some_targets = [
+            name for name in offered if name in EXTENSIONS and EXTENSIONS[name].only_for
+        ]
+        return [*self.capabilities.negotiated, *for_some_targets]
 
     @property
     def worst_state(self) -> PluginState:

@@ -9,7 +9,7 @@ import tempfile
 
 import pytest
 
-from preflight.plugins.protocol import BECOME, HOST_CAPABILITIES
+from preflight.plugins.extensions import BECOME, HOST_CAPABILITIES
 from preflight.plugins.verify.conversation import ConformanceError
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Subject
 from preflight.plugins.verify.scenarios import SCENARIOS

@@ -7,7 +7,7 @@ from base64 import b64encode
 
 import pytest
 
-from preflight.plugins.protocol import HOST_CAPABILITIES
+from preflight.plugins.extensions import HOST_CAPABILITIES
 from preflight.plugins.verify.conversation import ConformanceError
 from preflight.plugins.verify.kit import Kit, Subject
 from preflight.plugins.verify.scenarios import SCENARIOS

@@ -15,8 +15,8 @@ import psutil
 import pytest
 
 from preflight.errors import TargetError
-from preflight.plugins.forwards import ForwardParams, Forwards
-from preflight.plugins.protocol import FORWARD
+from preflight.plugins.extensions import FORWARD, ForwardParams
+from preflight.plugins.forwards import Forwards
 from preflight.plugins.verify.conversation import ConformanceError
 from preflight.plugins.verify.kit import Kit, Subject
 from preflight.plugins.verify.scenarios import SCENARIOS

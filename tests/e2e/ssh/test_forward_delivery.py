@@ -15,9 +15,10 @@ from typing import Any
 import pytest
 
 from preflight.plugins import timeouts
-from preflight.plugins.forwards import ForwardParams, Forwards
+from preflight.plugins.extensions import FORWARD, ForwardParams
+from preflight.plugins.forwards import Forwards
 from preflight.plugins.launch import plugin_environment
-from preflight.plugins.protocol import FORWARD, BatchResult, Response
+from preflight.plugins.protocol import BatchResult, Response
 from preflight.plugins.verify.conversation import ConformanceError
 from preflight.plugins.verify.kit import Kit, Subject
 from preflight.plugins.verify.scenarios import SCENARIOS

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from preflight.events.masking import MASK
+from preflight.plugins.extensions import MASKING
 from preflight.plugins.pool import PluginPool
-from preflight.plugins.protocol import MASKING
 from preflight.plugins.trace import WireTrace
 from tests.support.fake_plugin import R2, answer, read, request, write, write_fake_plugin
 from tests.support.plugin_harness import PluginHarness

@@ -5,7 +5,7 @@ import pytest
 from preflight.control import Stopped
 from preflight.errors import Reason
 from preflight.interfaces.module import Item
-from preflight.plugins.protocol import BATCH, RECHECK
+from preflight.plugins.extensions import BATCH, RECHECK
 from tests.support.fake_plugin import after_handshake, answer, eof, read, write, write_fake_plugin
 from tests.support.loop import in_loop
 from tests.support.plugin_harness import PluginHarness

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from preflight.plugins.extensions import BATCH, FOLDERS, HOST_CAPABILITIES
 from preflight.plugins.launch import plugin_environment
-from preflight.plugins.protocol import BATCH, FOLDERS, HOST_CAPABILITIES
 from preflight.plugins.verify.replay import read_recordings, replay
 from preflight.plugins.verify.sdk_messages import REWORDED
 

@@ -19,18 +19,14 @@ from preflight.events.masking.excerpts import excerpt
 from preflight.events.masking.forms import MIN_SECRET_CHARS
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
-from preflight.plugins.protocol import (
+from preflight.plugins.extensions import (
     BECOME,
-    COPY,
     DEVICE,
-    FILE_ERRORS,
-    FILES,
-    FORWARD,
+    EXTENSIONS,
+    HANDLE_OPERATIONS,
     MASKING,
-    RESULTS,
-    DeviceInfo,
-    is_int,
 )
+from preflight.plugins.protocol import DeviceInfo, is_int
 from preflight.plugins.rpc.messages import escape_line_ends
 from preflight.plugins.verify.driver import Driver, ProcessEndedError
 from preflight.plugins.verify.targets import LINUX, KitTarget, OperationError
@@ -44,9 +40,14 @@ _KEPT_LINES = 1000  # of output, to be searched for a secret that is masked late
 RESPONSE_TIMEOUT_S = 10.0
 """The response timeout in seconds, equal to the default ``init_timeout``."""
 
-OPS = ("run_command", "put_file", "get_file", "compare", "copy", "forward", "close_forward")
-ALWAYS_OFFERED = (RESULTS, FILE_ERRORS, COPY, FILES, FORWARD, MASKING)
+ALWAYS_OFFERED = tuple(name for name, each in EXTENSIONS.items() if each.is_always_in_verify)
 """The extensions that every test offers, since a plugin may depend on them."""
+OPS = tuple(
+    method
+    for method, operation in HANDLE_OPERATIONS.items()
+    if not operation.extension or operation.extension in ALWAYS_OFFERED
+)
+"""The handle operations that a conversation serves."""
 _CALLS = ("check", "apply", "check_batch", "apply_batch")
 TARGET = msgspec.to_builtins(LINUX)
 

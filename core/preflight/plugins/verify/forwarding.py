@@ -12,22 +12,25 @@ from threading import Thread
 
 import msgspec
 
-from preflight.plugins.forwards import (
+from preflight.plugins.extensions import (
+    FORWARD,
+    HANDLE_OPERATIONS,
     CloseForwardParams,
     ForwardParams,
-    Forwards,
-    refuse_socket_path,
 )
+from preflight.plugins.forwards import Forwards, refuse_socket_path
 from preflight.plugins.protocol import Response
 
-FORWARD_METHODS = {"forward": ForwardParams, "close_forward": CloseForwardParams}
+FORWARD_METHODS = [name for name, each in HANDLE_OPERATIONS.items() if each.extension == FORWARD]
 
 
 def read_params(method: str, params: Mapping[str, object]) -> ForwardParams | CloseForwardParams:
     """Return an operation's params. Raises ``ValueError``."""
     given = {name: value for name, value in params.items() if value is not None}
     refuse_socket_path(given)
-    return msgspec.convert(given, FORWARD_METHODS[method])
+    typed = msgspec.convert(given, HANDLE_OPERATIONS[method].params)
+    assert isinstance(typed, ForwardParams | CloseForwardParams)
+    return typed
 
 
 @cache

@@ -18,8 +18,9 @@ import msgspec
 from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.nested import as_dict, as_list
 from preflight.plugins.exec_errors import describe_start_error
+from preflight.plugins.extensions import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA
 from preflight.plugins.launch import RunData
-from preflight.plugins.protocol import BATCH, PARAMS_SCHEMA, RECHECK, RUN_DATA, is_int
+from preflight.plugins.protocol import is_int
 from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight.plugins.verify.conversation import (
     ConformanceError,

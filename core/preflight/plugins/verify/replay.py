@@ -23,7 +23,8 @@ from preflight.errors import ConfigError, PluginError
 from preflight.events.masking import MASK
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
 from preflight.parsing.nested import as_dict, as_list
-from preflight.plugins.protocol import PARAMS_SCHEMA, read_handshake
+from preflight.plugins.extensions import PARAMS_SCHEMA
+from preflight.plugins.protocol import read_handshake
 from preflight.plugins.trace import TRACE_FORMAT
 from preflight.plugins.verify.conversation import Frame, hide_named_secret, id_key, serialize
 from preflight.plugins.verify.driver import Driver, ProcessEndedError

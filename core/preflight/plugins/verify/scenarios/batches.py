@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.nested import as_dict, as_list
-from preflight.plugins.protocol import BATCH, RECHECK
+from preflight.plugins.extensions import BATCH, RECHECK
 from preflight.plugins.verify.conversation import ConformanceError, Frame, error_code, id_key
 from preflight.plugins.verify.kit import Kit, Scenario
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 
 from preflight.parsing.nested import as_dict
-from preflight.plugins.protocol import DEVICE
+from preflight.plugins.extensions import DEVICE
 from preflight.plugins.rpc.messages import NO_TARGET
 from preflight.plugins.verify.conversation import TARGET, ConformanceError, Frame
 from preflight.plugins.verify.kit import Kit, NotApplicableError, Scenario

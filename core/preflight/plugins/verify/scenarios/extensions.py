@@ -8,9 +8,7 @@ from collections.abc import Callable
 import msgspec
 
 from preflight.parsing.nested import as_dict
-from preflight.plugins.files import DENIED
-from preflight.plugins.launch import RunData
-from preflight.plugins.protocol import (
+from preflight.plugins.extensions import (
     BECOME,
     COPY,
     FILE_ERRORS,
@@ -21,9 +19,10 @@ from preflight.plugins.protocol import (
     RUN_DATA,
     RUN_TOKEN,
     CopyParams,
-    Response,
-    TaskProgressParams,
 )
+from preflight.plugins.files import DENIED
+from preflight.plugins.launch import RunData
+from preflight.plugins.protocol import Response, TaskProgressParams
 from preflight.plugins.results import read_details
 from preflight.plugins.verify.conversation import (
     RESPONSE_TIMEOUT_S,

@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 from typing import cast
 
-from preflight.plugins.protocol import PARAMS_SCHEMA, is_int
+from preflight.plugins.extensions import PARAMS_SCHEMA
+from preflight.plugins.protocol import is_int
 from preflight.plugins.verify.conversation import (
     ConformanceError,
     require_error,

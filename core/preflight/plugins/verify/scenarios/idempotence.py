@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 
 from preflight.events.masking.excerpts import excerpt
-from preflight.plugins.protocol import DEVICE, DeviceInfo
+from preflight.plugins.extensions import DEVICE
+from preflight.plugins.protocol import DeviceInfo
 from preflight.plugins.verify.conversation import CallOutcome, ConformanceError, Conversation
 from preflight.plugins.verify.kit import Baseline, InterruptPoint, Kit, NotApplicableError, Scenario
 
