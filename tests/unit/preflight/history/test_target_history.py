@@ -111,6 +111,14 @@ def test_a_run_from_the_future_does_not_hide_later_ones(tmp_path):
     assert record(tmp_path, "check", CHANGED).last_result.changed == 1
 
 
+def test_a_run_from_the_future_does_not_hide_later_ones_in_a_rebuilt_history(tmp_path):
+    record(tmp_path, "check", OK, year=2999)
+    record(tmp_path, "check", CHANGED)
+    target_history.summary_path(tmp_path).unlink()  # so that one reading gets both runs
+    results = status(tmp_path).history.results
+    assert [(result.run_id, result.changed) for result in results] == [("1", 1), ("0", 0)]
+
+
 def test_a_restart_is_due_until_a_task_finds_otherwise(tmp_path):
     def cause(**fields):
         return record(tmp_path, "apply", {**CHANGED, "name": "A", **fields}).history.restart_cause
