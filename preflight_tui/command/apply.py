@@ -31,7 +31,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--reviewed",
         type=Path,
         metavar="FILE",
-        help="apply only what check --save wrote to FILE, which names the playbook and targets",
+        help="apply only what check --save wrote to FILE, including its playbook and targets",
     )
     parser.add_argument(
         "--allow-offline",

@@ -20,19 +20,19 @@ _ACTION = {
     "fetch": Command("download and pin actions from Git repositories", "action.fetch"),
 }
 _INVENTORY = {
-    "list": Command("list the targets", "inventory.list"),
+    "list": Command("list the targets in the inventory", "inventory.list"),
     "show": Command("show a target's variables and where each value comes from", "inventory.show"),
 }
 _PLUGIN = {
     "list": Command("start every plugin and show its version and status", "plugin.list"),
     "info": Command("show a plugin's params and capabilities", "plugin.info"),
-    "verify": Command("test a plugin against the protocol", "plugin.verify"),
+    "verify": Command("test that a plugin follows the plugin protocol", "plugin.verify"),
     "new": Command("create a working plugin and its test", "plugin.new"),
     "run": Command("run a plugin without a playbook, for debugging", "plugin.run"),
     "sdk": Command("print the SDK's folder, for PYTHONPATH", "plugin.sdk"),
     "fetch": Command("download Git plugins and dependencies for offline use", "plugin.fetch"),
     "lock": Command("record the plugins' current checksums in plugins.lock", "plugin.lock"),
-    "replay": Command("compare a plugin's responses with a wire trace", "plugin.replay"),
+    "replay": Command("test a plugin against messages that --trace-wire recorded", "plugin.replay"),
 }
 _IDENTITY = {
     "generate": Command("generate a private key", "secret.identity.generate"),
@@ -47,54 +47,68 @@ _SECRET = {
     "identity": Command("manage the keys that decrypt secrets", subcommands=_IDENTITY),
 }
 _STATE = {
-    "show": Command("show what was last applied to targets", "state.show"),
+    "show": Command("list the tasks that were last applied to each target", "state.show"),
     "diff": Command("compare a playbook with what was last applied", "state.diff"),
 }
 _BUNDLE = {"show": Command("show a bundle's contents and target", "bundle.show")}
 GROUPS = {
     "get started": {
-        "init": Command("create a small working project", "init"),
-        "demo": Command("take a tour of 24 simulated kiosks on this machine", "demo"),
+        "init": Command("create a starter project with a sample playbook", "init"),
+        "demo": Command("try preflight on 24 simulated kiosks on this computer", "demo"),
         "help": Command("search the manual", "help"),
     },
     "run playbooks": {
         "validate": Command("find errors in playbooks without contacting any target", "validate"),
-        "plan": Command("list each target's tasks in order, without contacting it", "plan"),
-        "check": Command("show what a playbook would change, and change nothing", "check"),
-        "apply": Command("run a playbook: check every task and change what differs", "apply"),
-        "health": Command("run a playbook's health checks, and change nothing", "health"),
-        "retry": Command("run the tasks that a past run did not complete", "retry"),
+        "plan": Command("list the tasks that a playbook would run, without connecting", "plan"),
+        "check": Command("do a dry run: connect and show what a playbook would change", "check"),
+        "apply": Command("run a playbook, and change whatever differs on the targets", "apply"),
+        "health": Command("run a playbook's health checks, to see whether targets work", "health"),
+        "retry": Command("rerun the tasks that failed or did not finish in a past run", "retry"),
     },
     "follow runs": {
-        "runs": Command("list past runs, newest first", "runs"),
-        "attach": Command("open the console on a run in progress", "attach"),
-        "replay": Command("show a past run again", "replay"),
+        "runs": Command("list the history of checks and applies, with their results", "runs"),
+        "attach": Command("follow a run that is still in progress", "attach"),
+        "replay": Command("show the output of a past run, without running it again", "replay"),
         "status": Command(
-            "show the last known status of targets, without contacting any", "status"
+            "show which targets were last seen online, healthy and up to date", "status"
         ),
-        "slides": Command("say which slides each screen shows, without contacting any", "slides"),
-        "state": Command("inspect what was last applied", subcommands=_STATE),
+        "slides": Command(
+            "list the images and videos that each screen is scheduled to show", "slides"
+        ),
+        "state": Command(
+            "show the record of which tasks were applied to each target", subcommands=_STATE
+        ),
     },
     "work with targets": {
-        "inventory": Command("inspect the targets in preflight.yml", subcommands=_INVENTORY),
-        "facts": Command("gather and show facts about targets", "facts"),
-        "doctor": Command("diagnose a target's connection and prerequisites", "doctor"),
-        "exec": Command("run one command on targets", "exec"),
-        "fetch": Command("copy logs and other files from targets", "fetch"),
-        "screenshot": Command("capture the screens of targets", "screenshot"),
-        "watch": Command("send alerts about offline, unhealthy and drifted targets", "watch"),
+        "inventory": Command(
+            "list your targets, with their groups and variables", subcommands=_INVENTORY
+        ),
+        "facts": Command("show the operating system and other details of targets", "facts"),
+        "doctor": Command("troubleshoot a target's connection, login and prerequisites", "doctor"),
+        "exec": Command("run a shell command on targets, without a playbook", "exec"),
+        "fetch": Command("download logs and other files from targets", "fetch"),
+        "screenshot": Command("take screenshots of what targets are displaying", "screenshot"),
+        "watch": Command(
+            "monitor targets, and alert if one is offline, unhealthy or drifted", "watch"
+        ),
         "wake": Command("switch targets on with Wake-on-LAN", "wake"),
     },
     "work offline": {
-        "stage": Command("write an offline bundle for each target", "stage"),
-        "bundle": Command("inspect bundles", subcommands=_BUNDLE),
+        "stage": Command("pack a playbook into bundles, for targets without a network", "stage"),
+        "bundle": Command(
+            "show what is inside a bundle that stage has created", subcommands=_BUNDLE
+        ),
     },
     "manage the project": {
-        "secret": Command("manage encrypted passwords and keys", subcommands=_SECRET),
-        "action": Command("inspect and fetch actions (reusable task lists)", subcommands=_ACTION),
-        "plugin": Command("inspect, create and test plugins", subcommands=_PLUGIN),
-        "schema": Command("print a JSON Schema for editors", "schema"),
-        "completion": Command("print a shell completion script", "completion"),
+        "secret": Command("store passwords and keys encrypted in the project", subcommands=_SECRET),
+        "action": Command(
+            "list and download actions (reusable task lists, like roles)", subcommands=_ACTION
+        ),
+        "plugin": Command("list, create and test plugins (custom modules)", subcommands=_PLUGIN),
+        "schema": Command("print a JSON Schema, so that your editor can check playbooks", "schema"),
+        "completion": Command(
+            "print a script that sets up tab completion in your shell", "completion"
+        ),
     },
 }
 """The commands by purpose, in the order of ``--help``. Modules are relative to this package."""

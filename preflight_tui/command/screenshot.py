@@ -47,7 +47,9 @@ def add_arguments(parser: ArgumentParser) -> None:
 def run(args: Namespace) -> int:
     """Capture the screens. Return 1 if any capture failed."""
     if find_spec("PIL") is None:
-        raise ConfigError("screenshots need Pillow, which a bundle lacks: install preflight-tui")
+        raise ConfigError(
+            "screenshots need Pillow, which a bundle does not include: install preflight-tui"
+        )
     from preflight.screenshots.collect import take_screenshots
 
     project = find_project(Path.cwd())

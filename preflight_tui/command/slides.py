@@ -53,7 +53,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     add(
         "--exit-code",
         action="store_true",
-        help="exit with 1 if a file cannot show, else with 4 if a machine lacks files",
+        help="exit with 1 if a file cannot be shown, else with 4 if a machine is missing files",
     )
     add_plugin_flags(parser)
     add_output_flags(parser)
@@ -142,15 +142,15 @@ def _slide_lines(shows: SlideList) -> Iterator[str]:
     if shows.problem:
         yield from ("", f"THE SLIDES CANNOT BE LISTED: {shows.problem}")
     elif not shows.slides:
-        yield from ("", "THE FOLDER HAS NO SLIDES. Put pictures or films into it.")
+        yield from ("", "THE FOLDER HAS NO SLIDES. Put images or videos into it.")
     elif not shows.is_on:
         yield from ("", "The screen is off at this time.")
     elif not any(slide.state == "showing" for slide in shows.slides):
         yield from ("", "NOTHING SHOWS at this time.")
         if any(slide.state == "cannot_show" for slide in shows.slides):
-            yield "Correct the files that cannot show, as it says below."
+            yield "Correct the files that cannot be shown, which are listed below."
         else:  # only the brackets of a slideshow keep a good file off a lit screen
-            yield "To fill such gaps, add a picture with a name like 'Welcome [otherwise].png'."
+            yield "To fill such gaps, add an image with a name like 'Welcome [otherwise].png'."
     for state, heading in _HEADINGS.items():
         if slides := [slide for slide in shows.slides if slide.state == state]:
             yield from ("", f"{heading}:")

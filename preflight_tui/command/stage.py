@@ -212,7 +212,7 @@ def _identify_machines(prepared: Prepared) -> list[Machine]:
         problems += (
             Problem(
                 f"the variable platform of {plan.host.name} is not used, {plan.vars['platform']!r}:"
-                " it counts only in an Ansible inventory, as a text such as linux/arm64"
+                " it counts only in an Ansible inventory, as a string such as linux/arm64"
             )
             for plan in prepared.plans
             if plan.host.name not in platforms and "platform" in plan.vars

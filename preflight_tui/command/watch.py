@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from preflight.watch.watcher import PassReport, Watcher
 
 _REMARKS = {
-    "checking": "it is slow, and reports in a later pass",
+    "checking": "its check is slow, so the result comes in a later polling cycle",
     "up": "it has no playbook, so only the login is watched: apply one",
     "not_set_up": "it has never answered and has no playbook, so it raises no alert",
 }

@@ -35,7 +35,7 @@ async def test_the_search_lists_the_keys_of_all_panes_as_it_is_typed(console: Op
         await ui.press("ctrl+u", *"OPEN pager")
         assert listed(ui) == ["o"]
         await ui.press(*"[/]")
-        await ui.sees("Keys · OPEN pager[/]", "No key matches.")
+        await ui.sees("Keyboard shortcuts · OPEN pager[/]", "No key matches.")
         await ui.press("escape")
         await ui.sees("this pane", "next failure")
 

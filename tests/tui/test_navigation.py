@@ -169,7 +169,7 @@ async def test_tabs_and_keys_are_clickable(console):
         await ui.click("Summary")
         assert ui.app.screen.TAB == "summary"
         await ui.click("help")
-        await ui.sees("Keys")
+        await ui.sees("Keyboard shortcuts")
         await ui.click_at(0, 0)
         assert ui.app.screen.TAB == "summary"
 

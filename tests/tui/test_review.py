@@ -156,7 +156,7 @@ async def test_changes_that_differ_by_the_machines_name_have_one_line(options):
         lines.append(json.dumps(event, separators=(",", ":")).encode())
     async with open_console(lines, size=(80, 24), options=options) as console:
         await console.sees(
-            "[ ]  200  Configuration  +1 −1", "on kiosk000; the rest alike:", "+kiosk000"
+            "[ ]  200  Configuration  +1 −1", "on kiosk000; same change on the others:", "+kiosk000"
         )
         await console.press("tab", "tab", "down")
         await console.sees("Diff on kiosk001", "+kiosk001")
@@ -248,7 +248,7 @@ async def test_confirmation_names_the_waves(options):
     ]
     lines = check_lines(rollout_of_apply=RolloutPlan(waves=waves, soak_ms=120_000))
     async with open_console(lines, options=options, keys=("a", "enter")) as console:
-        await console.sees("Apply them", "2 waves of 1, 199; soak 02:00; none may fail")
+        await console.sees("Apply them", "2 waves of 1, 199; each must stay healthy for 02:00")
 
 
 async def test_confirmation_names_another_run_on_the_same_targets(options, tmp_path, monkeypatch):

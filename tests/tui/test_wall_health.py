@@ -106,7 +106,7 @@ async def test_a_check_that_needs_a_password_shows_its_age_until_home_has_the_pa
         home.now = lambda: time.time() + 3 * 3600
         await ui.press("space", "v")
         await settle(ui)
-        await ui.sees("healthy 3h", "health checked 3 hours ago", "pictures live")
+        await ui.sees("healthy 3h", "health checked 3 hours ago", "screenshots live")
         home.now = time.time
         await ui.press("escape", "r")
         await ui.sees("Value of the secret variable pin")

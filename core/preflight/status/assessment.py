@@ -259,7 +259,10 @@ def _it_used_an_outdated_reading(task: _Task, found: _Verdict, entry: Evidence) 
             is_expected = write.name == entry.name or task.reads_own_steps
             if write.run_id != entry.run_id or not is_expected:
                 reader = verdict.evidence.name if verdict.evidence else ""
-                detail = f"{reader} ran before a change by {_writer(write, task.playbook.name)}"
+                writer = _writer(write, task.playbook.name)
+                detail = (
+                    f"it uses the result of {reader!r}, and {writer} has changed the machine since"
+                )
                 outdated = replace(_because(Cause.UNVERIFIED, entry), detail=detail)
                 return found._replace(uncertainty=outdated)
     return None

@@ -24,7 +24,7 @@ class Question(ChoiceDialog):
             return [
                 [(reason, "warning")],
                 [],
-                [("No further machine begins until you answer.", "")],
+                [("No more machines start until you answer.", "")],
             ]
 
         super().__init__(
@@ -56,7 +56,7 @@ class HaltQuestion(ChoiceDialog):
         self._run = app
         self._owns_pause = app.store.waves.status.state == "running"
         lines: list[Parts] = [[("Halt the rollout?", "bold")], [], [(_HALT_EFFECT, "muted")]]
-        lines += [[], [("No further machine begins until you answer.", "")]]
+        lines += [[], [("No more machines start until you answer.", "")]]
         self._halt = Answer("rollout.halt", "Halt it")
         decline = "Keep going" if self._owns_pause else "Not now"
         super().__init__("Halt", lines, self._halt, decline=decline, live=True)

@@ -2,8 +2,8 @@
 
 The tour presses no key and blocks none. It tells one story in three parts:
 
-1. A new exhibit rolls out. The first screen goes black, because its film is missing.
-2. A plugin downloads the film. This run shows the tabs and the cancel.
+1. A new exhibit rolls out. The first screen goes black, because its video is missing.
+2. A plugin downloads the video. This run shows the tabs and the cancel.
 3. A restart brings the picture back, and the rollout goes on.
 
 The line follows from what is on the screen and from the kiosks' files, so steps can be skipped.
@@ -42,13 +42,13 @@ _FIRST_LOOK_S = 2.0  # at the wall, before the rollout changes it
 _CAPTURE_S = 10.0  # for the first pictures, unless they fail
 _POLL_S = 0.1
 _SLOW_KIOSK, _BLACK_KIOSK = "lobby-1", _EXHIBIT_KIOSKS[0]
-_GO_HOME = "{screen.home} leads home."
+_GO_HOME = "{screen.home} opens the home screen."
 _TARGETS = "{home.targets} opens the machines."
 _PLAYBOOKS = "{home.playbooks} opens the playbooks."
 _CLEAR = "{nav.back} clears a filter or the marks."
 _END = "The exhibit is open. For your own kiosks, quit and run preflight init"
 _PANES = {
-    "run": "Each row is a kiosk that gets the film. {screen.output} shows the output.",
+    "run": "Each row is a kiosk that gets the video. {screen.output} shows the output.",
     "output": "A plugin's output arrives live. {screen.plugins} shows the plugins.",
     "plugins": "Each plugin starts on first use. {screen.capabilities} shows what each can do.",
     "capabilities": "What each plugin agreed to, and used. {screen.wire} shows their messages.",
@@ -60,7 +60,7 @@ _ON_WALL: dict[_Step, str] = {
     "restart": f"{_BLACK_KIOSK} is still black. {{wall.menu}} on it, then "
     "{wall.menu home.restart_app}, restarts its player.",
     "health": "The player runs again. Its health checks come next.",
-    "rollout": f"The picture is back on {_BLACK_KIOSK}. {{wall.back}} leads on to the others.",
+    "rollout": f"The video is playing on {_BLACK_KIOSK}. {{wall.back}} leads on to the others.",
     "done": "The rollout has reached the last screens.",
 }
 
@@ -115,7 +115,7 @@ class Tour:
             return part, self._rolling_out(tab)
         if playbook == _EXHIBIT and step == "rollout":
             return part, self._reviewing(tab)
-        return part, f"The tour goes on at home. {_GO_HOME}"
+        return part, f"The tour continues. {_GO_HOME}"
 
     @property
     def _is_narrowed(self) -> bool:
@@ -146,7 +146,7 @@ class Tour:
             action = "{run.cancel} cancels its download." if app.cursor[0] == slow else "Select it."
             if app.marked and app.marked != {_SLOW_KIOSK}:  # a cancel acts on the marks
                 action = _CLEAR
-            return f"{_SLOW_KIOSK} is on a slow line. {action}"
+            return f"{_SLOW_KIOSK} has a slow connection. {action}"
         if not app.over:
             return "The other kiosks go on."
         if any(row.state == "cancelled" for row in app.store.cancels.rows.values()):
@@ -194,16 +194,16 @@ class Tour:
 def _at_home(screen: HomeScreen, step: _Step) -> tuple[int, str]:
     if step == "download" and screen.TAB == "targets":
         if (screen.home.folder / "kiosks" / _BLACK_KIOSK / fleet.NEW_FILM).exists():
-            return 2, f"Some kiosks still lack the film. {_PLAYBOOKS}"
+            return 2, f"Some kiosks do not have the video yet. {_PLAYBOOKS}"
         if screen.selected != _BLACK_KIOSK:
             return 1, f"Select {_BLACK_KIOSK}: its log says why it went black."
-        return 1, f"The log says that the film is missing. {_PLAYBOOKS}"
+        return 1, f"The log says that the video is missing. {_PLAYBOOKS}"
     if step == "download":
         way = _way_to(screen, _FILMS) or "{home.apply} applies it."
-        return 2, f"A playbook downloads the missing film. {way}"
+        return 2, f"A playbook downloads the missing video. {way}"
     if step == "restart":
         way = "{home.screens} shows the screens." if screen.TAB == "targets" else _TARGETS
-        return 3, f"{_BLACK_KIOSK} has the film, and needs a restart. {way}"
+        return 3, f"{_BLACK_KIOSK} has the video, and needs a restart. {way}"
     if step == "health":
         way = _way_to(screen, _BLACK_KIOSK) or "{home.actions} can check its health."
         return 3, f"The player runs again. {way}"

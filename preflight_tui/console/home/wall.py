@@ -57,7 +57,7 @@ class WallScreen(Dialog[None]):
 
     ALLOW_SELECT = False
     BINDINGS: ClassVar[list[BindingType]] = bindings("wall")
-    HELP_NOTE = f"If the pictures look wrong, set {VARIABLE} to one of: {', '.join(CHOICES)}."
+    HELP_NOTE = f"If the screenshots look wrong, set {VARIABLE} to one of: {', '.join(CHOICES)}."
     DEFAULT_CSS = """
     WallScreen { background: $background; }
     WallScreen Grid { height: 1fr; }
@@ -255,11 +255,11 @@ class WallScreen(Dialog[None]):
         shot = self._home.shots.get(self.selected)
         path = self._home.gallery.image_path(self.selected)
         if shot is None or shot.error:
-            self.notify("There is no picture to open.")
+            self.notify("There is no screenshot to open.")
         elif self._part:
             self._centre = None
         elif await open_on_desktop(path):
-            self.notify("Opened in your picture viewer.", timeout=2)
+            self.notify("Opened in your image viewer.", timeout=2)
         elif image := await asyncio.to_thread(read_picture, path):
             self._centre = await asyncio.to_thread(find_content, image, self._window)
         await self._show()
@@ -377,7 +377,7 @@ class WallScreen(Dialog[None]):
             age = fleet.picture_age(shot.taken_at, self._home.now())
         verdict = with_age(self._verdicts[name], self._targets[name], self._home.now())
         if age and verdict != self._verdicts[name]:  # of two ages, say which is the picture's
-            age = f"picture {age}" if fits_separator(verdict.word, f"picture {age}", width) else ""
+            age = f"image {age}" if fits_separator(verdict.word, f"image {age}", width) else ""
         tile.label(name, verdict, age, width, selected=name == self.selected)
 
     def _show_bars(self) -> None:
@@ -417,7 +417,7 @@ class WallScreen(Dialog[None]):
             return notes or [Item([("closed", "muted")])]
         watched = filter(live.is_watched, (self._targets[name] for name in page))
         is_stale = any(stale_since(status, now) for status in watched)
-        return notes or [Item([("pictures live" if is_stale else "live", "muted")])]
+        return notes or [Item([("screenshots live" if is_stale else "live", "muted")])]
 
     def _summary(self) -> Parts:
         home, name = self._home, self.selected

@@ -71,7 +71,7 @@ class Tile(Picture):
             return
         image = await asyncio.to_thread(read_picture, path, 0 if part else columns, part)
         if image is None:
-            self.show_message("cannot show the picture")
+            self.show_message("cannot show the image")
         elif self.is_attached:
             self._message, self._source = "", source
             self.show(image, is_true_scale=part is not None)

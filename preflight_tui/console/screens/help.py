@@ -38,6 +38,7 @@ from preflight_tui.views.tasks.states import APPEARANCES, Appearance, legend
 from preflight_tui.views.text.parts import Part, Parts, clickable, text_of
 from preflight_tui.views.text.sanitize import plain
 
+_TITLE = "Keyboard shortcuts"
 _COLUMN_WIDTH, _GAP, _MAX_COLUMNS = 50, 2, 3
 _SINGLE_COLUMN_WIDTH = 66
 _FRAME_WIDTH = 4  # the border and the padding
@@ -94,7 +95,7 @@ class HelpDialog(TextDialog):
     def __init__(
         self, screen: Screen[object], overrides: Mapping[str, str], *, at_home: bool
     ) -> None:
-        super().__init__("Keys", [])
+        super().__init__(_TITLE, [])
         self._overrides = overrides
         self._working_keys: dict[str, str] = {}  # by action ID; a key means other things elsewhere
         for key, active in screen.active_bindings.items():
@@ -157,7 +158,8 @@ class HelpDialog(TextDialog):
         if self._other_sections:
             switch = "fewer keys" if self._shows_all and not self._query else "all keys"
             hints.insert(1, pane.hint("dialog.all_keys", switch))
-        pane.frame(f"Keys · {plain(self._query)}" if self._query else "Keys", hints=hints)
+        title = f"{_TITLE} · {plain(self._query)}" if self._query else _TITLE
+        pane.frame(title, hints=hints)
 
     def _section(self, title: str, keys: Iterable[Key]) -> Section:
         listed = (key for key in keys if key.id not in _SYNONYMS or key.id in self._overrides)

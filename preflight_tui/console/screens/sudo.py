@@ -109,7 +109,7 @@ class SudoDialog(Dialog[None]):
     def compose(self) -> ComposeResult:
         """Create the field and the offers."""
         with VerticalScroll(id="box", can_focus=False) as box:
-            box.border_title = "Login" if self._is_login else "Root rights"
+            box.border_title = "Login" if self._is_login else "Root privileges"
             keys = {"enter": "confirm", "tab": "next", "dialog.close": "go on without"}
             hints = [key_hint(console(self), key, text) for key, text in keys.items()]
             box.border_subtitle = border_label(hints, ", ")

@@ -1,4 +1,4 @@
-# The mistake: no kiosk has the film yet. films.yml downloads it.
+# The mistake: no kiosk has the video yet. films.yml downloads it.
 name: Start the new exhibit, in waves
 targets: [fossils, ocean]
 rollout:

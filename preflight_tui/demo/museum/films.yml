@@ -1,9 +1,9 @@
-name: Download the new film
+name: Download the new video
 vars:
   home: "kiosks/{{ target.name }}"
 
 tasks:
-  - name: Films folder
+  - name: Videos folder
     directory: {path: "{{ home }}/films"}
 
   - name: Volume

@@ -1,4 +1,4 @@
-# Each simulated kiosk is a folder on this machine, and its screen is a picture in that folder.
+# Each simulated kiosk is a folder on this machine, and its screen is an image in that folder.
 # _demo_programs is for the demo only: it gives a kiosk its own preflight-app, and turns sudo off.
 project: demo-museum
 settings:

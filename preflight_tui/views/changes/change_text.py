@@ -17,6 +17,7 @@ from preflight_tui.views.changes.outlook import (
     headline,
     outlook_lines,
     preview_lines,
+    without_advice,
 )
 from preflight_tui.views.changes.script_listing import ScriptListing
 from preflight_tui.views.changes.variant_text import (
@@ -179,7 +180,8 @@ class ChangeText:
         if group.waits and group.error_so_far:
             brief = group.error_cause if task.is_action else ""  # its command is not the user's
             cause = plain_lines(brief or group.error_so_far)[0]
-            lines += layout.wrap(f"waits for earlier changes; so far: {cause}", "changed")
+            text = f"waits for earlier changes. Without them: {without_advice(cause)}"
+            lines += layout.wrap(text, "changed")
         if (self._for_review or not lines) and group.has_no_diff and not task.is_action:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 
 from preflight.errors import Reason
@@ -16,12 +17,26 @@ NameOf = Callable[[str], str]
 
 DELETES_UNLISTED = "may also delete what earlier tasks put there"
 _MAX_NAMES = 3
+_ADVICE_TO_CREATE = re.compile(r"[:;,] create it first\b.*")
 
 
 def is_waiting(event: TaskFinished | ItemFinished) -> bool:
     """Return whether an error means only that earlier changes have to be made first."""
     is_excused = event.reason == Reason.UNKNOWN_VALUE or event.error_so_far is not None
     return is_excused and event.status != "failed"
+
+
+def without_advice(error_so_far: str) -> str:
+    """Drop a waiting task's advice to create something, which an earlier task may well create."""
+    return _ADVICE_TO_CREATE.sub("", error_so_far)
+
+
+def waiting_text(error_so_far: str) -> str:
+    """Say why a task waits. Reviews hash the error itself, so it is reworded only for display."""
+    text = "cannot be checked until earlier changes are applied"
+    if not error_so_far:
+        return text
+    return f"{text}. Without them: {without_advice(error_so_far)}"
 
 
 def deleted_paths(changes: Sequence[Change], outlook: Outlook) -> set[str]:

@@ -42,9 +42,8 @@ def sample_note(comparison: Comparison) -> str:
     if comparison.has_hidden and rest:
         return f"on {plain(join_names([first, *rest], 1))}; {NOT_COMPARED}"
     if not comparison.is_exact:
-        return (
-            f"on {plain(first)}; {f'{len(rest)} more' if comparison.others else 'the rest'} alike"
-        )
+        others = f"{len(rest)} more" if comparison.others else "the others"
+        return f"on {plain(first)}; same change on {others}"
     return f"on {plain(join_names([first, *rest], 1))}" if comparison.others else ""
 
 

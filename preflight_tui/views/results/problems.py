@@ -93,7 +93,7 @@ class Cause(msgspec.Struct):
     def note(self) -> str:
         """Say whose text the first one is, unless all are equal."""
         is_exact = len(set(self.texts.values())) == 1
-        return "" if is_exact else f"on {plain(min(self.texts))}; the rest alike"
+        return "" if is_exact else f"on {plain(min(self.texts))}; same problem on the others"
 
     @property
     def shared_text(self) -> str:

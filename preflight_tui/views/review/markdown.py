@@ -25,6 +25,7 @@ from preflight_tui.views.changes.outlook import (
     diff_caption,
     headline,
     preview_lines,
+    waiting_text,
 )
 from preflight_tui.views.changes.script_listing import ScriptListing
 from preflight_tui.views.changes.variant_text import (
@@ -223,12 +224,12 @@ def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterato
     if text := headline(group.outlook, name_of):
         yield f"{escape(text)}\n"
         if group.error_so_far is not None:
-            yield f"waits: {escape(one_line(group.message))}\n"
+            yield f"waits: {escape(one_line(waiting_text(group.error_so_far)))}\n"
     elif group.has_no_diff and not (group.outlook.details or group.errors):
         if group.items:
             yield f"for {limits.targets(group.items)}:\n"
         if group.error_so_far is not None:
-            yield f"waits: {escape(one_line(group.message))}"
+            yield f"waits: {escape(one_line(waiting_text(group.error_so_far)))}"
         elif group.message:
             yield limits.block([one_line(group.message)])
     for error in group.errors[: limits.lines]:

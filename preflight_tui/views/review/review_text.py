@@ -17,7 +17,7 @@ from preflight_tui.views.changes.blocks import (
 )
 from preflight_tui.views.changes.diff import diff_lines
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask, by_task
-from preflight_tui.views.changes.outlook import headline, outlook_lines, task_list
+from preflight_tui.views.changes.outlook import headline, outlook_lines, task_list, waiting_text
 from preflight_tui.views.changes.variant_text import (
     Room,
     departure_lines,
@@ -201,6 +201,8 @@ def _diffs(
 def _instead_of_diff(group: Difference) -> Parts:
     if group.outlook.details and group.message_facts.outcome == "would_run":
         return [("would run:", "muted")]  # the whole command follows, with its line breaks
+    if group.error_so_far:
+        return [(one_line(waiting_text(group.error_so_far)), "")]
     return [(one_line(group.message), "")] if group.message else [("no preview available", "muted")]
 
 

@@ -244,7 +244,7 @@ class Waves:
         if self.status.state == "asking":
             return [[("Waiting for you: ", "warning"), (one_line(self.status.reason), "")]]
         is_paused = self.status.state == "paused"
-        return [[("Paused: no further machine begins.", "warning")]] if is_paused else []
+        return [[("Paused: no more machines start.", "warning")]] if is_paused else []
 
     @property
     def target_to_show(self) -> str:
@@ -337,8 +337,12 @@ def plan_sentences(plan: RolloutPlan) -> list[str]:
 
 
 def _describe_rules(plan: RolloutPlan) -> str:
-    soak = f"soak {format_duration(plan.soak_ms / 1000)}" if plan.soak_ms else "no soak"
-    limit = f"up to {plan.max_failed} may fail" if plan.max_failed else "none may fail"
+    soak = "no wait between waves"
+    if plan.soak_ms:
+        soak = f"each must stay healthy for {format_duration(plan.soak_ms / 1000)}"
+    limit = "stops if a machine fails"
+    if plan.max_failed:
+        limit = f"stops if {plan.max_failed + 1} machines fail"
     return f"{soak}; {limit}"
 
 

@@ -72,11 +72,11 @@ _CUT_SHORT = {
 }
 
 AWAITED = "the rollout of {} stopped before this machine: after any fix, apply again"
-_OUTDATED_READING = "{task} needs a check: {detail}"
+_OUTDATED_READING = "the task {task!r} needs a check: {detail}"
 MISSED_APPLY = "the apply of {playbook} at {time}"
 _CAUSES = {
     Cause.INVALID: "{playbook} cannot be loaded: {detail}",
-    Cause.NEWER_COMMIT: "{detail}, which this checkout lacks",
+    Cause.NEWER_COMMIT: "{detail}, which is missing from this checkout",
     Cause.DIED: "the run of {playbook} at {time} died",
     Cause.MISSED: f"missed {MISSED_APPLY}",
     Cause.NO_LOGIN: "{detail}",
@@ -92,7 +92,7 @@ _CAUSES = {
     Cause.OVERWRITTEN: "{task} may have been undone by {detail}",
     Cause.UNVERIFIED: "{playbook} needs a check after its last run",
     Cause.UNCHECKED: "{playbook} has tasks that never ran here",
-    Cause.RESTART: "a restart is due",
+    Cause.RESTART: "a reboot is pending",
 }
 # Words of the filter besides the states. Each tests one fact, whatever the target's state is.
 _FACTS: dict[str, Callable[[TargetStatus], object]] = {

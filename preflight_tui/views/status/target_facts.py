@@ -123,7 +123,7 @@ def _uncertainty_line(uncertainty: Uncertainty, now: float) -> Parts:
 def _pending_lines(status: TargetStatus, now: float) -> Iterator[Parts]:
     history, assessment = status.history, status.assessment or Assessment()
     if history.restart_cause:
-        cause = f"due for {plain(history.restart_cause)}"
+        cause = f"pending for {plain(history.restart_cause)}"
         yield _fact("restart", (cause, "accent"), ago(history.restart_at, now))
     for each in assessment.ignored:
         yield _fact("ignored", (fleet.describe(each, now), ""))

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from preflight.records.gallery import Screenshot
     from preflight.status.targets import TargetStatus
 
-PICTURE_WORDS = _BLANK, _BLOCKED, _NO_PICTURE = "blank", "blocked", "no picture"
+PICTURE_WORDS = _BLANK, _BLOCKED, _NO_PICTURE = "blank", "blocked", "no image"
 _FRESH_S = 60
 
 

@@ -28,10 +28,10 @@ _NAMING = "name {name} among the variables on the Playbooks tab"
 _WAYS = {
     Advice.APPLY_IGNORING: "an apply that ignores the warning {warning}",
     Advice.ASK_SUDO_PASSWORD: ", or type it when a run asks",
-    Advice.GO_BACK: f"to go back on purpose, {_IGNORING}",
+    Advice.GO_BACK: f"to roll back on purpose, {_IGNORING}",
     Advice.IGNORE_WARNING: _IGNORING,
-    Advice.LEAVE_OUT_OF_APPLY: "mark the other machines at home for the same apply",
-    Advice.LEAVE_OUT_OF_REVIEW: "mark the other machines at home for a new review",
+    Advice.LEAVE_OUT_OF_APPLY: "mark only the other machines on the home screen, and apply again",
+    Advice.LEAVE_OUT_OF_REVIEW: "mark only the other machines on the home screen, and review again",
     Advice.PASS_SECRET: _NAMING,
     Advice.PASS_VARIABLE: "or set it on the Playbooks tab",
     Advice.REVIEW_AGAIN: "review it again",

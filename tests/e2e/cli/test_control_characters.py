@@ -92,7 +92,7 @@ def test_names_are_shown_escaped(project, line, shown):
     assert shown in (re.sub(r"\\(\W)", r"\1", text) if "markdown" in line else text)
 
 
-@pytest.mark.tier("full", "init-create a small working project")
+@pytest.mark.tier("full", "init-create a starter project with a sample playbook")
 @pytest.mark.parametrize(("path", "command"), leaves(), ids=lambda value: str(value[0]))
 def test_errors_of_every_command_escape_its_arguments(tmp_path, path, command):
     assert_no_controls(preflight(tmp_path, *path, "--" + NAME))

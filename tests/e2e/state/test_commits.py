@@ -131,7 +131,9 @@ def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
     office.git("checkout", "HEAD~")
     output = office.apply(code=1)
     assert "you have applied site.yml" in output
-    assert "To go back on purpose: preflight apply site.yml --ignore-warning newer_commit" in output
+    assert (
+        "To roll back on purpose: preflight apply site.yml --ignore-warning newer_commit" in output
+    )
     laptop.commit("three")
     laptop.apply("-t", "b")
     assert "Next, after updating this checkout" in office.apply(code=1)

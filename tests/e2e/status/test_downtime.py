@@ -43,7 +43,7 @@ def report(site, output, *names, period="30d"):
 
 @pytest.mark.tier("full")
 def test_passes_from_cron_without_alerts_make_the_history(site):
-    assert "No pass is recorded" in report(site, "text")
+    assert "No polling cycle is recorded" in report(site, "text")
     site.write("dark-b", "")
     site.run("watch", code=1)
     assert "&quot; failed: " in site.run("status", "--output", "html")

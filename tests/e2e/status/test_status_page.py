@@ -90,10 +90,10 @@ def test_the_picture_is_that_of_the_last_pass_or_is_marked(site):
         card = after_a_pass(0)
     assert main_colour(card) == "green"
     assert ">healthy<" in card
-    assert "Old picture" not in card
+    assert "Old screenshot" not in card
     card = after_a_pass(1)
     assert ">unknown<" in card
-    assert "Old picture" in card
+    assert "Old screenshot" in card
 
 
 def test_problems_come_first_and_nothing_old_passes_for_current(site):
@@ -113,7 +113,7 @@ def test_problems_come_first_and_nothing_old_passes_for_current(site):
     found = cards(page)
     assert list(found) == ["dead", "off", "forgotten", "fine", "damaged", "moved"]
     assert [name for name in found if "<img" not in found[name]] == ["off", "damaged"]
-    assert [name for name in found if "Old picture" in found[name]] == ["forgotten", "moved"]
+    assert [name for name in found if "Old screenshot" in found[name]] == ["forgotten", "moved"]
     assert "Player: it has crashed" in found["dead"]
     assert "not checked lately" in found["forgotten"]
     assert "These results are old" not in page

@@ -26,7 +26,7 @@ from preflight.events import (
 from preflight_tui.views.text.sanitize import plain
 from preflight_tui.views.text.wording import first_few
 
-QUEUED = "waiting for a turn"
+QUEUED = "waiting in the queue"
 _CONNECTING = "connecting"
 _OFFLINE = "waiting for a connection"
 _MAX_NAMES = 3  # of activities, and of the targets of each

@@ -81,13 +81,15 @@ def _explain_missing_passes(history: DowntimeHistory) -> None:
     sys.stdout.flush()
     if not history.watched:
         print_error(
-            "No pass is recorded in this folder. The history is kept where the watcher runs, "
-            "in .preflight/watch/, and Git does not copy it. Ask for the report there."
+            "No polling cycle is recorded in this folder. The history is kept where the watcher "
+            "runs, in .preflight/watch/, and Git does not copy it. Ask for the report there."
         )
         print_error("If nothing watches this fleet yet, see: preflight help monitoring")
     elif history.last_pass_at > time.time():
         last = _date(history.last_pass_at)
-        print_error(f"The last pass is dated {last}, so passes may be missing. Check the clock.")
+        print_error(
+            f"The last polling cycle is dated {last}, so cycles may be missing. Check the clock."
+        )
 
 
 def _badness(downtime: Downtime) -> tuple[int, int, int]:

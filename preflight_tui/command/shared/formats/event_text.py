@@ -71,6 +71,7 @@ from preflight_tui.views.changes.outlook import (
     earlier_tasks,
     is_waiting,
     outlook_lines,
+    waiting_text,
 )
 from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.changes.script_listing import ScriptListing
@@ -136,6 +137,7 @@ class TextView:
         self._transfer_reports: Counter[tuple[str, str]] = Counter()  # by target and path
         self._verifying: set[tuple[str, str]] = set()  # their last report would add nothing
         self._unreachable: set[str] = set()
+        self._unstarted: set[str] = set()  # targets of which it was said why no task runs
         self._not_as_reviewed: set[str] = set()  # targets on which the review refused a task
         self._explained: set[str] = set()  # targets with a line of their own among the failures
         self._waiting_tasks = 0
@@ -380,6 +382,13 @@ class TextView:
         if event.rollout is not None:
             self._write_event(event, self._waves.describe())
 
+    def _is_first_of_unstarted(self, event: TaskFinished) -> bool:
+        """Return whether this is a target's first task to be skipped for a later task's error."""
+        if event.reason != Reason.DEPENDENCY_FAILED or event.message_facts.stopped_by:
+            return False
+        has_failed_already = bool(self._results.problems.kinds_of(event.target))
+        return not has_failed_already and event.target not in self._unstarted
+
     def _task_finished(self, event: TaskFinished, has_shown_output: bool) -> None:
         total = self._totals.get(event.target, 0)
         position = f"[{event.index + 1}/{total}] " if event.index >= 0 and total else ""
@@ -389,6 +398,7 @@ class TextView:
         name, status = self._names.of(event, event.name), self._status_piece(event.status)
         if event.status == "ignored" and is_waiting(event):
             status, reason = ("waits", "changed"), ""
+            message = _why_waiting(event)
         restart = "; needs a restart" if event.needs_restart else ""
         outlook = event.outlook or Outlook()
         name_of = partial(self._name_of, event)
@@ -406,6 +416,9 @@ class TextView:
         printed = self._last_output.pop((event.target, event.task), "")
         if message and show_message and message != printed:
             self._write_detail(message)
+        if self._is_first_of_unstarted(event):
+            self._unstarted.add(event.target)
+            self._write_detail("nothing is run on this machine, because a later task has an error")
         hidden = self._failed_items.pop((event.target, event.task), 0) - _MAX_FAILURES
         if hidden > 0 and not self._verbose:
             self._write(f"    and {hidden} more failed items; -v shows them")
@@ -459,6 +472,7 @@ class TextView:
             status, reason = self._status_piece(event.status), f" {event.reason}"
             if is_waiting(event):
                 status, reason = ("waits", "changed"), ""
+                first, *more = plain_lines(_why_waiting(event)) or [""]
             self._write_event(event, self._item_label(event), " ", status, f"{reason}: ", first)
             for line in more:  # such as a crashed plugin's stderr
                 self._write(f"    {line}")
@@ -588,6 +602,10 @@ class TextView:
         """Sanitize and colour the pieces, and join them into a line."""
         parts = [(piece, "") if isinstance(piece, str) else piece for piece in pieces]
         return paint([(plain(text), style) for text, style in parts], colour=self._colour)
+
+
+def _why_waiting(event: TaskFinished | ItemFinished) -> str:
+    return waiting_text(event.error_so_far) if event.error_so_far else event.error or event.message
 
 
 def _seconds(elapsed_ms: float) -> str:

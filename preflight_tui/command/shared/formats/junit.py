@@ -232,7 +232,7 @@ class _Report:
         for problem in self._results.problems.all():
             groups = (sorted(cause.texts) for cause in problem.causes.values())
             for targets in (each for each in groups if len(each) > 1):
-                line = f"alike on {plain(join_names(targets, _MAX_NAMES))}"
+                line = f"the same problem on {plain(join_names(targets, _MAX_NAMES))}"
                 for target in targets:
                     if (element := self._elements.get((id(problem), target))) is not None:
                         _append_lines(element, [line])

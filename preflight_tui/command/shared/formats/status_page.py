@@ -126,7 +126,9 @@ def _card(machine: _Machine, screens: dict[str, str], days: dict[str, str]) -> s
     times = f"Checked {_time(machine.checked_at)}" if machine.checked_at else "Never checked"
     if status.reachable is False and status.sighting.seen_at:
         times += f", last seen {_time(parse_timestamp(status.sighting.seen_at))}"
-    placeholder = "No picture" if screens else ""  # a fleet without pictures needs no room for them
+    placeholder = (
+        "No screenshot" if screens else ""
+    )  # a fleet without pictures needs no room for them
     return sheet.card(
         name=status.host.name,
         tone=machine.tone,
@@ -149,7 +151,7 @@ def _screens(gallery: Gallery, targets: Sequence[TargetStatus], now: float) -> d
         if _is_current(shots[name], reachable[name], now):
             screens[name] = f"{image}<small>{taken}</small>"
         else:
-            label = f"<small><b>Old picture</b><br>{taken}</small>"
+            label = f"<small><b>Old screenshot</b><br>{taken}</small>"
             screens[name] = f'<div class="old-picture">{image}{label}</div>'
     return screens
 

@@ -194,7 +194,7 @@ def _update_and_check(run: _Run) -> Step | None:
 
 def _go_back(run: _Run) -> Step | None:
     """Offer the same command without the warning. A review has to be made again for that."""
-    label, ignore = "To go back on purpose", flag("--ignore-warning", Warn.NEWER_COMMIT.value)
+    label, ignore = "To roll back on purpose", flag("--ignore-warning", Warn.NEWER_COMMIT.value)
     if run.results.is_check:
         return run.again("check", *flag("--save", run.review_file), *ignore, label=label)
     if run.review is not None:

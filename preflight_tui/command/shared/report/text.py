@@ -185,7 +185,10 @@ def _totals(results: Results, end: RunFinished, *, with_counts: bool) -> tuple[s
     machines = ", ".join(counts) or "no machines"
     first, second = [_ending(results, end)], [f"{machines}."] if with_counts else []
     if list(outcomes) == [UP_TO_DATE.word] and end.status == "ok":
-        idle = "Nothing to do in the selected tasks" if results.has_tags else "Nothing to do"
+        has_ignored = any(problem.kind is Kind.IGNORED for problem in results.problems.all())
+        idle = "Nothing else to do" if has_ignored else "Nothing to do"
+        if results.has_tags:
+            idle += " in the selected tasks"
         first.append(f"{idle}:" if with_counts else f"{idle}.")
     else:
         if with_counts:

@@ -70,7 +70,7 @@ def finish_bundle_run(prepared: Prepared, record: Path | None) -> None:
 
 def _copy_record(record: Path, bundle: Path) -> None:
     directory = bundle.parent / "runs" / record.parent.name
-    failure = "cannot copy the record beside the bundle"
+    failure = "cannot copy the run's record to the bundle's folder"
     if not bundle.exists():  # the mount point of a removed stick may still exist
         print_error(f"{failure}: {bundle} is gone; the record is in {record}")
         return

@@ -18,6 +18,7 @@ from preflight_tui.views.changes.kiosk.inputs import (
     changed_inputs,
     former_folder,
 )
+from preflight_tui.views.changes.outlook import without_advice
 from preflight_tui.views.text.wording import join_names
 
 USES = "preflight/linux-kiosk"
@@ -111,7 +112,7 @@ def _warnings(steps: ActionSteps, changed: _Steps, settings: Sequence[Setting]) 
         yield from (f"{group.own_name}: ignored: {error}" for error in group.errors)
         # On a new machine, our own files wait for the account as a matter of course.
         if group.waits and group.module not in _OWN_MODULES:
-            yield f"{group.own_name}: waits: {group.error_cause or group.message}"
+            yield f"{group.own_name}: waits: {without_advice(group.error_cause or group.message)}"
 
 
 def _notes(steps: ActionSteps, changed: _Steps) -> Iterator[str]:

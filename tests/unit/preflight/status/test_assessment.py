@@ -485,7 +485,10 @@ async def test_a_command_may_have_read_anything_that_changed_later(site):
     site.playbook(look, PAGE | {"when": "seen.rc != 0"}, NOTE)
     await site.apply()
     reason = reason_for(await site.status(), 0)
-    assert reason == "Page needs a check: Look ran before a change by Note"
+    assert (
+        reason == "the task 'Page' needs a check: "
+        "it uses the result of 'Look', and Note has changed the machine since"
+    )
     assert await site.verdict() == ("unchecked", [], {"unverified": ["page"]})
     await site.check()
     assert await site.verdict() == IN_ORDER

@@ -337,7 +337,7 @@ def test_hidden_content_is_never_called_alike(form):
         for name in FLEET[:4]
     }
     text = form(checked(changes))
-    assert ("not compared" in text, "alike" in text) == (True, False)
+    assert ("not compared" in text, "same change" in text) == (True, False)
 
 
 @pytest.mark.parametrize("form", FORMS)

@@ -117,6 +117,6 @@ def test_every_form_groups_failures_alike():
     assert [problem.rows for problem in find_problems(store_of(run))] == [[0, 1, 2], [3]]
     failures = [each.text for each in fromstring(written_by(junit_sink, run)).iter("failure")]
     assert failures == [
-        *(f"Copy failed: {errors[name]}\nalike on a, b, c" for name in "abc"),
+        *(f"Copy failed: {errors[name]}\nthe same problem on a, b, c" for name in "abc"),
         "Copy failed: disk full",
     ]

@@ -454,7 +454,7 @@ def test_a_target_without_a_slot_is_not_said_to_be_connecting() -> None:
     for name in "ab":
         view(TargetReady(target=name, info=TargetInfo()))
         view(TaskStarted(target=name, task="t", name="Films", module="m", index=0, phase="apply"))
-    assert view.activity.describe() == "Films on a, b; waiting for a turn on c"
+    assert view.activity.describe() == "Films on a, b; waiting in the queue on c"
     view(TargetFinished(ts=TS, target="a", status="ok", counts=Counts()))
     assert view.activity.describe() == "Films on b; connecting on c"
 

@@ -76,7 +76,7 @@ def test_one_change_on_200_machines_shows_one_diff():
     results = collect(FLEET, [changed(name, f"{name}\n") for name in reversed(FLEET)])
     assert report(results) == [
         "~ Page  on all 200 machines",
-        "    /page  changed  (on kiosk-000; the rest alike)",
+        "    /page  changed  (on kiosk-000; same change on the others)",
         "    -old",
         "    +kiosk-000",
         "",
@@ -192,7 +192,7 @@ def test_an_action_says_what_it_found_and_why_it_waits():
         "~ Git  on a",
         "    Sync /co: has local changes",
         "? Screen  on a",
-        "    waits for earlier changes; so far: no desktop",
+        "    waits for earlier changes. Without them: no desktop",
         "",
         "1 change to make: 1 machine would change. Nothing was changed.",
     ]
@@ -238,7 +238,7 @@ def test_causes_that_differ_only_by_address_are_one():
         events.append(TargetUnreachableEvent(target=name, reason=f"no route to {address}:22"))
     assert report(collect(FLEET, events))[:3] == [
         "! Offline: all 200 machines",
-        "    no route to 192.0.2.0:22  (on kiosk-000; the rest alike)",
+        "    no route to 192.0.2.0:22  (on kiosk-000; same problem on the others)",
         "",
     ]
 
