@@ -89,7 +89,7 @@ GROUPS = {
         "fetch": Command("download logs and other files from targets", "fetch"),
         "screenshot": Command("take screenshots of what targets are displaying", "screenshot"),
         "watch": Command(
-            "monitor targets, and alert if one is offline, unhealthy or drifted", "watch"
+            "monitor targets, and alert on offline, unhealthy or drifted ones", "watch"
         ),
         "wake": Command("switch targets on with Wake-on-LAN", "wake"),
     },
