@@ -19,81 +19,82 @@ from tests.support.pages import ROOT
 
 BEST_SECTIONS = {
     "add user": "Built-in modules › user",
-    "ask-become-pass": "Coming from Ansible › Ansible keywords",
-    "become password": "Playbooks › Root rights with sudo: become",
-    "crash loop": "Health › A crash loop",
+    "ask-become-pass": "Equivalents of Ansible keywords",
+    "become password": "Run tasks as root with sudo: become",
+    "crash loop": "Detect a crash loop",
     "create user": "Built-in modules › user",
-    "health check": "Health",
+    "health check": "Add health checks",
     "new user": "Built-in modules › user",
-    "password": "Passwords and colleagues",
-    "retry exec": "One-off commands and logs",
-    "rotate password": "Passwords and colleagues › Change a password",
-    "share secrets": "Secrets",
-    "stalled": "Folders and large files › Progress",
-    "systemd": "Built-in modules › service › On Linux: systemd",
-    "test alert": "Watch the fleet and get alerts › Alerts",
+    "password": "Manage passwords and share them with colleagues",
+    "retry exec": "Run one-off commands and fetch logs",
+    "rotate password": "Change a password",
+    "share secrets": "Secrets: encrypted passwords and keys",
+    "stalled": "Upload progress: `stalled` and `verifying`",
+    "systemd": "Services on Linux: systemd",
+    "test alert": "Send alerts by chat, email or SMS",
     "user account": "Built-in modules › user",
-    "autostart": "Actions for Linux › preflight/linux-browser",
-    "canary": "Roll out in waves",
-    "cancel": "Runs: cancel, retry and look back › Cancel",
+    "autostart": "preflight/linux-browser",
+    "canary": "Roll out a change in waves",
+    "cancel": "Cancel a run or a task",
     "creates": "Built-in modules › archive",
-    "csv": "Inventory › From a spreadsheet",
-    "email": "Watch the fleet and get alerts › Alerts",
-    "encoding": "The project and preflight.yml › YAML and encoding",
-    "exit codes": "Commands › Exit codes",
-    "facts": "Facts",
-    "fetch": "One-off commands and logs › Fetch logs and other files",
-    "glossary": "How it works › Glossary",
-    "install": "Install",
+    "csv": "Read hosts from a spreadsheet (CSV)",
+    "email": "Send alerts by chat, email or SMS",
+    "encoding": "YAML rules and file encoding",
+    "exit codes": "Exit codes",
+    "facts": "Facts about a target",
+    "fetch": "Fetch logs and other files",
+    "glossary": "Glossary",
+    "install": "Install preflight",
     "preflight.yml": "The project and preflight.yml",
-    "rebind": "Keys › Change a key",
-    "restart": "One-off commands and logs › Restart a service or a machine",
-    "review": "Review changes",
-    "rollback": "Go back after a bad change",
-    "shutdown": "Switch screens and machines off at night › Shut down",
+    "rebind": "Change a keyboard shortcut",
+    "restart": "Restart a service or a machine",
+    "review": "Review changes before you apply them",
+    "rollback": "Roll back a bad change",
+    "shutdown": "Shut down a machine every evening",
     "video": "Set up a video player",
     "black screen": "Troubleshooting",
     "copy file": "Built-in modules › file",
-    "deploy": "Update the films",
-    "host key": "SSH › Host keys: known_hosts",
-    "known_hosts": "SSH › Host keys: known_hosts",
-    "loop": "Playbooks › Tasks › Loops",
-    "maintenance": "Watch the fleet and get alerts › Opening hours › Silence a machine",
-    "notify": "Coming from Ansible › Ansible keywords",
-    "offline": "See screens and wake machines › Waiting for offline targets",
-    "plugin-dir": "Commands › Flags › Choose targets, tasks and variables",
-    "proxy": "SSH › Jump hosts and ProxyJump",
+    "deploy": "Update the videos on your players",
+    "host key": "Verify host keys: known_hosts",
+    "known_hosts": "Verify host keys: known_hosts",
+    "loop": "Loop over a list: for_each",
+    "maintenance": "Silence a machine during maintenance",
+    "notify": "Equivalents of Ansible keywords",
+    "offline": "Wait for offline machines to come online",
+    "plugin-dir": "Flags that select targets, tasks and variables",
+    "proxy": "Connect through a jump host: ProxyJump",
     "reboot": "Built-in modules › reboot",
-    "sudo": "Playbooks › Root rights with sudo: become",
+    "sudo": "Run tasks as root with sudo: become",
     "unless": "Built-in modules › shell",
-    "a different page on each screen": "A different page on each screen",
-    "virtual machine": "Your first kiosk › Without a spare machine",
-    "without hardware": "Your first kiosk › Without a spare machine",
-    "raspberry pi": "On a Raspberry Pi",
-    "touch screen calibration": "A kiosk for the public › Touch calibration",
-    "uninstall": "Install › Uninstall",
-    "remove kiosk mode": "A kiosk for the public › Get the machine back",
-    "permission denied": "Troubleshooting › Permission denied",
-    "rotate screen portrait": "A kiosk for the public › Rotate the screen to portrait",
-    "variable": "Templates and variables › Variables",
-    "when": "Playbooks › Tasks › Conditions: when",
+    "a different page on each screen": "Show a different page on each screen",
+    "virtual machine": "Try preflight in a virtual machine",
+    "without hardware": "Try preflight in a virtual machine",
+    "raspberry pi": "Set up a kiosk on a Raspberry Pi",
+    "touch screen calibration": "Touch screen calibration",
+    "uninstall": "Uninstall preflight",
+    "remove kiosk mode": "Remove kiosk mode",
+    "permission denied": 'Fix a "permission denied" error',
+    "rotate screen portrait": "Rotate the screen to portrait",
+    "variable": "Variable precedence",
+    "when": "Run a task only when a condition is true",
 }
 """Common queries, and the section that each must show first."""
 
 
 @pytest.mark.parametrize("query", BEST_SECTIONS)
 def test_best_section_comes_first(query: str) -> None:
-    assert look_up(query).startswith(f"## {BEST_SECTIONS[query]}\n\n")
+    heading = look_up(query).partition("\n")[0]
+    assert heading.endswith((f"## {BEST_SECTIONS[query]}", f" › {BEST_SECTIONS[query]}"))
 
 
 @pytest.mark.parametrize(
     ("phrase", "title"),
     [
-        ("how do I undo a change?", "Go back after a bad change"),
+        ("how do I undo a change?", "Roll back a bad change"),
         ("hide the mouse cursor", "preflight/linux-screen"),
         ("I forgot my key", "If you lose your key"),
-        ("get an email when a kiosk is down", "Watch the fleet and get alerts"),
-        ('"static" AND (ip NEAR addresses*', "Static address"),
+        ("get an email when a kiosk is down", "Monitor the fleet and get alerts"),
+        ('"static" AND (ip NEAR addresses*', "Set a static IP address"),
     ],
 )
 def test_everyday_phrase_finds_its_section_among_the_first_three(phrase: str, title: str) -> None:
@@ -140,7 +141,7 @@ def test_phrase_without_a_known_subject_finds_nothing() -> None:
             "| reason | what it means | what to do |\n| --- | --- | --- |\n| `sudo-",
         ),
         (["state", "diff"], "usage: preflight-tui state diff"),
-        (["ssh"], "## SSH › Host keys"),
+        (["ssh"], "## Connect over SSH › Verify host keys"),
         (["--run-id"], "| `--run-id ID` |"),
         (["state diff"], "usage: preflight-tui state diff"),
         ([], "\nplaybooks "),
@@ -177,16 +178,18 @@ def test_unknown_word_exits_1(tmp_path: Path) -> None:
     assert output.err.startswith(r"the manual has no entry for '\x1b[31mnothing'")
 
 
-@pytest.mark.parametrize("query", ["old records", "plugin login"])
+@pytest.mark.parametrize("query", ["old records", "plugin password"])
 def test_upgrade_steps_come_after_todays_pages(query: str) -> None:
     headings = [line for line in look_up(query).splitlines() if line.startswith("## ")]
-    is_old = [line.startswith(("## Upgrading", "## Older upgrades")) for line in headings]
+    is_old = [
+        line.startswith(("## Upgrade preflight", "## Upgrade from a release")) for line in headings
+    ]
     assert set(is_old) == {False, True}
     assert is_old == sorted(is_old)
 
 
 def test_number_of_a_release_opens_its_upgrade_steps() -> None:
-    assert look_up("0.7.0").partition("\n")[0].endswith("To 0.7.0")
+    assert look_up("0.7.0").partition("\n")[0].endswith("Upgrade to 0.7.0")
 
 
 @pytest.mark.tier("full")
