@@ -3,6 +3,10 @@
 That release chose a folder for each call, from which the call's sources opened as written. Its
 bundles rely on that, and it misreads a newer bundle that expects another folder. Today a plugin has
 one process, so in a bundle of 0.7.0 it gets the one folder that suits its calls best.
+
+Such a bundle names 0.7.0 in ``made_by``. If a plugin's tasks need different folders, the plugin
+runs where most of their files open, and the remaining sources arrive as full paths. Files in params
+that cannot arrive as a full path count first.
 """
 
 from __future__ import annotations

@@ -70,7 +70,12 @@ class StagedPlugin(NamedTuple):
 def as_bundled(
     plugin: DiscoveredPlugin, module: BundledModule | None, start: Path
 ) -> DiscoveredPlugin:
-    """Make the copy of a plugin in a bundle use the files that were bundled with it."""
+    """Make the copy of a plugin in a bundle use the files that were bundled with it.
+
+    A Python plugin runs on the engine's Python if it has dependencies, or cannot start by itself.
+    It cannot start if its first line names uv or a Python that the machine is missing, or if the
+    home folder is mounted with ``noexec``. On such a mount, a compiled plugin cannot run at all.
+    """
     plugin = replace(plugin, start=str(start))
     if module is not None and module.python not in ("", PYTHON_VERSION):
         problem = (

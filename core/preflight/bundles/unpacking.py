@@ -1,4 +1,10 @@
-"""Verify and unpack a bundle, and rebuild its playbook and project."""
+"""Verify and unpack a bundle, and rebuild its playbook and project.
+
+A large file is read from the zip instead of being unpacked. So is a file whose unpacked path would
+be too long: the folder for unpacking adds about 90 characters, which can exceed the limit of
+Windows. A plugin cannot read the zip, so the files that its params or config name are always
+unpacked, even in a dry run. All unpacked files are removed when the run ends.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,10 @@
-"""Tell a target's launchers that an apply has changed the machine.
+r"""Tell a target's launchers that an apply has changed the machine.
 
 Any task may be the repair of an app, such as one that adds a font, so crashes from before the last
 change do not count for health. The launchers watch one file, and a new line in it is a change.
+
+That file is ``/etc/preflight/changed``, or ``C:\Program Files\Preflight Apps\changed``. On Linux
+any account may write it, since the account that applies need not be root.
 """
 
 from __future__ import annotations

@@ -398,7 +398,11 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         ]
 
     def _anchor(self, lines: list[str]) -> int:
-        """Return the line that ``after`` or ``before`` names. An exact heading takes precedence."""
+        """Return the index of the line that ``after`` or ``before`` names, or raise ``ValueError``.
+
+        If the file has a heading that equals the anchor exactly, that heading wins, and a ``*`` in
+        it is no wildcard. A comment may follow a heading in the file.
+        """
         anchor = (self.after or self.before).strip()
         tests: list[Callable[[str], bool]] = []
         if anchor.startswith("["):

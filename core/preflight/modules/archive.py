@@ -447,7 +447,11 @@ async def _unpacked(state: ArchiveState, ctx: TaskContext) -> AsyncGenerator[dic
 
 
 def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
-    """Map names in the folder to names in the archive. Raises ``ValueError``."""
+    """Map names in the folder to names in the archive. Raises ``ValueError``.
+
+    A backslash separates folders if the target forbids backslashes in names. It also does in a zip
+    file that was made on Windows, whose names ``reading.py`` has already converted.
+    """
     excludes, has_backslashes = Excludes(params.exclude), dest.naming not in ("fat", "windows")
     entries: list[tuple[list[str], str, str]] = []
     for source in index:
@@ -455,7 +459,8 @@ def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
         stripped, name = split_name(path, params.strip_components)
         if name and not excludes.match(name, is_folder=index[source].kind != "file"):
             entries.append(([part for part in stripped if part != "."], name, source))
-    # A stripped folder such as __MACOSX can be excluded, but not the one that holds everything.
+    # A plain name in exclude, such as __MACOSX, also matches the leading folders that are stripped,
+    # unless the whole archive would then be excluded.
     wanted = [
         entry
         for entry in entries

@@ -39,9 +39,9 @@ the filters `urlencode | replace('/', '%2F')`.
 
 ## HTTP redirects and compressed downloads
 
-The task follows redirects
-[much as `curl -L` does](../../internals/inside-transfers.md#the-requests-of-download). If a
-redirect leads to another host, port or scheme, your headers and credentials are never sent there.
+The task follows redirects much as `curl -L` does, with the user agent `preflight`. Only the
+statuses 200 and 203 deliver a file. If a redirect leads to another host, port or scheme, your
+headers and credentials are never sent there.
 
 Without a `checksum`, a redirect from HTTPS to HTTP is refused.
 

@@ -30,8 +30,10 @@ that case the task replaces all `port=` lines at once, except those that are com
 replaced only one line, each later run would find another line to replace.
 
 If you set `after` or `before`, the task first looks for the old line
-[near that position](../../internals/inside-modules.md#where-file_line-looks). If the only match is
-elsewhere in the file, the task changes that line and warns you.
+near that position. With `before`, that means anywhere above the position. With
+`after: interface eth0`, it means from that line down to the next line that begins with the same
+word, `interface`, or to the end of the block indented below it. If the only match is elsewhere in
+the file, the task changes or removes that line and warns you.
 
 ## Edit one section of an INI file or sshd_config
 

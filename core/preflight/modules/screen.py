@@ -239,6 +239,7 @@ def _problem(frames: Sequence[_Frame], params: ScreenParams) -> str:
 
 
 def _new_pictures(frames: Sequence[_Frame]) -> list[int]:
+    """Return the indexes of the frames that show a new image. A blank frame is no motion."""
     return [
         index
         for index, frame in enumerate(frames)
@@ -247,7 +248,11 @@ def _new_pictures(frames: Sequence[_Frame]) -> list[int]:
 
 
 def _has_moved(frames: Sequence[_Frame], patience: int) -> bool:
-    """Return whether the frames so far show motion. Raise if the picture has stood for too long."""
+    """Return whether the frames so far show motion. Raise if the picture has stood for too long.
+
+    ``patience`` is the param ``frames``. With its default of 3, each change after the first must
+    come within nine captures.
+    """
     new_pictures = _new_pictures(frames)
     changes, still = len(new_pictures) - 1, len(frames) - new_pictures[-1]
     if still >= patience * (_PATIENCE_AFTER_A_CHANGE if changes else 1):

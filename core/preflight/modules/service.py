@@ -50,8 +50,7 @@ service that the unit starts.
 - A timer uses its new schedule and command. If the new time has already passed today, the job waits
   until its next scheduled time. Do not run `systemctl daemon-reload` yourself before the task,
   because a job whose new time has passed may then start at once.
-- A socket unit is [restarted](../../internals/inside-modules.md#special-systemd-units), along with
-  its running service.
+- A socket unit is restarted, along with its running service.
 
 ## Manage Windows services
 
@@ -260,7 +259,8 @@ fi
 [ -z "$error" ] || printf '%s\\n' "$error" >&2
 """
 # A start succeeds without doing anything if one of the unit's conditions is not met.
-# That is no failure for a oneshot unit, which is not meant to stay running.
+# That is no failure for a oneshot unit, which is not meant to stay running: a restart that a
+# Condition…= skips still reports a change. A false Assert…= makes the start, and so the task, fail.
 _CONFIRM_CONDITIONS = """
 if [ "$(systemctl show -p ActiveState -- "$unit")" = ActiveState=inactive ] &&
   [ "$(systemctl show -p ConditionResult -- "$unit")" = ConditionResult=no ] &&
@@ -628,7 +628,12 @@ def _systemctl(command: str) -> str:
 
 
 def _restarts_socket(params: ServiceParams, unit: Unit) -> bool:
-    """A reload closes the addresses that a socket no longer has, and does not open its new ones."""
+    """Return whether the unit is a running socket that the task has to restart.
+
+    After an edit, a reload is not enough: it closes the addresses that the socket no longer has,
+    and does not open its new ones. A socket that no longer listens is restarted even without an
+    edit. With ``Accept=yes``, the socket's connections survive the restart.
+    """
     if not unit.id.endswith(".socket") or unit.active not in _RUNNING or params.running is False:
         return False
     if unit.enabled.startswith("masked"):
@@ -642,6 +647,7 @@ def _startup(params: ServiceParams, unit: Unit) -> str | None:
 
 
 def _startup_warnings(params: ServiceParams, unit: Unit) -> list[NamedWarning]:
+    """Warn if an enabled unit will not start at boot, as when ``WantedBy`` names a missing unit."""
     if params.startup == "automatic" and unit.never_wanted:
         return [
             Warn.SERVICE_NEVER_STARTS.saying(

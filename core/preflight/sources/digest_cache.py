@@ -1,4 +1,15 @@
-"""A persistent cache on the controller for the digests of its own files and those of targets."""
+"""A persistent cache on the controller for the digests of its own files and those of targets.
+
+The cache is ``~/.cache/preflight-tui/digests``, or under ``$XDG_CACHE_HOME``, and is safe to
+delete. Because it is on the controller, a dry run writes nothing on a target. A digest is reused
+while these values of its file are unchanged:
+
+- on POSIX: the size, modification time, change time and inode;
+- on Windows: the size, modification time and creation time.
+
+Programs cannot restore the change time, which is why fewer edits are missed on POSIX. Each source
+is hashed once per process; see ``digests.py``.
+"""
 
 from __future__ import annotations
 

@@ -6,6 +6,10 @@ a minute, but asks the server when a file is opened. All of that happens in a th
 
 Nothing is kept of a file whose status could miss a change: one that was saved a moment ago, and any
 file on Windows, which reports no change time.
+
+``file`` keeps up to 32 MiB of sources under 4 MiB in memory, for all targets of a process. The
+status has the same values as in ``digest_cache.py``, and "a moment ago" means in the last two
+seconds.
 """
 
 from __future__ import annotations

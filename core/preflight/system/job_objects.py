@@ -2,6 +2,8 @@
 
 A job is killed when its last handle closes, so also when this process dies. See "Job Objects" on
 learn.microsoft.com.
+
+On a Windows controller, a job object is what kills the processes of a plugin.
 """
 
 from __future__ import annotations

@@ -1,7 +1,10 @@
-"""A substitute for Unix sockets on Windows: loopback TCP with mutual authentication.
+r"""A substitute for Unix sockets on Windows: loopback TCP with mutual authentication.
 
 Any local user can connect to a port, and any program can take it over after the server dies. So
 each side first sends a token from a file that only the owner can read.
+
+On a Windows controller, the console reaches its run this way. The port is on 127.0.0.1, and the
+token is in ``%LOCALAPPDATA%\preflight``, which other accounts cannot read.
 """
 
 from __future__ import annotations

@@ -1,4 +1,15 @@
-"""Download a whole file on the target or the controller: resume, decode and verify it."""
+"""Download a whole file on the target or the controller: resume, decode and verify it.
+
+Both values of ``via`` give the file that ``curl -L`` would, with the cookies that redirects set.
+Apart from the rules for redirects in ``web/http.py``, these differences are deliberate:
+
+- Only the statuses 200 and 203 deliver a file.
+- A file that comes with ``Content-Encoding: gzip`` is fetched again and unpacked. It stays as sent
+  if that matches ``checksum``. Without a checksum, it stays as sent if ``url`` or ``dest`` has an
+  extension such as ``.gz``, or if ``headers`` has ``Accept-Encoding``.
+- If the server rejects the request for the rest of a file, the file is fetched whole.
+- A run stops a download that a lost connection has left running on the target.
+"""
 
 from __future__ import annotations
 

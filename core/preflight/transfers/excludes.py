@@ -1,4 +1,8 @@
-"""The ``exclude`` patterns of ``sync`` and ``archive``."""
+"""The ``exclude`` patterns of ``sync`` and ``archive``.
+
+A listing does not enter an excluded folder, so that folder need not be readable. Without
+``delete``, a folder that exists only on the target need not be readable either.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Temporary folders on the controller, shared by the targets that need the same content."""
+"""Temporary folders on the controller, shared by the targets that need the same content.
+
+``archive`` and ``download`` use them. They are in ``~/.cache/preflight-tui/scratch``, and the next
+such task removes what a killed run has left there.
+"""
 
 from __future__ import annotations
 

@@ -286,7 +286,7 @@ class Staging:
             )
 
     async def _relieve_full_disk(self, staged: Tree) -> None:
-        """Give up the staged data rather than leave the target with a full disk."""
+        """After a failure with under 1 MiB free, remove the staged data, which fills the disk."""
         with suppress(PreflightError):
             if staged.entries and staged.free_bytes is not None and staged.free_bytes < _FULL_BYTES:
                 await self._folders.discard(staged.root, list(staged.entries))

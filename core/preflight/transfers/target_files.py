@@ -1,4 +1,9 @@
-"""Inspect and stage single files on either kind of target."""
+"""Inspect and stage single files on either kind of target.
+
+While a transfer is incomplete, ``file`` and ``download`` keep their data next to ``dest``, in a
+hidden folder ``.preflight-partial-…``. The next task for that ``dest`` removes this *leftover* if
+it is no longer needed, and reports that as a change.
+"""
 
 from __future__ import annotations
 

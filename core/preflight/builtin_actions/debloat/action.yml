@@ -129,6 +129,8 @@ tasks:
         - name: "*.WinZipUniversal"
         - name: XINGAG.XING
 
+  # OneDrive's uninstaller works only for the account that runs it. If user is another account, the
+  # script therefore deletes that account's OneDrive program folder instead.
   - name: Remove OneDrive
     ignore_errors: true
     powershell:

@@ -10,6 +10,12 @@ inputs:
   submodules: {type: bool, default: true, description: also fetch submodules}
 
 tasks:
+  # The script repairs what a cancel or a power cut has left:
+  # - With reset: false, the next apply rewrites only the files that the interrupted run was
+  #   changing.
+  # - Damaged Git data is moved to .git/damaged.* and fetched again. If the damage did not come from
+  #   an interrupted run, the repair needs reset: true, because local changes can no longer be told
+  #   from the damage.
   - name: Sync {{ dest }}
     shell:
       cmd: sh

@@ -105,9 +105,22 @@ tasks:
       unless: [sh, -c, &welcome {_inline: steps/gnome-welcome.sh}, sh, check]
       args: [-c, *welcome, sh, apply]
 
+  # Once GNOME has started, this script closes the overview and rotates the display. Only the
+  # journal tells when GNOME is ready, so these steps come a minute later if the account cannot read
+  # its journal, as with Storage=volatile.
   - name: Write the session script
     file: {dest: /etc/preflight/session.sh, src: session.sh}
 
+  # Some of the launcher's rules:
+  # - A new app joins the account's running desktop. It takes the display's variables from a process
+  #   of the account, or from an earlier app of the same session. With neither, the app starts at
+  #   the next login.
+  # - A few tools that load an X11 or Wayland library but show nothing, such as unclutter and xset,
+  #   do not count as a window.
+  # - To close an app, each topmost program gets one SIGTERM, and its children get theirs after it
+  #   has exited.
+  # - After a failed update, "preflight-app restart" and a reboot keep the old build's settings,
+  #   whereas "preflight-app start" takes the new ones.
   - name: Write the launcher
     file: {dest: /usr/local/bin/preflight-app, content: {_inline: preflight-app/*.sh}, mode: "0755"}
 

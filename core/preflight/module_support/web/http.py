@@ -1,6 +1,8 @@
 """Fetch a URL into a file, under the same rules on every target and on the controller.
 
 A client sends single requests. Redirects, cookies and credentials are handled here.
+
+Relative redirects follow RFC 3986 even where curl does not, as in a path that starts with ``//``.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Load our PowerShell scripts, and convert their results."""
+"""Load our PowerShell scripts, and convert their results.
+
+``lib/flush.ps1`` flushes a registry hive only if the account can open it. Only SYSTEM can open the
+hive that holds the password of ``automatic_logon``.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,11 @@
 The work is done by ``preflight-app``, the launcher that the app actions install on the target. Its
 hold expires by itself, so the app comes back even if the controller never releases it. An app
 that is not set up yet is not running, so its files can arrive first.
+
+If the ``app`` of a task is not set up yet, nothing is closed. The task then warns if ``dest``
+already has files, since the name may be misspelt. A task that comes before the app's action knows
+only the old ``command``, and refuses to delete that program. To rename the program, the user has to
+apply once without ``delete``.
 """
 
 from __future__ import annotations

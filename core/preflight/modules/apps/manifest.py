@@ -1,4 +1,4 @@
-"""The list of the entries that an app's build has brought to its folder.
+r"""The list of the entries that an app's build has brought to its folder.
 
 A build owns these, as a Debian package owns its files: an update replaces or removes them, and
 leaves the rest of the folder alone. The list is on the target, so it works from any checkout.
@@ -6,6 +6,11 @@ leaves the rest of the folder alone. The list is on the target, so it works from
 Each name has the *versions* that it may have without having been edited. That is normally one.
 During a swap, the list holds both the old and the new build, so that whichever build follows an
 interruption finds all files of both. Kept files are not listed: they belong to the machine.
+
+The list, or *manifest*, is ``DIGEST.build.json.gz`` (format 2) in ``/etc/preflight`` or
+``C:\Program Files\Preflight Apps``, and is named after the folder. Without one, the build owns the
+unedited files of a 0.5.0 manifest, or else nothing. A SQLite database is replaced and saved
+together with its journals.
 """
 
 from __future__ import annotations

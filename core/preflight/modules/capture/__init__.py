@@ -1,4 +1,14 @@
-"""Capture a target's screen. :mod:`.images` decodes the result, and needs Pillow."""
+"""Capture a target's screen. :mod:`.images` decodes the result, and needs Pillow.
+
+On GNOME, ``gnome.js`` runs in gjs, as the session's owner. It asks Mutter to cast the area of all
+monitors to PipeWire, and encodes the first frame with GStreamer. Mutter ends the cast when that
+process exits, also after a cancel. GStreamer may update its list of plugins in the account's
+``~/.cache``, which makes the first capture slower.
+
+Mutter does not promise to keep ``org.gnome.Mutter.ScreenCast`` stable. The calls that we use are in
+the source of GNOME 43, 48 and 51, and ran on 48. ``gnome-screenshot`` is no alternative, because
+GNOME Shell 51 no longer accepts its calls.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The shell code that plans and makes changes with dnf; see ``scripts`` for its variables."""
+"""The shell code that plans and makes changes with dnf; see ``scripts`` for its variables.
+
+``autoremove`` runs before the upgrade, so the packages that an upgrade leaves unused are removed
+only in the next run.
+"""
 
 from __future__ import annotations
 

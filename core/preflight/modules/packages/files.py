@@ -1,4 +1,8 @@
-"""Identify a .deb or .rpm file with the target's own tools, without uploading it."""
+"""Identify a .deb or .rpm file with the target's own tools, without uploading it.
+
+For a package in ``src``, a check uploads only the start of the file, which names the package and
+its version.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Build the shell scripts that query apt or dnf, plan a transaction and commit it."""
+"""Build the shell scripts that query apt or dnf, plan a transaction and commit it.
+
+A check downloads apt's index into a temporary folder, and dnf's index into dnf's cache.
+"""
 
 from __future__ import annotations
 

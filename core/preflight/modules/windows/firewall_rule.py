@@ -227,7 +227,10 @@ def _edited(rule: Rule, settings: dict[str, object]) -> Rule:
 
 
 def _edit_assignments(actual: Rule, rule: Rule, fields: list[str]) -> list[dict[str, object]]:
-    """Return the properties to set, in order, to turn ``actual`` into ``rule``."""
+    """Return the properties to set, in order, to turn ``actual`` into ``rule``.
+
+    An ICMP rule is disabled while its protocol is changed, and loses its ICMP types.
+    """
     if "protocol" not in fields or actual.protocol in _PROTOCOLS.values():
         return _assignments(rule, fields)
     # An ICMP rule is disabled meanwhile, or it would briefly match every port of its new protocol.

@@ -3,6 +3,9 @@ r"""``reboot`` on Windows.
 It ends when the boot time has changed, and the key ``Winlogon\AutoLogonChecked`` exists. The need
 for a restart is noted in the volatile key ``SOFTWARE\PreflightRebootRequired``, in ``HKLM`` or,
 without administrator rights, in ``HKCU``.
+
+If a change was made without administrator rights, its need for a restart is therefore remembered
+only until the account logs out.
 """
 
 from __future__ import annotations

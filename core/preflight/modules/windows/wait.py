@@ -1,4 +1,8 @@
-"""``wait`` on Windows."""
+"""``wait`` on Windows.
+
+Each attempt is one round trip, so other tasks can run between attempts. The last attempt starts at
+``timeout``, and may take 3 s.
+"""
 
 from __future__ import annotations
 

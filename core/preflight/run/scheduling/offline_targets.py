@@ -1,4 +1,8 @@
-"""Keep trying to connect to a target that is offline (``--wait-for-targets``)."""
+"""Keep trying to connect to a target that is offline (``--wait-for-targets``).
+
+A machine that has just come online may still be booting. If it rejects the login, it gets a second
+attempt within a minute.
+"""
 
 from __future__ import annotations
 

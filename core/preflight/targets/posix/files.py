@@ -2,6 +2,11 @@
 
 A file is written under a temporary name, flushed to disk and renamed over its destination. Only a
 file that is itself a mount point, like ``/etc/hosts`` in a container, is written in place.
+
+While a file is being written, only the account that writes it can read it, since it may hold a
+secret. If the disk fills up during a write in place, the file's old content is put back. The next
+write to a folder removes the temporary files that a crash left there: after an hour, if they came
+from another machine.
 """
 
 from __future__ import annotations

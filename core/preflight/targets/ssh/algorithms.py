@@ -1,4 +1,10 @@
-"""Apply the algorithm lists of ``ssh_config`` and the inventory to asyncssh's defaults."""
+"""Apply the algorithm lists of ``ssh_config`` and the inventory to asyncssh's defaults.
+
+Key exchange, ciphers and MACs are asyncssh's defaults, which prefer post-quantum key exchange.
+AES-GCM is moved to the front, because it costs the controller much less CPU time. A ``Ciphers``
+line replaces that preference, as in ``Ciphers ^chacha20-poly1305@openssh.com``. Host key types that
+are already in ``known_hosts`` are preferred, then Ed25519, ECDSA and RSA.
+"""
 
 from __future__ import annotations
 

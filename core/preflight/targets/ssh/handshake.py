@@ -1,4 +1,9 @@
-"""Log in to one SSH server, with retries and with errors that name the step that failed."""
+"""Log in to one SSH server, with retries and with errors that name the step that failed.
+
+The key that the server accepted last time is tried first, as long as the keys and their order stay
+the same. Servers limit login attempts, so each key is offered once. If the limit is reached, we
+reconnect once with the agent's keys first.
+"""
 
 from __future__ import annotations
 

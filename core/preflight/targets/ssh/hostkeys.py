@@ -2,6 +2,9 @@
 
 asyncssh matches the names, patterns and hashes. This module adds what it lacks: saving new keys,
 telling a changed key from an unknown one, and the file and line for error messages.
+
+A file may contain hashed names, patterns, ``@cert-authority`` and ``@revoked``. A line without a
+port applies to all ports, and a line with an unknown key type is ignored.
 """
 
 from __future__ import annotations

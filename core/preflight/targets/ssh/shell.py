@@ -1,4 +1,9 @@
-"""Remote shells: a work shell runs scripts, and a control shell beside it kills them."""
+"""Remote shells: a work shell runs scripts, and a control shell beside it kills them.
+
+Each target keeps one connection for the whole run, with these two shells; see
+docs/internals/adr/0006. A login shell that times out is killed. For root, that needs OpenSSH 9.8 on
+the target.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Run a second agent as another account, relayed through the first agent."""
+"""Run a second agent as another account, relayed through the first agent.
+
+The account is logged on through a scheduled task. That task and its stored password are deleted as
+soon as PowerShell has started. The next ``become`` deletes any that a power cut has left.
+"""
 
 from __future__ import annotations
 

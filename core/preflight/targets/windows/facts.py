@@ -1,4 +1,7 @@
-"""Convert the agent's reports to the info and facts that all targets share."""
+"""Convert the agent's reports to the info and facts that all targets share.
+
+The facts have no serial number if WMI is unavailable, since that has no other source.
+"""
 
 from __future__ import annotations
 

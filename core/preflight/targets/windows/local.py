@@ -1,4 +1,7 @@
-"""``transport: local`` on Windows: the agent runs as a child process and talks over pipes."""
+"""``transport: local`` on Windows: the agent runs as a child process and talks over pipes.
+
+The agent runs in ``pwsh.exe`` if Windows PowerShell 5.1 is not installed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""A session with the Windows agent: concurrent operations multiplexed over one link."""
+"""A session with the Windows agent: concurrent operations multiplexed over one link.
+
+A run keeps one PowerShell process on the target, for which WinRM uses two connections. Starting the
+shell gets at least 20 s, whatever the host's ``timeout``.
+"""
 
 from __future__ import annotations
 

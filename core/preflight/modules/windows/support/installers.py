@@ -1,4 +1,8 @@
-"""The common part of the modules that run installers."""
+"""The common part of the modules that run installers.
+
+The package modules wait up to 30 s to verify a change, because some installers exit before they
+have finished.
+"""
 
 from __future__ import annotations
 

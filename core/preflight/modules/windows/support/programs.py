@@ -1,4 +1,8 @@
-"""Run programs and scripts as SYSTEM, and test the path that guards a command."""
+"""Run programs and scripts as SYSTEM, and test the path that guards a command.
+
+If Windows refuses ``windows_feature`` or ``remove_appx_packages`` in a remote session, a temporary
+scheduled task makes the change as SYSTEM.
+"""
 
 from __future__ import annotations
 
