@@ -1,4 +1,9 @@
-"""``plan``: list each target's tasks in execution order."""
+"""``plan``: list each target's tasks in execution order.
+
+No target is contacted. Each row of the text is a task, or on a terminal a whole built-in action,
+and targets with the same rows share one list. The *notes* in brackets after a row give its
+conditions, dependencies and tags.
+"""
 
 from __future__ import annotations
 
@@ -115,6 +120,7 @@ def _notes(task: TaskSpec | Action, outer: Action | None) -> list[str]:
     """Describe the conditions, dependencies and tags that a step does not inherit."""
     prefix = f"{outer.key}/" if outer is not None else ""
 
+    # A key is a path such as ``action/step``. Show only the part at the task's own level.
     def siblings(keys: Sequence[str]) -> str:
         relative = (key.removeprefix(prefix) for key in keys if key.startswith(prefix))
         return ", ".join(dict.fromkeys(key.partition("/")[0] for key in relative))

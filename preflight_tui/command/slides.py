@@ -1,4 +1,9 @@
-"""``slides``: say what each screen shows, for staff who read it as a text file."""
+"""``slides``: say what each screen shows, for staff who read it as a text file.
+
+``preflight/slides.py`` works out each screen's list of slides without contacting the machine. This
+file only prints the lists. Screens with the same list share one heading, which also gives each
+screen's *delivery*: whether the machine is known to have the current files.
+"""
 
 from __future__ import annotations
 
@@ -119,6 +124,7 @@ def _print_text(screens: Sequence[SlideScreen], now: datetime, *, is_whole: bool
 
 
 def _heading(shows: SlideList, screens: Sequence[SlideScreen]) -> Iterator[str]:
+    """Yield the names of the screens, the time of the list, and whether each has the files."""
     title = ", ".join(screen.target for screen in screens)
     title = f"{'Screens' if len(screens) > 1 else 'Screen'}: {title}"
     yield from ("", title, "=" * min(len(title), 70))
@@ -139,6 +145,7 @@ def _heading(shows: SlideList, screens: Sequence[SlideScreen]) -> Iterator[str]:
 
 
 def _slide_lines(shows: SlideList) -> Iterator[str]:
+    """Yield a warning if the screen shows nothing, and then the slides, grouped by their state."""
     if shows.problem:
         yield from ("", f"THE SLIDES CANNOT BE LISTED: {shows.problem}")
     elif not shows.slides:

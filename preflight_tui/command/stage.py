@@ -1,4 +1,13 @@
-"""``stage``: write a bundle for each target, and optionally an engine that applies them."""
+"""``stage``: write a bundle for each target, and optionally an engine that applies them.
+
+A *bundle* is a file with everything that one machine needs to apply a playbook without a
+controller. The work is done in ``preflight/bundles/``. :func:`run` takes these steps:
+
+1. Find each target's platform, since the plugins and the engine in a bundle depend on it.
+2. If an engine was requested, gather the libraries for ``preflight.pyz``.
+3. Refuse plugin params that would fail on the machine, before any bundle is written.
+4. Write the bundles, then the engine, and then Python for Windows.
+"""
 
 from __future__ import annotations
 
@@ -320,7 +329,11 @@ def _engine_libraries(
     runtime: WindowsRuntime | None,
     scratch: Path,
 ) -> Libraries | None:
-    """Gather the engine's libraries for the targets' platform, if an engine was requested."""
+    """Gather the engine's libraries for the targets' platform, if an engine was requested.
+
+    They come from ``--engine-wheels`` if that is given. Otherwise the installed libraries are used
+    if they suit the targets' platform and Python, and wheels are downloaded if they do not.
+    """
     if not (args.with_engine or args.engine_wheels or runtime):
         return None
     # Imported late: it needs `packaging`, which the zipapp leaves out.
@@ -335,6 +348,7 @@ def _engine_libraries(
     modules = {module for plan in prepared.plans for module in plan.modules if module in BUILTINS}
     needed = {library for module in modules for library in BUILTINS[module].libraries}
     local = this_machine()
+    # One engine serves one platform. The controller's own is preferred if a target has it.
     platforms = {machine.platform: machine for machine in machines or [local]}
     machine = platforms.get(local.platform) or next(iter(platforms.values()))
     python = runtime.version if runtime else PYTHON_VERSION

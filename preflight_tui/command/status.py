@@ -1,4 +1,9 @@
-"""``status``: show the last known state of targets, without contacting any."""
+"""``status``: show the last known state of targets, without contacting any.
+
+``preflight/status/`` computes the status from the records of past runs, and
+``views/status/fleet.py`` words it. This file chooses the output format and the exit code. The JSON
+and CSV fields are public, and are described in ``docs/reference/status.md``.
+"""
 
 from __future__ import annotations
 
@@ -97,6 +102,7 @@ def _show_downtime(args: Namespace) -> int:
 
 
 def _is_sound(status: TargetStatus) -> bool:
+    """Return whether ``--exit-code`` finds nothing wrong with a target."""
     return status.pending == 0 and (status.health is None or status.health.verdict == "healthy")
 
 
@@ -105,11 +111,13 @@ def _print_text(targets: list[TargetStatus], now: float) -> None:
     rows: list[list[str]] = []
     for status in targets:
         reasons = fleet.reasons_for(status, now, limit)
+        # On a terminal, each reason gets its own row. In a pipe, a target has only one row.
         first, *more = reasons if reasons and sys.stdout.isatty() else ["; ".join(reasons)]
         answers = condition_of(status).word, configuration_of(status).word
         rows.append([status.host.name, *answers, fleet.describe_applied(status, now), first])
         rows += [["", "", "", "", reason] for reason in more]
     names = ["target", "health", "playbooks", "applied", "reason"]
+    # Leave out the column APPLIED if it is empty.
     if not any(row[3] for row in rows):
         for row in (names, *rows):
             del row[3]
@@ -168,6 +176,7 @@ def _playbooks(assessment: Assessment) -> dict[str, object]:
 
 
 def _without(value: Struct | None, *internal: str) -> dict[str, object] | None:
+    """Return a struct's fields for JSON, without the ``internal`` ones."""
     if value is None:
         return None
     return {name: field for name, field in structs.asdict(value).items() if name not in internal}
