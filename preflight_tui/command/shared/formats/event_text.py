@@ -1,10 +1,15 @@
 """Render events as plain lines for a pipe, a screen reader or ``-v``, and then the report.
 
-Each state change gets a line, without carriage returns. Untrusted text is sanitized.
+The manual calls this output the *log*. Each state change gets a line, without carriage returns.
+Untrusted text is sanitized. Begin reading at ``TextView._show``, which has a case for each event.
 
 Within an action, the tasks that were ok or skipped share one line, such as ``[1-9/12] Set up the
-kiosk: 6 ok, 2 skipped``. If nothing happens for 30 seconds, a line lists the tasks that are still
-running, and their targets.
+kiosk: 6 ok, 2 skipped`` (``action_totals.py``). A task is *folded* if it is a step of a built-in
+action that is shown only as part of that line.
+
+Failures are printed as they happen, and are also kept in ``_failures``, because ``-q`` prints that
+list instead of the log and the report. ``event_output.py`` adds a line that lists the running tasks
+and their targets if nothing happens for 30 seconds.
 """
 
 from __future__ import annotations
@@ -171,6 +176,7 @@ class TextView:
         return described
 
     def _show(self, event: Event) -> None:
+        """Print the lines for one event. The first case that matches wins."""
         if isinstance(event, TargetFinished):
             if event.status == "ok":
                 self._ok_targets.add(event.target)
@@ -329,6 +335,7 @@ class TextView:
                 self._last_output[event.target, event.task] = line.text.strip()
 
     def _warning(self, event: Diagnostic | PluginWarning) -> None:
+        """Print a warning now, unless it is kept for the end because other targets may share it."""
         if isinstance(event, Diagnostic):  # a task's warning is also a line of its output
             self._warning_lines.add((event.target, event.task, event.summary))
         warning = self._warnings.add(event, self._names.of)
@@ -554,6 +561,7 @@ class TextView:
                 self._write_detail(line)
 
     def _run_finished(self, event: RunFinished) -> None:
+        """Print the remaining warnings, the report or the list of failures, and the last line."""
         self._write = self._write_summary
         in_report: list[RunWarning] = []
         for warning in self._warnings if self._verbose else folded(self._warnings):
