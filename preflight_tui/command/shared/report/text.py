@@ -1,4 +1,13 @@
-"""Word the report of a run: its changes, its problems, the totals and the next command."""
+"""Word the report of a run: its changes, its problems, the totals and the next command.
+
+The report ends a run on a terminal (``formats/terminal_text.py``) and in a log
+(``formats/event_text.py``). Its parts come in this order:
+
+1. the warnings that the operator must read first;
+2. the changes (``views/changes/change_text.py``);
+3. the other warnings, the problems, and why a rollout halted;
+4. the totals, and the command to run next.
+"""
 
 from __future__ import annotations
 
@@ -57,6 +66,7 @@ def report_lines(
         trouble += layout.wrap(old.advice)
     trouble += _open_halts(results, layout) + _halt(results, layout)
 
+    # Totals that are too long for one line are split before the count of machines.
     halves = _totals(results, end, with_counts=bool(width))
     totals = _joined(halves)
     closing: list[Parts] = []
@@ -69,6 +79,8 @@ def report_lines(
     if step and step.caveat:
         advice[:0] = layout.wrap(step.caveat, "muted", indent="")
 
+    # The changes are worded last, because one change on a large fleet must fit into the rows that
+    # the totals and the advice leave.
     if results.is_command:
         changed = []
     elif width and changes.is_one_for_a_fleet and not for_review:
@@ -178,6 +190,7 @@ def totals_text(results: Results, end: RunFinished) -> str:
 def _totals(results: Results, end: RunFinished, *, with_counts: bool) -> tuple[str, str]:
     """Return the totals in two halves, of which the second begins with the machines."""
     outcomes = results.outcomes()
+    # Only the first count has the noun, as in "3 machines changed, 2 up to date".
     counts = [
         f"{len(targets) if index else pluralize(len(targets), 'machine')} {word}"
         for index, (word, targets) in enumerate(outcomes.items())
