@@ -1,4 +1,22 @@
-"""The part of the application that displays a run: its update loop and its key actions."""
+"""The part of the console that displays a run: its update loop and its key actions.
+
+``ConsoleApp`` in ``app.py`` extends :class:`RunConsole`. Events reach the screen in three steps:
+
+1. The *bridge* reads the run's events from its feed, and applies them to the *store*.
+2. :meth:`RunConsole.tick` lets the bridge work for a few milliseconds, collects the store's
+   changes, and decides whether to paint. Paints are rate-limited, except just after a key press.
+3. :meth:`RunConsole.paint` passes the collected changes to the visible screens. Key actions also
+   call it directly.
+
+Three words describe the state of a run:
+
+- *finished*: its ``run_finished`` event has arrived.
+- *over*: it is finished, or no more events can arrive, as after a crash of the engine.
+- *active*: it is not finished, and its engine accepts requests such as a cancel.
+
+One console shows many runs in turn, so everything that belongs to one run is reset in
+``_load_run``. The ``action_*`` methods are called by Textual for the keys in ``keys/table.py``.
+"""
 
 from __future__ import annotations
 
