@@ -1,4 +1,15 @@
-"""Confirm and request a retry of the targets on which a run has ended."""
+"""Confirm and request a retry of the targets on which a run has ended.
+
+There are three ways to continue a run, and this file decides which to offer:
+
+- A *retry* runs only the unfinished tasks. While the run is still going, it is offered only for the
+  targets that have ended.
+- The *whole playbook* has to run if the engine would refuse a retry, as after an edit of a task
+  that had finished.
+- A rollout continues with a new apply, not with a retry (``rollout_again.py``).
+
+:func:`ask` and :func:`ask_all` handle the keys. ``fix.py`` calls :func:`ways_on` after an edit.
+"""
 
 from __future__ import annotations
 
@@ -100,7 +111,10 @@ def ask_all(app: Console) -> None:
 
 
 async def ways_on(app: Console, on_failure: OnFailure) -> tuple[list[Parts], list[Answer]]:
-    """Return the answers that continue a run after an edit, the usual one first, and notes."""
+    """Return the notes and the answers for continuing a run after an edit.
+
+    The usual answer comes first. Both lists are empty if the run cannot be continued.
+    """
     store, run = app.store, app.store.grid.run
     if not (app.over and app.options.record and run) or store.script or run.health_only:
         return [], []
@@ -109,6 +123,8 @@ async def ways_on(app: Console, on_failure: OnFailure) -> tuple[list[Parts], lis
     is_ruled_out = bool(remaining) and (_needs_whole(app) or await _edit_rules_out_retry(app))
     if app.store is not store:  # the operator has opened another run meanwhile
         return [], []
+    # ``has_choice``: something narrower than the whole playbook on all machines can be offered.
+    # That is not so if a retry is ruled out and every machine is unfinished.
     is_everywhere = len(remaining) == len(store.grid.rows) and not run.retry_of
     has_choice = bool(remaining) and not (is_ruled_out and is_everywhere)
     whole = rollout_again.offer(app, "retry.whole" if has_choice else "retry.task", on_failure)
@@ -164,7 +180,7 @@ def _needs_whole(app: Console) -> bool:
 
 
 def _asks_for_whole(app: Console, key: str) -> bool:
-    """Offer the whole playbook if another retry would be refused again, and return whether."""
+    """If another retry would be refused again, offer the whole playbook instead and return True."""
     if not _needs_whole(app):
         return False
     if way := rollout_again.offer(app, key):
@@ -212,6 +228,7 @@ def _retry_all_answer(app: Console) -> Answer:
 
 
 def _can_retry(app: Console) -> bool:
+    """Return whether a retry can start now. If it cannot, tell the operator why."""
     if not app.over and not app.options.replay and app.store.waves.plan is not None:
         hint = key_hint(app, "run.cancel", "cancels a slow machine.")
         app.toast([("Retry after the rollout ends. To end it sooner, ", ""), hint])

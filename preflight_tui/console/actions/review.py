@@ -1,4 +1,8 @@
-"""Confirm a review and request the run that applies the selected changes."""
+"""Confirm a review and request the run that applies the selected changes.
+
+The console does not apply anything itself. It saves the selected changes as ``reviewed.json`` in
+the folder of the check, and starts ``apply --reviewed`` with that file.
+"""
 
 from __future__ import annotations
 
