@@ -1,4 +1,12 @@
-"""The dialogs that add a machine: its login, its host key, a diagnosis, and the new entry."""
+"""The dialogs that add a machine: its login, its host key, a diagnosis, and the new entry.
+
+``_Dialogs.run`` takes these steps, and the operator can go back to the form from each:
+
+1. Ask for the address and the login.
+2. For SSH, have each unknown host key confirmed.
+3. Run ``doctor`` on the machine, and show its results.
+4. Write the inventory entry and any secret (``preflight/new_machine.py``).
+"""
 
 from __future__ import annotations
 
@@ -174,6 +182,7 @@ class _Dialogs:
         self._home.jobs.sudo.logins[host.name, route[-1].account] = host.password
 
     async def _confirm_and_add(self, machine: NewMachine, host: Host, report: Report) -> None:
+        """Show the test's results, and add the machine if the operator agrees."""
         home, name = self._home, plain(host.name)
         project, lines = home.overview.project, report_lines(report.results)
         add = Answer(
@@ -193,6 +202,7 @@ class _Dialogs:
             lines += [[], [("Playbooks then run on it instead of on this machine.", "warning")]]
         title = f"{name} {_verdict(report)}"
         if await self._choose(title, lines, *answers, recommended=report.passed) != add:
+            # The operator chose not to store the password.
             machine, needs_key = structs.replace(machine, password=""), False
             if host.transport == "ssh" and report.info is not None:
                 await self._remember_login(host)

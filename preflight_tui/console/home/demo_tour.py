@@ -7,6 +7,10 @@ The tour presses no key and blocks none. It tells one story in three parts:
 3. A restart brings the picture back, and the rollout goes on.
 
 The line follows from what is on the screen and from the kiosks' files, so steps can be skipped.
+
+:func:`open_demo` sets up the kiosks and starts the first rollout. After that, the screens call
+:meth:`Tour.line` whenever they draw. The *step* is what the exhibit needs next, and ``tab`` is the
+open screen. In a text, ``{ID}`` stands for the key with that ID in ``keys/table.py``.
 """
 
 from __future__ import annotations
@@ -77,6 +81,7 @@ class Tour:
         """Return the next step."""
         part, text = self._tip()
         line: Parts = [(f" Tour {part}/3 ", "hit-now"), (" ", "")]
+        # The split puts the text at even positions, and the IDs of keys at odd ones.
         for index, piece in enumerate(re.split(r"\{(.+?)\}", text)):
             if index % 2:
                 keys = piece.split()
@@ -102,6 +107,7 @@ class Tour:
         part = 1 if step == "download" else 3
         if step == "done" and not app.active:
             return part, _END
+        # The way to the next step depends on where the operator is: the wall, home or a run.
         if (wall := _open_wall(self._home)) is not None:
             return part, self._on_wall(wall, step)
         if screens and isinstance(screens[-1], HomeScreen):
@@ -135,6 +141,7 @@ class Tour:
         return _ON_WALL[step]
 
     def _downloading(self, tab: str) -> str:
+        """Guide through part 2: first the run's tabs, and then the cancel of the slow download."""
         app, grid = self._app, self._app.store.grid
         self._has_seen_panes |= tab in ("capabilities", "wire")
         if tab == "plugins" and self._lists_failed_start:
@@ -192,6 +199,7 @@ class Tour:
 
 
 def _at_home(screen: HomeScreen, step: _Step) -> tuple[int, str]:
+    """Return the part of the tour, and how to take the next step from the home screen."""
     if step == "download" and screen.TAB == "targets":
         if (screen.home.folder / "kiosks" / _BLACK_KIOSK / fleet.NEW_FILM).exists():
             return 2, f"Some kiosks do not have the video yet. {_PLAYBOOKS}"

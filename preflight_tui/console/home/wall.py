@@ -2,6 +2,14 @@
 
 The wall draws the project's gallery, whoever fills it. While it is open, it also captures
 the targets that :mod:`.schedule` finds due, and keeps the health of the visible ones fresh.
+
+Each machine has a *tile*, and the tiles that fit on the screen are a *page*. One tile can be
+*enlarged*, or shown at *full size*, where the arrow keys pan across the image. A *shot* is the
+gallery's entry for a machine's latest screenshot.
+
+A capture is *asked* if the operator caused it, by opening the wall or pressing the key. Only an
+asked capture may prompt for a password. After each capture the machine *rests* for a while, longer
+if the capture was slow. :meth:`WallScreen.tick` runs once a second and drives all of this.
 """
 
 from __future__ import annotations
@@ -381,6 +389,7 @@ class WallScreen(Dialog[None]):
         tile.label(name, verdict, age, width, selected=name == self.selected)
 
     def _show_bars(self) -> None:
+        """Draw the title with the fleet's totals, the selected machine's summary, and the keys."""
         place = f"{self._order.index(self.selected) + 1}/{len(self._order)}"
         title = [Item([(" Screens ", "brand")]), Item([(place, "bold")])]
         totals = fleet.totals(list(self._targets.values()))
@@ -420,6 +429,7 @@ class WallScreen(Dialog[None]):
         return notes or [Item([("screenshots live" if is_stale else "live", "muted")])]
 
     def _summary(self) -> Parts:
+        """Return a line with the selected machine's problems, and the state of its screenshot."""
         home, name = self._home, self.selected
         shot, status = home.shots.get(name), self._targets[name]
         facts = [fleet.reason_for(status, home.now())]
