@@ -1,4 +1,10 @@
-"""The base class of all panes, and helpers that fit and wrap styled lines."""
+"""The base class of all panes, and helpers that fit and wrap styled lines.
+
+A pane draws each line as a Textual ``Strip``, from ``Parts``: pairs of text and a style name.
+Textual asks for all of a widget's lines on every repaint, and recomputes their borders and styles.
+:class:`Pane` therefore caches the rendered lines, and renders only the *stale* ones again, which
+are those that ``repaint_rows`` or ``refresh`` has marked.
+"""
 
 from __future__ import annotations
 
@@ -160,9 +166,8 @@ class Pane(Widget):
         recompose: bool = False,
     ) -> Self:
         """Invalidate the cached lines in ``regions``, or all lines, and request a repaint."""
-        if (
-            self._label_region is not None
-        ):  # Textual would repaint everything for a new border title
+        # Textual would repaint everything for a new border title.
+        if self._label_region is not None:
             regions = (self._label_region,)
         if repaint and not regions:
             self._line_cache = None
@@ -226,6 +231,7 @@ def fit(left: list[Item], right: list[Item], width: int, gap: str = "   ") -> Pa
         ranks = [item.rank for item in (*left, *right) if item.rank]
         if used <= width or not ranks:
             break
+        # Drop the last item of the highest rank, from the left side if that has one.
         worst = max(ranks)
         side = left if any(item.rank == worst for item in left) else right
         last = max(index for index, item in enumerate(side) if item.rank == worst)
@@ -263,8 +269,10 @@ def wrap(parts: Parts, width: int, indent: int = 0) -> list[Parts]:
         cells = cell_len(word)
         while used + cells > width and word.strip():
             if used > (indent if len(lines) > 1 else 0) and cells <= width - indent:
+                # The word fits on a line of its own, so move it there.
                 word = word.lstrip()
             else:
+                # Moving the word would not help, so split it at the end of this line.
                 head = set_cell_size(word, width - used)
                 if not word.startswith(head):  # a space replaced half of a wide character
                     head = head[:-1]

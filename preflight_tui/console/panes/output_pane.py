@@ -1,4 +1,17 @@
-"""The output pane: a scrolling view of the record that reads only the lines it displays."""
+"""The output pane: a scrolling view of the record that reads only the lines it displays.
+
+A task's output can be very long, so the pane never holds all of it. The *reader* fetches lines from
+the run's record on demand, and an optional *filter* selects some of them. Filtering and searching
+proceed in small slices (:meth:`OutputPane.advance`), so that keys stay responsive.
+
+Three kinds of position are used:
+
+- A *line* is an index into ``lines``, which is the filter if there is one, or else the reader.
+- An *origin* is an index into the reader. Marks, the selection and the *hit*, which is the current
+  match of a search, are stored as origins, so that they survive changes in the filtered list.
+- A *row*, or ``y``, is a position on the screen. A wrapped line has a *piece* on each of its rows,
+  and the viewport maps rows to pieces.
+"""
 
 from __future__ import annotations
 
@@ -482,6 +495,7 @@ class OutputPane(Pane, can_focus=True):
         self.update_lines(force=True)
 
     def _line(self, line: int) -> WrappedLine:
+        """Return a line, wrapped and styled for the current width. Recent lines are cached."""
         width = self.size.width
         key = (line, width)
         strips = self._strips.get(key)
@@ -491,6 +505,7 @@ class OutputPane(Pane, can_focus=True):
         lines, reader = self.lines, self.reader
         assert lines is not None and reader is not None  # noqa: PT018
         row = lines.row(line)
+        # Of consecutive lines with the same time, only the first shows it.
         first = line == 0 or lines.row(line - 1).ts != row.ts
         spans = self.find.span(row) if self.find is not None else []
         hit = Hit(spans, HIT_NOW if line == self.hit else "hit")
