@@ -1,6 +1,11 @@
 """The help: a short list of the focused pane's keys, and on request all keys, in columns.
 
 A search filters both lists at once.
+
+The keys come from ``keys/table.py``, where each has an ID such as ``run.sort``, and the *contexts*
+in which it works, such as ``matrix`` for the grid. The short list is made by ``_pane_sections`` in
+a run and by ``_tab_sections`` on the home screen. The long list is made by ``_run_sections`` and
+``_home_sections``. The functions at the end lay the sections out in columns.
 """
 
 from __future__ import annotations
@@ -186,6 +191,7 @@ class HelpDialog(TextDialog):
         contexts = screen.pane_contexts()
         if "log" not in contexts:
             contexts.discard("output")
+        # The pane's own keys, without those that only move the cursor or are listed under the run.
         ids = [key.id for key in TABLE if contexts.intersection(key.where.split())]
         ids = [name for name in ids if name == "nav.open" or not name.startswith("nav.")]
         if not screen.store.plugins.used:
