@@ -95,7 +95,7 @@ def block_sections(
 
 
 def in_one_line(blocks: Sequence[Block]) -> tuple[str, bool]:
-    """Sum up blocks for a row of a list, and say whether it begins with a warning."""
+    """Summarise blocks for one row of a list. Also return whether the row has a warning."""
     each = [block.description for block in blocks]
     warnings = list(dict.fromkeys(text for own in each for text in own.warnings))
     if len(each) == 1:
@@ -109,9 +109,13 @@ def in_one_line(blocks: Sequence[Block]) -> tuple[str, bool]:
 
 
 def _sum(blocks: Sequence[Block]) -> Iterator[tuple[str, str]]:
-    """Yield texts and styles. Only the values of settings and the names of files are left out."""
+    """Summarise many blocks as texts with their styles.
+
+    Only the names of files, and the values of settings that differ between blocks, are left out.
+    """
 
     def with_machines(texts: Callable[[Description], Iterable[str]]) -> Iterator[str]:
+        """Yield each distinct text of the blocks, followed by the machines that have it."""
         machines: dict[str, list[str]] = {}
         for block in blocks:
             for text in filter(None, texts(block.description)):

@@ -1,4 +1,16 @@
-"""Word the changes of a run: each task once, with its machines and its diff."""
+"""Word the changes of a run: each task once, with its machines and its diff.
+
+The text report and the console's summary use :class:`ChangeText`. A task is shown in one of three
+forms:
+
+- *Blocks*, if it is a built-in action that describes its own changes (``blocks.py``).
+- *In short*: the change that most machines have, cut to :class:`_Limits`, followed by how the other
+  machines differ (``variants.py``).
+- *In full*, with ``-v``: every distinct diff with its machines, after any blocks.
+
+Code that leaves something out sets ``layout.is_shortened``, so that the report can say how to see
+the details. Deletions are always counted, even if their diffs are not shown.
+"""
 
 from __future__ import annotations
 
@@ -55,6 +67,7 @@ def _tight(lines: int, variants: int, facts: int) -> _Limits:
     return _Limits(lines, run=1, paths=2, chars=76, names=2, deletions=1, exceptions=exceptions)
 
 
+# The limits that ``lines_within`` tries in turn, until the changes fit.
 _TIGHTER = (
     _Limits(lines=7, run=2, paths=4, chars=76, names=4, exceptions=Room(4, 3, 3, 54)),
     *(_tight(lines, variants=3, facts=2) for lines in (5, 4, 3, 2)),
@@ -119,6 +132,7 @@ class ChangeText:
         return heading + body + self._deletions(task, body)
 
     def _in_full(self, task: UserTask) -> list[Parts]:
+        """Show every distinct diff of each step, with the machines that have it."""
         lines: list[Parts] = []
         for variants in self._listing.of_task(task).steps:
             for group in variants:
@@ -165,6 +179,7 @@ class ChangeText:
         return lines
 
     def _step(self, task: UserTask, group: Difference) -> list[Parts]:
+        """Show one step in short: what it does or waits for, its command, and then its diffs."""
         layout, outlook = self._layout, self._differences.outlook_of(group)
         waits = headline(outlook, self._differences.name_of)
         if not self._for_review and (script := _script_lines(group)):
@@ -186,6 +201,7 @@ class ChangeText:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:
             layout.is_shortened = True
+        # Then the diffs, one for each path.
         changes = () if outlook.behind_links else group.changes
         if task.is_action and group.module == "file" and group.sign == "+":  # our own content
             layout.is_shortened = True
@@ -228,6 +244,7 @@ class ChangeText:
         if change.sizes:
             text = " to ".join(dict.fromkeys(map(format_bytes, change.sizes)))
             return [[*head, (f": {text}", "muted")]]
+        # An edit shows both sides. Everything below is about an added or a removed path.
         if None not in (change.before, change.after):
             return [head, *self._both_sides([line for line in body if text_of(line)[0] in "+-\\"])]
         body = [self._short(line) for line in body]
@@ -318,6 +335,7 @@ def _script_lines(group: Difference) -> list[str]:
 
 
 def _sign(task: UserTask) -> str:
+    """Return ``+`` if a task only adds, ``-`` if it only removes, ``?`` if it waits, else ``~``."""
     signs = {group.sign for group in task.groups if group.is_change} or {"?"}
     if is_described(task):  # "-" would read as if all that it has set up were removed
         return "~"

@@ -3,6 +3,17 @@
 The text report, Markdown and the console's review all read these groups. Targets with exactly the
 same diff share a :class:`Difference`; ``variants`` joins those that are alike. A :class:`UserTask`
 joins the steps of a built-in action.
+
+A :class:`Difference` is called a *group* throughout the views. Its *outlook* says how the task
+depends on earlier tasks that a dry run has not applied. A group is of one of these kinds:
+
+- a *change*, which would be made or was made;
+- a task that *waits*, because it cannot be checked before earlier changes are applied;
+- a *conditional* task, which has nothing to do now, but may have after earlier changes;
+- a task that has only an ignored error.
+
+:meth:`Differences.update` gets every event. It collects the results of a loop's items until the
+task finishes, and then adds the task's target to the group with the same content.
 """
 
 from __future__ import annotations
@@ -155,19 +166,20 @@ class Differences:
         self._off: dict[str, set[str]] = {}  # the targets on which a step's condition is false
         self._is_retry = False
         self._places: dict[str, int] = {}  # of tasks in a retry
-        self._commands: dict[tuple[str, str], ItemFinished] = {}  # the first of each loop
-        self._labels: dict[tuple[str, str], list[str]] = {}
-        self._planned: dict[str, str] = {}  # names of tasks
-        self._groups: dict[bytes, Difference] = {}
-        self._sorted: list[Difference] | None = None
+        # What the items of each unfinished loop have reported, by target and task.
         self._items: dict[tuple[str, str], list[Change]] = {}
+        self._labels: dict[tuple[str, str], list[str]] = {}  # of changed items without a diff
+        self._commands: dict[tuple[str, str], ItemFinished] = {}  # the first that runs a command
         self._errors: dict[tuple[str, str], list[str]] = {}
+        self._planned: dict[str, str] = {}  # names of tasks
+        self._groups: dict[bytes, Difference] = {}  # by a hash of their content
+        self._sorted: list[Difference] | None = None  # the cached result of groups()
         self._unreachable: set[str] = set()
-        self._approved: dict[str, set[str]] = {}
+        self._approved: dict[str, set[str]] = {}  # the selected targets, by task
         self._actions: dict[str, PlannedAction] = {}
         self._names: dict[str, str] = {}
         self._checked_at = self._release = ""
-        self._health: dict[str, str] = {}
+        self._health: dict[str, str] = {}  # the digest of the health checks, by target
         self.health_checks: dict[str, None] = {}
         """The names of the health checks, which an apply runs too."""
 
@@ -361,6 +373,7 @@ class Differences:
         return ": ".join([*(self._actions[key].name for key in actions), name])
 
     def _finish_task(self, event: TaskFinished) -> None:
+        """Add a finished task to its group, together with what the items of its loop reported."""
         self._checked_at = self._checked_at or event.ts
         if event.reason == Reason.WHEN_FALSE and builtin_action_of(event.task, self._actions):
             self._off.setdefault(event.task, set()).add(event.target)
@@ -371,6 +384,7 @@ class Differences:
         if command and not item_changes and (self.is_apply or not event.error):
             message, facts = command.message, command.message_facts  # says more than "2 changed"
             event = msgspec.structs.replace(event, message=message, message_facts=facts)
+        # A task that failed in an apply may still have changed something, which is listed too.
         if self.is_apply and event.status in ("failed", "cancelled") and (item_changes or labels):
             done = msgspec.structs.replace(event, status="changed", error="")
             self._add(done, item_changes, [], labels)  # the loop's other items
@@ -388,6 +402,7 @@ class Differences:
     def _add(
         self, event: TaskFinished, changes: Sequence[Change], errors: list[str], labels: list[str]
     ) -> None:
+        """Add the event's target to the group with the same content, or to a new group."""
         if self.is_apply and event.module == "directory":
             changes = [_with_contents(change) for change in changes]
         message = event.message or event.error

@@ -1,4 +1,9 @@
-"""Say how machines depart from a task's usual change, for the report, Markdown and the review."""
+"""Say how machines depart from a task's usual change, for the report, Markdown and the review.
+
+``variants.py`` defines facts and variants, and makes the :class:`Comparison` that this file words.
+The *usual* change is the one that most machines have. Each other variant is listed with the facts
+that it has in addition (``with``), and the usual facts that it is missing (``without``).
+"""
 
 from __future__ import annotations
 
@@ -20,6 +25,7 @@ _PLACE_CHARS = 20
 _MIN_CHARS = 34
 _NEARBY = 8  # facts with which a long one is compared, to cut it where it differs
 
+# The sort key that keeps the lines about one file together. See ``_section``.
 _Section = tuple[bool, int, bool, str, bool, bool]
 
 
@@ -152,6 +158,10 @@ def _most_telling(facts: Sequence[Fact], limit: int) -> Sequence[Fact]:
 def _fact(
     fact: Fact, place: str, nearby: Sequence[str], lacks: Sequence[Phrase], chars: int
 ) -> Parts:
+    """Format one fact in about ``chars`` characters. ``place`` is its file or step, or "".
+
+    A long fact is cut around the words in ``lacks``, or where it differs from the ``nearby`` facts.
+    """
     if fact.kind in ("file", "deletion"):
         style = "error" if fact.kind == "deletion" else "muted"
         return [

@@ -11,6 +11,11 @@ If each machine has a value of its own, each is a variant. :mod:`odd_words` then
 
 Variants are found by hashing, and each is compared only with the usual one, so time and memory
 are linear in the number of machines.
+
+The report, Markdown and the review call :meth:`Comparer.compare`, and ``variant_text.py`` words the
+result. Begin reading at ``Comparer._compare``. A *group* is a ``Difference``: one exact diff, with
+the machines that have it. A *key* is a fact without the details listed above, so facts that are
+alike have equal keys.
 """
 
 from __future__ import annotations
@@ -141,8 +146,11 @@ class Comparer:
 
     def compare(self, groups: Sequence[Difference]) -> Comparison:
         """Compare the groups of one task, or of the steps of an action in their order."""
+        # If every step has the same diff on all machines, there is only one variant.
         if all(group.targets.keys() == groups[0].targets.keys() for group in groups):
             return Comparison(Variant(sorted(groups[0].targets), list(groups)))
+        # A live run only adds groups and machines, so their numbers show whether the cached
+        # comparison is still valid.
         subject = groups[0].task, groups[-1].task, groups[0].is_conditional
         version = [(id(group), len(group.targets)) for group in groups]
         if subject not in self._latest or self._latest[subject][0] != tuple(version):
@@ -158,6 +166,7 @@ class Comparer:
                 facts.setdefault(machine, []).extend(self._facts[id(group)][1])
         keys = _keys(facts, self.differences.own_names)
 
+        # Machines with equal keys form one variant.
         alike: dict[tuple[Hashable, ...], list[str]] = {}
         for machine in sorted(facts):
             alike.setdefault(tuple(keys[machine]), []).append(machine)
@@ -165,6 +174,8 @@ class Comparer:
         variants = _variants(list(alike.values()), groups)
         most_differ = _most_differ(variants)
 
+        # The usual variant is the one with the most machines. But if most machines differ, a
+        # variant that stands out comes after all that do not.
         def rank(variant: Variant) -> tuple[bool, int, int, str]:
             machine = variant.machines[0]
             weight = norm.weights[machine]
@@ -185,7 +196,11 @@ class Comparer:
 
 
 class _Norm:
-    """What most machines have, as whole facts and as words, and how far each departs from it."""
+    """What most machines have, and how far each machine departs from that.
+
+    A machine *stands out* if it is missing a fact that most machines have, has more facts than
+    most, or has an odd word in a line that differs on every machine.
+    """
 
     def __init__(
         self,
@@ -201,6 +216,7 @@ class _Norm:
             for name, own in pairs.items()
         }
         common = _of_most(list(counted.values()))
+        # Each machine's facts that most machines do not have.
         self._personal = {
             name: [(fact, key) for fact, key in own if key not in common]
             for name, own in pairs.items()
@@ -238,7 +254,11 @@ class _Norm:
         )
 
     def with_own_values(self, variant: Variant, usual: str) -> Variant:
-        """Mark the facts for which the other side has as many with the same outline."""
+        """Mark the differences that are only this machine's own values, such as its serial number.
+
+        A fact is such a value if the other machine has at least as many facts with the same
+        *outline*, which is the fact's text without the words that most machines do not have.
+        """
         if not variant.is_notable:
             return variant
         own, theirs = self._outlines[variant.machines[0]], self._outlines[usual]
@@ -279,6 +299,7 @@ def _wording(fact: Fact) -> str:
 
 
 def _facts(group: Difference, is_apply: bool) -> Iterator[Fact]:
+    """Reduce one step's change to facts: its files and lines, its deletions, and then its notes."""
     step, outlook = group.task, group.outlook
     for change in group.changes:
         is_deletion = change.after is None
