@@ -1,8 +1,17 @@
-"""Read the changed inputs of ``linux-kiosk`` from the diffs of the files that hold them.
+"""Work out which inputs of ``linux-kiosk`` changed, from the diffs of the files that it generates.
 
-An old value is what the machine's own file says, so it stays true after a partial apply, an edit by
-hand, or an apply by another release. What a diff hides stays hidden. Only the folders' names and
-``allowed_urls`` show in no such diff, so the action notes those in files for this purpose.
+The operator edits inputs such as ``rotate: 90``, but a run reports only diffs of shell and JSON
+files on the machine. ``steps.py`` calls :func:`changed_inputs` to turn those diffs back into lines
+such as ``rotate: 0 → 90``. There are three sources:
+
+1. Most inputs are a line ``NAME=VALUE``, or the arguments of ``set --``, in a generated shell file.
+   The old and the new text are parsed, and their values compared.
+2. ``screen_hours`` is read from the timetable (``timetable.py``).
+3. ``site_folder``, ``media_folder`` and ``allowed_urls`` appear in no readable diff, so the action
+   records them in ``inputs.json`` just for this purpose.
+
+An old value always comes from the machine's own file, so it stays true after a partial apply, a
+manual edit, or an apply by another release. A value that a diff hides is never shown.
 
 A new input needs no entry here: a line ``NAME=VALUE`` in ``settings.j2`` is enough.
 """
@@ -39,12 +48,14 @@ _POLICY = "/etc/chromium/policies/managed/preflight-kiosk.json"
 _OWN_SITE = "http://127.0.0.1:28417/"
 _LAST_OWN_FLAG = "--ozone-platform=wayland"
 
+# The inputs that each file holds. The settings file is not listed, since it may hold any input.
 _HELD_BY = {
     "/etc/preflight/screen.sh": ("rotate", "hide_pointer"),
     _BROWSER: ("url", "idle_minutes", "refresh_seconds", "next_urls", "args"),
     _PLAYER: ("args",),
     _TIMETABLE: ("screen_hours",),
 }
+# What to call a change to a file whose diff is hidden.
 _HIDDEN_NAMES = {
     _SETTINGS: "username or another setting of the session",
     _BROWSER: "url or another setting of the browser",
@@ -52,13 +63,13 @@ _HIDDEN_NAMES = {
     _LOGINS: "an address with a login",
 }
 _ALWAYS_ON = "always on"
-# What follows once one of these is removed. "none" would read as no sound, or no picture.
+# What happens when one of these inputs is removed. "none" would read as no sound, or no image.
 _WITHOUT = {
     "volume": "the earlier volume returns",
     "sound_output": "the machine chooses",
     "resolution": "the monitor chooses",
 }
-# Their sites are in the browser's policy too.
+# The browser's policy also lists the sites of these inputs, so editing one changes the policy.
 _PAGES = {"url", "next_urls", _HIDDEN_NAMES[_BROWSER]}
 _ASSIGNMENT = re.compile(r"^(\w+)=(.*)", re.MULTILINE)
 _COMMAND = re.compile(r"^set -- (.*)", re.MULTILINE)
@@ -129,7 +140,10 @@ def _as_text(default: object) -> str:
 
 @lru_cache(maxsize=256)  # most machines of a fleet have the same diffs
 def _settings_in(change: Change) -> list[Setting]:
-    """A new file has no old values, and its defaults are not worth a line."""
+    """Return the inputs that changed in one file.
+
+    A new file has no old values, so only the inputs that differ from their defaults are returned.
+    """
     names = _defaults() if change.path == _SETTINGS else _HELD_BY.get(change.path, ())
     if change.after_kind:  # hidden, or too large for a diff
         name = _HIDDEN_NAMES.get(change.path) or " or ".join(names)
@@ -152,18 +166,20 @@ def _settings_in(change: Change) -> list[Setting]:
 
 
 def _edit(name: str, old: str | None, new: str) -> str:
+    """Describe the edit of one input. ``old`` is ``None`` if the old value is not known."""
     if name in _WITHOUT and not new:
         return f"{_transition(old, 'not set')}, so {_WITHOUT[name]}"
     return _transition("not set" if name in _WITHOUT and old == "" else old, new)
 
 
 def _transition(old: str | None, new: str) -> str:
+    """Return ``old → new``, or say that the change is hidden if both look alike when masked."""
     shown = [_shown(value) for value in (old, new) if value is not None]
     return " → ".join(shown) if len(set(shown)) == len(shown) else _CHANGED
 
 
 def _shown(value: str) -> str:
-    """``value`` has a line for each item of a list."""
+    """Format a value, which has a line for each item of a list, with its logins hidden."""
     return ", ".join(map(hide_login, value.split("\n"))) or "none"
 
 
@@ -190,6 +206,9 @@ def _values(path: str, text: str | None) -> dict[str, str]:
 
 
 def _users_flags(words: list[str]) -> list[str]:
-    """Take away what the action puts around the browser's ``args``. Raises ``ValueError``."""
+    """Return the browser's ``args`` without the flags that the action adds.
+
+    Raises ``ValueError`` if the action's own flags are missing.
+    """
     flags = words[words.index(_LAST_OWN_FLAG) + 1 :]
     return [flag for flag in flags if not flag.startswith(("--preflight-logins", "--app="))]

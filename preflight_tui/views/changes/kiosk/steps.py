@@ -1,4 +1,13 @@
-"""Describe what ``linux-kiosk`` changes on one machine, from the results of its steps."""
+"""Describe what ``linux-kiosk`` changes on one machine, from the results of its steps.
+
+The action has many internal steps, whose diffs mean little to an operator. :func:`describe`, which
+``describers.py`` registers, turns them into a :class:`Description` in the operator's terms: the
+inputs that changed (``inputs.py``), the content files that are added or removed, warnings, and what
+visitors will see happen on the screen.
+
+Steps are recognised by their keys, such as ``remove-the-page``, which come from the step names in
+``linux-kiosk/action.yml``. Renaming a step there needs an edit here.
+"""
 
 from __future__ import annotations
 
@@ -88,7 +97,10 @@ def describe(steps: ActionSteps) -> Description:
 
 
 def _content(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> Iterator[Setting]:
-    """Tell from the apps that come and go which kind of content does. This needs no old value."""
+    """Yield the content inputs that were added or removed, judging by which apps come and go.
+
+    This works even if the machine has no record of the old values.
+    """
     if _GIVE_BACK in changed:
         yield Setting("state", "absent")
         return
@@ -103,6 +115,7 @@ def _content(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> Iterat
 
 
 def _warnings(steps: ActionSteps, changed: _Steps, settings: Sequence[Setting]) -> Iterator[str]:
+    """Yield what the operator may not intend, and the steps that failed or cannot be checked."""
     if any(name == "allowed_urls" and text.endswith(ALL_SITES) for name, text in settings):
         yield "visitors may then open any site"
     has_no_content = steps.is_off(_LOCK) and steps.is_off("copy-media-folder")
@@ -130,6 +143,7 @@ def _notes(steps: ActionSteps, changed: _Steps) -> Iterator[str]:
 
 
 def _effect(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> str:
+    """Say what visitors see happen on the screen, or return "" if that is not certain."""
     effect = next((texts for step, texts in _EFFECTS.items() if step in changed), _NO_EFFECT)
     if _SERVICE in new_files and effect == _RESTART:
         effect = _TAKEOVER
@@ -137,7 +151,8 @@ def _effect(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> str:
         return ""  # an app closes, so "Nothing restarts" would be false comfort
     if not (changed and steps.is_complete) and effect not in (_RESTART, _TAKEOVER):
         return ""  # a step that has not run may restart the whole screen
-    return effect[steps.is_apply]
+    in_check, in_apply = effect
+    return in_apply if steps.is_apply else in_check
 
 
 def _folders(source: str) -> list[str]:
@@ -150,10 +165,11 @@ def _folders(source: str) -> list[str]:
 def _files(
     changes: Iterable[Change], source: str = "", dest: str = "", former: str | None = None
 ) -> Iterator[File]:
-    """Yield each path once. Those in ``dest`` get the name that they have in the project.
+    """Yield each changed file once. A file in ``dest`` gets its path in the project.
 
-    A removed file came from the ``former`` source, if there was another. If that one's name is
-    unknown, the file keeps its path on the machine.
+    ``source`` is the step's ``src``. ``former`` is the previous ``src`` if that has changed, and
+    removed files are shown under it. If the previous ``src`` is not known, ``former`` is "", and a
+    removed file keeps its path on the machine.
     """
     places = media_places(_folders(source))
     former_places = places if former is None else media_places(former.split("\n"))
