@@ -1,4 +1,13 @@
-"""Text of the capabilities screen: what one plugin can and cannot do, and a matrix of all."""
+"""Text of the capabilities screen: what one plugin can and cannot do, and a matrix of all.
+
+A *capability* is an extension of the plugin protocol. In the handshake, preflight (the *host*) and
+the plugin each list the capabilities that they *offer*, and those on both lists are *agreed*. A
+plugin has one process, an :class:`Instance`, for each target, so the answer can differ between
+machines: a device without a shell, for example, cannot use some capabilities.
+
+Below, ``ready`` is the instances that have completed their handshake, and ``sides`` has the two
+offers of each. ``console/screens/capabilities.py`` shows these lines.
+"""
 
 from __future__ import annotations
 
