@@ -1,4 +1,12 @@
-"""Collect what went wrong in a run, each problem once for all machines that have it."""
+"""Collect what went wrong in a run, each problem once for all machines that have it.
+
+The report, JUnit and the console's summary read :class:`Problems`, which has three levels:
+
+- A :class:`Problem` is one :class:`Kind` of trouble in one task, as the user wrote it. The steps of
+  a built-in action count as that action.
+- A *report* is one target's text for that problem.
+- A :class:`Cause` groups the reports that differ only in details such as the machine's name.
+"""
 
 from __future__ import annotations
 
@@ -294,6 +302,7 @@ class Problems:
         return self._running[key]
 
     def _task_finished(self, event: TaskFinished) -> None:
+        """Record the problem of a finished task, or that the task was left out after a failure."""
         progress = self._running.pop((event.target, event.task), None)
         if event.target in self._cancelling:
             self._cancelling[event.target].pop(event.task, None)
