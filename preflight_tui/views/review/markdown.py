@@ -1,4 +1,13 @@
-"""Render the result of a check as Markdown for a pull request."""
+"""Render the result of a check as Markdown for a pull request.
+
+``command/shared/formats/review.py`` calls :func:`markdown`. The report must fit into one GitHub
+comment, so a report that is too long is rendered again with each of the tighter limits in
+``_CUTS``. If it is still too long, whole sections are dropped from the end. Failures and warnings
+come first, so they are dropped last.
+
+Names and output come from playbooks and machines, so all such text must pass through :func:`escape`
+or :func:`fenced`. ``changes/differences.py`` defines groups and conditional tasks.
+"""
 
 from __future__ import annotations
 
@@ -127,6 +136,7 @@ def _sections(
     errors: Sequence[str],
     limits: _Limits,
 ) -> list[str]:
+    """Return the failures, the warnings and the changes, as pieces that can be dropped whole."""
     differences = comparer.differences
     label = "not completed" if differences.is_apply else "not checked"
     failures = [
@@ -143,6 +153,8 @@ def _sections(
     listing = ScriptListing()
     tasks = differences.unconditional_tasks()
     changes = ["\n".join(_task_lines(task, comparer, listing, limits)) + "\n" for task in tasks]
+    # An action that describes its own changes is not listed again for its conditional steps, unless
+    # they may delete something.
     listed = set[str]() if limits.in_full else {task.key for task in tasks if is_described(task)}
     later = differences.conditional_tasks()
     if conditional := [task for task in later if task.key not in listed or task.may_delete]:
@@ -185,6 +197,7 @@ def _warning_text(warning: RunWarning, limits: _Limits) -> str:
 def _task_lines(
     task: UserTask, comparer: Comparer, listing: ScriptListing, limits: _Limits
 ) -> Iterator[str]:
+    """Yield one task: with ``in_full`` every diff, or else the usual diff and its exceptions."""
     differences = comparer.differences
     yield f"\n**{escape(task.name)}** on {limits.machines(task.targets, differences.fleet)}\n"
     blocks = blocks_of(task, differences)
@@ -221,6 +234,7 @@ def _block_lines(blocks: Sequence[Block], limits: _Limits) -> Iterator[str]:
 
 
 def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterator[str]:
+    """Yield what one step does or waits for, its errors, its command, and then its diff."""
     if text := headline(group.outlook, name_of):
         yield f"{escape(text)}\n"
         if group.error_so_far is not None:
@@ -247,6 +261,7 @@ def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterato
 def _conditional_items(
     task: UserTask, comparer: Comparer, listing: ScriptListing, limits: _Limits
 ) -> Iterator[str]:
+    """Yield the list items for a task that changes nothing now, but might after earlier tasks."""
     name_of = comparer.differences.name_of
     if limits.in_full:
         for group in listing.of_task(task).groups:

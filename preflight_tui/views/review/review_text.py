@@ -1,4 +1,18 @@
-"""Text of the review screen: the changes found by a check, with checkboxes."""
+"""Text of the review screen: the changes found by a check, with checkboxes.
+
+``console/screens/review.py`` calls :func:`entries` to build the list, :func:`lines` to draw it, and
+:func:`detail` for the pane that shows the selected entry. An *entry* is a :class:`ReviewLine`. Its
+checkbox selects its *groups*, each of which is one exact diff with its machines
+(``changes/differences.py``). The list has these kinds of entry:
+
+- A task or a built-in action, on all its machines.
+- Nested below it, one *variant* (``changes/variants.py``) or *block* (``changes/blocks.py``), on
+  only the machines that have it.
+- "Only if needed", for all *conditional* tasks, which have nothing to do unless an earlier task
+  changes something. Each of those tasks is nested below it.
+
+The selection itself is stored in :class:`Differences`.
+"""
 
 from __future__ import annotations
 
@@ -112,6 +126,7 @@ def _with_blocks(entry: ReviewLine) -> list[ReviewLine]:
 
 
 def _only_on(machines: Iterable[str], groups: Iterable[Difference]) -> list[Difference]:
+    """Return copies of ``groups`` that are limited to ``machines``, without the empty ones."""
     names, shares = set(machines), list[Difference]()
     for group in groups:
         if own := {name: seen for name, seen in group.targets.items() if name in names}:
@@ -150,6 +165,7 @@ def detail(entry: ReviewLine, comparer: Comparer, only: str = "") -> list[Parts]
     if only:
         groups = [group for group in entry.groups if only in group.targets]
         return _diffs(entry, groups if entry.action else groups[:_MAX_DIFFS], differences)
+    # A variant: how it differs from the usual change, and then the diff on its first machine.
     if entry.comparison and entry.variant:
         if entry.variant is not entry.comparison.usual:
             lines += exception_lines(entry.comparison._replace(others=[entry.variant]), _ROOM)
@@ -267,6 +283,7 @@ def failed_check_lines(shortfalls: Sequence[Shortfall], width: int) -> list[Part
 
 
 def _line(differences: Differences, entry: ReviewLine, available: int) -> Parts:
+    """Draw an entry: its checkbox, its number of machines, its name, and a summary or warning."""
     groups = entry.groups
     approved = sum(map(differences.approved_count, groups))
     total = sum(len(group.targets) for group in groups)
@@ -326,6 +343,7 @@ def _checkbox(approved: int, count: int) -> str:
 
 
 def _entry_summary(entry: ReviewLine, differences: Differences) -> str:
+    """Summarise an entry's change in a few words. A task's summary is cached in its group."""
     group = entry.groups[0]
     if entry.action and entry.comparison:
         steps = (entry.variant or entry.comparison.usual).sample
