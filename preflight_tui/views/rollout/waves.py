@@ -1,4 +1,16 @@
-"""The state of a rollout in waves, and its text."""
+"""The state of a rollout in waves, and its text.
+
+The log, the report and the console's Waves screen all read :class:`Waves`. The rollout itself is in
+``preflight/run/rollout/``. Its events arrive in this order:
+
+1. ``RunStarted`` has the requested ``plan``. The rollout then checks every target, which this file
+   calls *looking*.
+2. ``RolloutPlanned`` has the real waves, and the targets that need none because they are offline or
+   *in order*, which means that they have nothing to change.
+3. ``WaveChanged`` says that a wave runs, soaks or has passed. ``TargetJudged`` says whether one
+   target's result proves the change safe.
+4. ``RolloutChanged`` says that the rollout is paused, asks the operator, goes on or has halted.
+"""
 
 from __future__ import annotations
 
@@ -65,12 +77,12 @@ class Waves:
         self.current = 0
         self.status = RolloutChanged(state="running", wave=1)
         self.judgements: dict[str, TargetJudged] = {}
-        self.before: dict[str, HealthChecked] = {}
-        self.after: dict[str, HealthChecked] = {}
-        self.untouched: dict[str, None] = {}
+        self.before: dict[str, HealthChecked] = {}  # each target's health before its change
+        self.after: dict[str, HealthChecked] = {}  # and after it, or during the soak
+        self.untouched: dict[str, None] = {}  # the targets that a halt left out, in order
         self.has_stopped_tasks = False  # the halt kept a change from a target that had begun
         self.outcome = RolloutOutcome()
-        self.changed = False
+        self.changed = False  # set by each event that affects the text
         self._soak_ends_at = 0.0
         self._broken: set[str] = set()  # by an earlier rollout, as their notes say
 
@@ -301,6 +313,7 @@ class Waves:
         return target in (self.wave_of if self.planned else self.outcome.called)
 
     def _target_line(self, target: str, width: int) -> Parts:
+        """Return a target's symbol and name, and how the rollout has judged it."""
         symbol, style, text = "·", "muted", ""
         if target in self.untouched:
             text = "untouched"
