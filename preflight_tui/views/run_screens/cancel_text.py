@@ -1,4 +1,12 @@
-"""Text of the cancel confirmation dialogs and of the cancellation progress dialog."""
+"""Text of the cancel confirmation dialogs and of the cancellation progress dialog.
+
+A *request* is one cancel by the operator. Its *path* selects what to cancel: ``TARGET/TASK``,
+``TARGET``, or "" for the whole run. Each task that a request has to stop gets a :class:`CancelRow`,
+which records the *steps* of stopping it (``views/tasks/cancels.py``).
+
+The ``*confirmation_lines`` functions word the question before a cancel. :func:`heading`,
+:func:`lines` and :func:`notes` make up the progress dialog.
+"""
 
 from __future__ import annotations
 
@@ -176,12 +184,14 @@ def lines(store: Store, width: int = 80) -> list[Parts]:
         result.append([(f"{target}  ", "bold"), (f"{task}  ", ""), cancel_state(row, now)])
         steps = [step for step in row.steps if step.text not in _HIDDEN_STEPS]
         if row.state not in IN_PROGRESS and steps and steps[-1].text == outcome_text(row):
+            # The task's own line already has this outcome.
             steps.pop()
         result += [_step_line(row, step.at, step.text) for step in steps]
+    # Then one line for each outcome of the finished requests.
     requests = [request for request in store.cancels.requests.values() if request.outcome]
     for outcome in dict.fromkeys(request.outcome for request in requests):
         matching = [request for request in requests if request.outcome == outcome]
-        # the run's cancel covers the rest
+        # A cancel of the whole run, which has no path, stands for the other requests.
         matching = [request for request in matching if not request.path] or matching
         subject = f"{len(matching)} machines or tasks"
         if len(matching) == 1:

@@ -1,4 +1,13 @@
-"""Text that describes one target or task: status, details, failure reason and diff."""
+"""Text that describes one target or task: status, details, failure reason and diff.
+
+The run screen is a grid with a row for each target and a column for each task. Most functions here
+take the row's index, as ``row`` or ``number``, and a ``column``, which is -1 for the target itself.
+``available`` is a width in terminal cells.
+
+A built-in action is normally *folded*: its steps are shown as one task, under the action's name.
+``store.script`` is set if the run is a one-off command, where every target has the same single
+task.
+"""
 
 from __future__ import annotations
 
@@ -137,6 +146,7 @@ def _short_name(store: Store, number: int, column: int) -> str:
 
 
 def _running_status(store: Store, number: int, column: int, available: int) -> Part:
+    """Return the status of a running task: its name, its progress and its latest output."""
     grid = store.grid
     row = store.cancels.rows.get((grid.rows[number].target, grid.columns[column].key))
     if grid.state(number, column) is State.CANCELLING and row is not None:
@@ -162,6 +172,7 @@ def _shortened(name: str, available: int, following: int = _MIN_REASON_WIDTH) ->
 
 
 def _idle_status(store: Store, number: int, available: int) -> Part:
+    """Return the status of a connected or finished target on which no task is running."""
     grid = store.grid
     row = grid.rows[number]
     if row.latest >= 0 and (problem := _task_problem(store, number, available)) is not None:
@@ -182,6 +193,7 @@ def _idle_status(store: Store, number: int, available: int) -> Part:
 
 
 def _success_status(store: Store, number: int) -> Part:
+    """Return the status of a target that has finished without a failure."""
     grid = store.grid
     row = grid.rows[number]
     if store.script is not None:
@@ -315,6 +327,7 @@ def cancel_lines(store: Store, target: str, task: str) -> list[Parts]:
 
 
 def _target_lines(store: Store, number: int) -> list[Parts]:
+    """Return the details of a target: its state, its system and its health checks."""
     row = store.grid.rows[number]
     state, style = status_without_cause(store, number, -1) or status_text(store, number)
     lines = [label("state", [(barrier_message(store, number) or state, style)])]

@@ -1,4 +1,10 @@
-"""Summarize a run: its result and its problems, grouped across targets."""
+"""Summarize a run: its result and its problems, grouped across targets.
+
+The Summary screen shows :func:`result_lines`, :func:`find_problems` and :func:`change_lines`. When
+the console closes, ``console/app.py`` prints :func:`exit_summary` to the terminal. The problems are
+the same as in the text report (``results/problems.py``). This file also finds each problem's cell
+in the grid, so that the operator can jump to it.
+"""
 
 from __future__ import annotations
 
@@ -234,6 +240,7 @@ def exit_summary(
     run = store.grid.run
     if run is None or (store.grid.finished is None and not record):  # demo scene
         return []
+    # A run that has not finished gets one line, which says how to get back to it.
     if store.grid.finished is None and disconnected:
         return [f"{plain(run.playbook)}: the record ends at {store.last_ts}: {record}"]
     if store.grid.finished is None and replay:
