@@ -1,4 +1,14 @@
-"""Format and filter the status of targets, for the home screen and ``status``."""
+"""Format and filter the status of targets, for the home screen and ``status``.
+
+A :class:`TargetStatus` (``preflight/status/targets.py``) is worded here as three things:
+
+- its *condition*, the HEALTH column: does the machine work?
+- its *configuration*, the PLAYBOOKS column: is it up to date?
+- its *reasons*, which explain both. :func:`reasons_for` lists them, the most urgent first.
+
+An *uncertainty* is one reason why some tasks are not known to be up to date, such as an edit or a
+failure. ``_CAUSES`` has the wording for each. :func:`matching` implements the home screen's filter.
+"""
 
 from __future__ import annotations
 
@@ -280,7 +290,7 @@ def is_implied(uncertainty: Uncertainty, status: TargetStatus) -> bool:
 
 
 def _doubtful_age(status: TargetStatus, state: State, now: float) -> str:
-    """Give the age of the evidence if it is old, or if the latest run failed to renew it."""
+    """Say how old the status is, if it is old or if the latest run failed to refresh it."""
     times = [status.pending_at, status.health.at if status.health else ""]
     oldest = min(filter(None, times), default="")
     if not status.reachable or not oldest:
@@ -453,6 +463,7 @@ def matching(targets: Sequence[TargetStatus], query: str) -> list[TargetStatus]:
 
 
 def _matches(status: TargetStatus, term: Term) -> bool:
+    """Test one term of a filter: a state, ``group:NAME``, ``os:NAME``, or a name or address."""
     kind, colon, value = term.text.lower().partition(":")
     if not colon and (kind in _STATE_NAMES or kind in _FACTS):
         shown = state_of(status), condition_of(status), configuration_of(status)

@@ -1,4 +1,9 @@
-"""A target's details: the causes of its problems in full, and then short labelled facts."""
+"""A target's details on the home screen: its problems in full, and then short labelled facts.
+
+The preview next to the list of machines shows :func:`cause_lines` and :func:`fact_lines`, and the
+details screen shows :func:`detail_lines`. No error is stated twice: ``fact_lines`` leaves out
+whatever ``cause_lines`` has already said. ``fleet.py`` defines the terms.
+"""
 
 from __future__ import annotations
 
@@ -28,6 +33,7 @@ _TASK_LABELS = {Cause.EDITED: "edited", Cause.SOURCES: "new files", Cause.UNCHEC
 
 
 def _fact(name: str, value: Part, *notes: str) -> Parts:
+    """Return a labelled line: a styled value, followed by the notes that are not empty."""
     return label(name, [value, (plain("".join(f" · {note}" for note in notes if note)), "muted")])
 
 
@@ -36,6 +42,7 @@ def cause_lines(status: TargetStatus, now: float) -> list[Parts]:
     lines: list[Parts] = []
 
     def add(name: str, text: str, style: str, *notes: str) -> None:
+        """Add a line, unless its text repeats an earlier line or contains one."""
         text = one_line(for_console(text))
         stated = (line[1][0] for line in lines)
         if text and not any(text in other or other in text for other in stated):
@@ -86,6 +93,7 @@ def fact_lines(status: TargetStatus, now: float) -> list[Parts]:
         )
         message = one_line(result.message)
         if message and (is_explained or any(message in text for text in stated)):
+            # The run's message is the last part of the line, and is already shown as a cause.
             line.pop()
         lines.append(label("last run", line))
     return lines
