@@ -1,7 +1,12 @@
-"""Converse with one plugin process while monitoring every frame for violations.
+"""Play the host's part towards one plugin process, for the scenarios of ``plugin verify``.
 
-The conversation continues after a monitored violation where possible, so that one defect does not
-fail every later requirement.
+A *frame* is one JSON-RPC message, on one line. A scenario sends frames through a
+:class:`Conversation`, which serves the plugin's handle operations while it waits for a response.
+
+Every frame from the plugin is also checked against the *monitored* requirements, those that hold
+at all times. Their IDs, such as ``V2-ID-01``, are defined in ``requirements.py``. The conversation
+records a violation in its :class:`Monitor` and continues where possible, so that one defect does
+not fail every later requirement.
 """
 
 from __future__ import annotations
@@ -197,7 +202,7 @@ class Conversation:
         self._limit = limit
         self._become = become
         self._last_id = 0
-        self._pending: dict[str, str] = {}
+        self._pending: dict[str, str] = {}  # the method of each unanswered request, by id_key
         self._initialized = False
 
     def send_raw(self, data: bytes) -> None:
@@ -361,6 +366,7 @@ class Conversation:
         if not isinstance(value, dict):
             self._record_violation("V2-SO-01", f"not a JSON object: {excerpt(raw, 200)!r}")
             return None
+        # A member that is null counts as absent, except for the id.
         pairs = cast("Frame", value).items()
         frame = {name: item for name, item in pairs if item is not None or name == "id"}
         if error := frame_error(frame):
@@ -413,6 +419,8 @@ class Conversation:
         """Match a response to its request. Return None if it is unsolicited."""
         id = frame["id"]
         method = self._pending.pop(id_key(id), None)
+        # The plugin may have changed the id's type, as from 7 to "7" or 7.0. Report that, and treat
+        # the frame as the response anyway, so that the scenario can continue.
         if method is None and not isinstance(id, bool):
             similar = [
                 pending
@@ -429,6 +437,7 @@ class Conversation:
             self._record_violation("V2-ID-03", f"unexpected response with id {id_key(id)}")
             return None
         if method is not None and method in _CALLS:
+            # As in a run, the end of a call closes its forwards, whose failure joins its error.
             result = as_dict(frame.get("result"))
             own_error = str(result.get("error") or "")
             error = self._target.forwards.end(method, own_error)

@@ -1,9 +1,22 @@
 """Replay a wire trace against a plugin, without an engine or a target.
 
-The host's frames are resent and the plugin's are compared with the recording. Order matters only
-within a *lane*: a sequential call has one, and a concurrent batch has one per item and operation.
-The plugin's request ids, its version and anything in the handshake that was not negotiated may
-differ. A masked secret matches any text, and an old SDK message matches its current wording.
+``plugin replay`` calls :func:`read_recordings`, and then :func:`replay` for a recorded process. The
+replay starts the plugin, sends it the host's recorded frames, and compares the plugin's frames with
+the recorded ones. It stops at the first difference.
+
+The order of some frames depends on timing, so a recording is divided in two ways:
+
+- A *segment* is a stretch of the recording that must be complete before the next one begins. Each
+  request or notification of the host, and each response of the plugin, is a segment of its own.
+  The frames between those, which are the plugin's operations and output, form another segment.
+- A *lane* holds the frames of a segment whose order is fixed. Frames of different lanes may arrive
+  in any order. The operations of a sequential call share one lane, whereas a concurrent batch has
+  a lane for each operation. The result of each batch item has its own lane.
+
+Some differences do not count: the plugin's request ids, its version, and anything in the handshake
+that was not negotiated. A masked secret matches any text. A trace that was recorded with an older
+SDK must still match, so the members that the SDK has added since are ignored, and an old SDK
+message matches its current wording.
 """
 
 from __future__ import annotations
@@ -38,7 +51,7 @@ _MIN_WAIT_S = 10.0  # timeout for a frame that was immediate in the trace
 _LISTEN_S = 0.2  # wait for unexpected frames at the end
 _SHOWN_CHARS = 1000
 
-_MAIN = ""
+_MAIN = ""  # the name of the lane for all frames that have no lane of their own
 _NO_FORWARD = {"code": -32000, "message": "forward: a replay reaches no service"}
 
 
@@ -175,16 +188,17 @@ class _Player:
         for segment in _segments(recording):
             wait_s = _MIN_WAIT_S + 2 * (segment.until_ms - before_ms) / 1000
             before_ms = segment.until_ms
-            while expected := [lane for lane in segment.lanes if self._send_host_frames(lane)]:
-                self._match_next(expected, wait_s)
+            while True:
+                for lane in segment.lanes:
+                    while lane and lane[0].by_host:
+                        self._send(lane.popleft())
+                # Each unfinished lane now begins with a frame that the plugin must send.
+                unfinished = [lane for lane in segment.lanes if lane]
+                if not unfinished:
+                    break
+                self._match_next(unfinished, wait_s)
         if not self._requests:  # otherwise the trace ends during a call
             self._expect_silence(recording.entries[-1][0])
-
-    def _send_host_frames(self, lane: deque[_Message]) -> bool:
-        """Send a lane's leading host frames. Return whether a plugin frame is expected next."""
-        while lane and lane[0].by_host:
-            self._send(lane.popleft())
-        return bool(lane)
 
     def _send(self, message: _Message) -> None:
         frame = message.frame
@@ -305,8 +319,10 @@ def _without_sdk_additions(handshake: Frame, recorded: Frame) -> Frame:
         field = as_dict(value)
         if name not in old and field.get("description") == _EDITOR_PARAM:
             continue
-        is_newly_text = field.get("format") == "text" and "format" not in as_dict(old.get(name))
-        properties[name] = {k: field[k] for k in field if k != "format"} if is_newly_text else value
+        if field.get("format") == "text" and "format" not in as_dict(old.get(name)):
+            properties[name] = {key: field[key] for key in field if key != "format"}
+        else:
+            properties[name] = value
     return {
         **handshake,
         "result": {**result, "params_schema": {**schema, "properties": properties}},
@@ -354,31 +370,41 @@ class _HostOffer(msgspec.Struct):
 
 
 def _first_difference(recorded: object, actual: object, pointer: str = "") -> str | None:
-    """Return the JSON Pointer of the first difference, or None."""
+    """Return the JSON Pointer of the first difference, or None. The root's pointer is empty."""
     if isinstance(recorded, dict) and isinstance(actual, dict):
         old, new = cast("Frame", recorded), cast("Frame", actual)
-        for name in [*old, *(item for item in new if item not in old)]:
-            inner = f"{pointer}/{name}"
+        added = [name for name in new if name not in old]
+        for name in [*old, *added]:
             if name not in old or name not in new:
-                return inner
-            if (difference := _first_difference(old[name], new[name], inner)) is not None:
+                return f"{pointer}/{name}"
+            difference = _first_difference(old[name], new[name], f"{pointer}/{name}")
+            if difference is not None:
                 return difference
         return None
     if isinstance(recorded, list) and isinstance(actual, list):
         old_items, new_items = cast("list[object]", recorded), cast("list[object]", actual)
-        for index, (item, other) in enumerate(zip(old_items, new_items, strict=False)):
-            if (difference := _first_difference(item, other, f"{pointer}/{index}")) is not None:
+        for index, (old_item, new_item) in enumerate(zip(old_items, new_items, strict=False)):
+            difference = _first_difference(old_item, new_item, f"{pointer}/{index}")
+            if difference is not None:
                 return difference
         return None if len(old_items) == len(new_items) else pointer
+    return None if _value_matches(cast("object", recorded), actual, pointer) else pointer
+
+
+def _value_matches(recorded: object, actual: object, pointer: str) -> bool:
+    """Compare the two values at ``pointer``, which are not both objects or both arrays."""
     if isinstance(recorded, str) and isinstance(actual, str):
         if pointer == "/params/source":
             recorded, actual = _PLUGIN_FOLDER.sub("", recorded), _PLUGIN_FOLDER.sub("", actual)
-        current = with_current_wording(recorded) if pointer.endswith(_MESSAGE_MEMBERS) else recorded
-        return None if any(_text_matches(text, actual) for text in (recorded, current)) else pointer
+        if _text_matches(recorded, actual):
+            return True
+        is_message = pointer.endswith(_MESSAGE_MEMBERS)
+        return is_message and _text_matches(with_current_wording(recorded), actual)
     if isinstance(recorded, str) and MASK in recorded and isinstance(actual, int | float):
-        return None if _text_matches(recorded, str(actual)) else pointer  # a secret as a number
-    same = recorded == actual and isinstance(recorded, bool) is isinstance(actual, bool)
-    return None if same else pointer
+        return _text_matches(recorded, str(actual))  # a secret that was sent as a number
+    if isinstance(recorded, bool) != isinstance(actual, bool):  # in Python, True == 1
+        return False
+    return recorded == actual
 
 
 def _text_matches(recorded: str, actual: str) -> bool:
@@ -444,18 +470,26 @@ def _split_results(frame: Frame) -> Iterator[Frame]:
 
 def _segments(recording: Recording) -> Iterator[_Segment]:
     """Split a recording into segments. Host requests, cancels and their responses stand alone."""
-    lanes, last_ms = _Lanes(), recording.entries[0][1].t_ms
+    lanes = _Lanes()
+    last_ms = recording.entries[0][1].t_ms
     for line, entry in recording.entries:
         by_host = entry.dir == "out"
-        full_frame = entry.frame
-        for frame in [full_frame] if full_frame is None or by_host else _split_results(full_frame):
+        frames: list[Frame | None] = [entry.frame]
+        if entry.frame is not None and not by_host:
+            frames = list(_split_results(entry.frame))
+        for frame in frames:
             message = _Message(frame, entry.text, line, by_host)
-            if frame is None or ("method" in frame) is not by_host:
+            if frame is None:
+                lanes.add(message)
+                continue
+            is_host_call = by_host and "method" in frame
+            is_plugin_response = not by_host and "method" not in frame
+            if not (is_host_call or is_plugin_response):
                 lanes.add(message)
                 continue
             yield _Segment(lanes.pop_all(), last_ms)
             yield _Segment([deque([message])], entry.t_ms)
-            if by_host and "id" in frame:
+            if is_host_call and "id" in frame:  # a new request, as opposed to a cancel
                 lanes = _Lanes(concurrent=_is_concurrent(frame))
         last_ms = entry.t_ms
     yield _Segment(lanes.pop_all(), last_ms)

@@ -1,4 +1,10 @@
-"""Evaluate every applicable requirement, each with its own plugin processes.
+"""Decide for ``plugin verify`` whether a plugin meets each requirement of the protocol.
+
+A *requirement* is one rule of the protocol (``requirements.py``). Most have a *scenario*, a
+function that starts its own plugin processes through a *kit* and raises if the plugin breaks the
+rule. The others are *monitored*: every conversation of every scenario watches for a violation.
+A requirement is tested only after those in its ``after`` have passed, so one defect is reported
+once.
 
 Scenarios that need no real target run in parallel. Load can make a plugin slow, so a failed
 scenario is rerun alone and only that result counts.
@@ -75,6 +81,8 @@ def verify(
             verdicts[id], monitors[id] = verdict, kit.monitor
             if id in scenarios:
                 on_verdict(verdict)
+
+    # A violation that any scenario has seen fails the monitored requirement.
     monitor = Monitor()
     for requirement in REQUIREMENTS:
         monitor.merge(monitors[requirement.id])
@@ -83,6 +91,7 @@ def verify(
             verdicts[id] = Verdict(
                 requirement=BY_ID[id], status="failed", seen=failure.message, frames=failure.frames
             )
+    # The rule about when output may arrive is untested if the plugin never sent any.
     if verdicts["V2-OR-04"].status == "passed" and not monitor.output_count:
         order = verdicts["V2-OR-04"].requirement
         verdicts[order.id] = Verdict(requirement=order, status="n/a", seen="it sent no output")
@@ -103,7 +112,7 @@ def _evaluate_all(kit: Kit, scenarios: Scenarios) -> Generator[tuple[Verdict, Ki
             if result := parallel.result(requirement.id):
                 verdicts[requirement.id], used_kit = result
                 kit.baseline = used_kit.baseline or kit.baseline
-            else:
+            else:  # undecided, and the parallel scenarios have ended, so this one runs alone
                 kit = used_kit = kit.fork()
                 verdicts[requirement.id] = _evaluate(kit, requirement, scenarios, verdicts)
             yield verdicts[requirement.id], used_kit
@@ -147,6 +156,7 @@ class _ParallelPass:
         return result
 
     def _evaluate(self, requirement: Requirement) -> tuple[Verdict, Kit] | None:
+        """Wait for the prerequisites, then run the scenario. Return None if it must run alone."""
         kit, verdicts = self._kit.fork(), self._verdicts.copy()
         for id in requirement.after:
             if id in verdicts:
@@ -181,6 +191,7 @@ def _dependency_order(requirements: Iterable[Requirement]) -> list[Requirement]:
 def _evaluate(
     kit: Kit, requirement: Requirement, scenarios: Scenarios, verdicts: Verdicts
 ) -> Verdict:
+    """Run the scenario of a requirement, if it applies. ``verdicts`` has its prerequisites."""
     if failed := _failed_prerequisite(requirement, verdicts):
         seen = f"not tested because {failed} failed"
         return Verdict(requirement=requirement, status="n/a", seen=seen, blocked_by=failed)
@@ -195,27 +206,33 @@ def _evaluate(
     except NotApplicableError as exc:
         return Verdict(requirement=requirement, status="n/a", seen=f"{exc}{kit.caveat}")
     except ConformanceError as exc:
-        silent = [each for each in kit.conversations[-1:] if each.has_timed_out]
-        is_plain_call = requirement.id in (LIVENESS_ID, BASELINE_ID)
-        stderr = silent[0].driver.quoted_stderr if silent else ""
-        clues = kit.caveat + stderr if silent or is_plain_call else ""
-        if is_plain_call and kit.generated:
-            flags = " and ".join(f"--{name}" for name in kit.generated)
-            message = f"{exc}, with {kit.generated_note}: specify {flags}{clues}"
-            return Verdict(
-                requirement=requirement, status="n/a", seen=message, is_inconclusive=True
-            )
-        if requirement.concerns_target_state and kit.caveat:
-            message = f"{exc}{kit.caveat}{stderr}"
-            return Verdict(
-                requirement=requirement, status="n/a", seen=message, is_inconclusive=True
-            )
-        frames = exc.frames or (kit.conversations[-1].log.frames if kit.conversations else [])
-        return Verdict(
-            requirement=requirement, status="failed", seen=f"{exc}{clues}", frames=frames
-        )
+        return _verdict_after_failure(exc, kit, requirement)
     seen = kit.generated_note if requirement.id == BASELINE_ID else ""
     return Verdict(requirement=requirement, status="passed", seen=seen)
+
+
+def _verdict_after_failure(error: ConformanceError, kit: Kit, requirement: Requirement) -> Verdict:
+    """Fail a requirement, unless generated params or the in-memory target may be the cause."""
+    last = kit.conversations[-1] if kit.conversations else None
+    is_plain_call = requirement.id in (LIVENESS_ID, BASELINE_ID)
+    stderr = clues = ""
+    if last is not None and last.has_timed_out:
+        stderr = last.driver.quoted_stderr
+        clues = kit.caveat + stderr
+    elif is_plain_call:
+        clues = kit.caveat
+
+    if is_plain_call and kit.generated:
+        flags = " and ".join(f"--{name}" for name in kit.generated)
+        message = f"{error}, with {kit.generated_note}: specify {flags}{clues}"
+        return Verdict(requirement=requirement, status="n/a", seen=message, is_inconclusive=True)
+    if requirement.concerns_target_state and kit.caveat:
+        message = f"{error}{kit.caveat}{stderr}"
+        return Verdict(requirement=requirement, status="n/a", seen=message, is_inconclusive=True)
+    frames = error.frames
+    if not frames and last is not None:
+        frames = last.log.frames
+    return Verdict(requirement=requirement, status="failed", seen=f"{error}{clues}", frames=frames)
 
 
 def _failed_prerequisite(requirement: Requirement, verdicts: Verdicts) -> str:
