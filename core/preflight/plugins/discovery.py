@@ -1,6 +1,14 @@
 """Find plugin executables by file name, without starting them.
 
-The search order is documented in docs/plugins/write-a-plugin.md.
+:func:`search_path` lists the directories, and :func:`discover` searches them for files named
+``preflight-plugin-NAME``. The search order is documented in docs/plugins/write-a-plugin.md.
+
+- A *build* is a plugin's file in the folder of one platform, such as ``linux-arm64/``. A *general*
+  file lies directly in the search directory. Each directory supplies one file for a plugin.
+- If two directories supply the same name, neither file may be used. The exceptions are the
+  *fallback* and *last resort* directories (:class:`SearchDirectory`), whose file is left out.
+- A bad file never fails the search. It becomes a :class:`SkippedFile`, or a plugin with a
+  ``problem``, which is reported if a task uses that name.
 """
 
 from __future__ import annotations
@@ -83,9 +91,10 @@ class SkippedFile(msgspec.Struct, frozen=True, kw_only=True):
 class SearchDirectory(msgspec.Struct, frozen=True, kw_only=True):
     """A directory on the search path. ``source`` describes it for users.
 
-    A plugin in a fallback directory yields to an earlier one of its name. ``only`` is the name of
-    the one plugin to take from a Git repository. A last resort supplies only the names that
-    nothing else has, not even an unusable file.
+    A plugin in a fallback directory is left out if an earlier directory has a plugin of that name.
+    A last resort is stricter: its plugin is also left out if a built-in module or an unusable
+    file has the name, so that the directory never changes which plugin a project gets.
+    ``only`` is the name of the one plugin to take from a Git repository.
     """
 
     folder: Path
@@ -153,6 +162,7 @@ class Discovery(msgspec.Struct, frozen=True, kw_only=True):
                         name=name, path=str(path), problem=problem, last_failure=last_failure(path)
                     )
                     for name, path, problem in files
+                    # The directory is a general file's parent, and a build's grandparent.
                     if directory.folder in path.parents[: 2 if platform_of(path) else 1]
                 ],
             )
@@ -177,9 +187,12 @@ def search_path(
         SearchDirectory(folder=folder.absolute(), source="--plugin-dir") for folder in extra
     ]
     if not only_extra:
+        # The location is the executable's folder, or else the link that started it. uv installs
+        # the command as such a link.
         beside = beside or executable_location()
-        link = beside if is_link_to_file(beside) else None
-        beside = link.resolve().parent if link else beside
+        link = None
+        if is_link_to_file(beside):
+            link, beside = beside, beside.resolve().parent
         directories += [
             SearchDirectory(folder=beside, source="beside the executable"),
             SearchDirectory(folder=Path.home() / ".preflight" / "plugins", source="user"),
@@ -232,23 +245,27 @@ def discover(
 
     A file reached twice, through a link or a repeated directory, counts once. No plugin may have
     a name in ``builtins``. ``replaceable`` are the names of the other built-in modules.
+    ``missing`` are the Git plugins without a usable folder, from :func:`locate_git_plugins`.
     """
     plugins = list(missing)
     skipped: list[SkippedFile] = []
     seen: set[tuple[str, int, int]] = set()
     reserved = set(builtins)
     for index, directory in enumerate(directories):
-        shadowed: set[str] = set()
+        shadowed: set[str] = set()  # the names that this directory may not supply
         if directory.is_fallback or directory.is_last_resort:
             shadowed.update(plugin.name for plugin in plugins)
         if directory.is_last_resort:
-            shadowed.update(reserved, replaceable, *map(_claimed_names, directories[:index]))
+            shadowed.update(reserved, replaceable)
+            for earlier in directories[:index]:
+                shadowed.update(_claimed_names(earlier))
         builds = _builds(directory)
         for path in _preferred_files(directory.folder, builds, windows):
-            is_build = path.parent != directory.folder
-            for_windows = path.parent.name.startswith("windows") if is_build else windows
+            for_windows = windows
+            if path.parent != directory.folder:  # a build follows the rules of its own platform
+                for_windows = path.parent.name.startswith("windows")
             name = _name(path, for_windows)
-            if name in shadowed or directory.only not in ("", name):
+            if name in shadowed or (directory.only and name != directory.only):
                 continue
             status = _status(path)
             reason = _skip_reason(path, status, for_windows)
@@ -361,6 +378,7 @@ def _is_world_writable(path: Path, status: os.stat_result) -> bool:
 
 
 def _mark_conflicts(plugins: list[DiscoveredPlugin], builtins: set[str]) -> list[DiscoveredPlugin]:
+    """Set the ``problem`` of each plugin whose name a built-in module or another file has."""
     result: list[DiscoveredPlugin] = []
     for plugin in plugins:
         problem = ""

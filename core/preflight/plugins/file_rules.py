@@ -1,9 +1,18 @@
-"""Hold a plugin's diffs and writes to the rules of ``file`` and ``file_line``.
+"""Keep a plugin's diffs and writes from exposing secrets, as ``file`` and ``file_line`` do.
 
-A change is about a file if its ``path`` is absolute, or starts with a file that the task has read.
-Its content is shown only once the target has said that every account can read that file. That takes
-one more round trip, and only for a check that has a diff. Any other change, such as a projector's
-input, is hidden only if it looks like a credential.
+A plugin returns its diff as plain text, and does not know which files are private. The host
+therefore keeps one :class:`FileRules` for each task on each target. ``module.py`` gives it the
+task's params, the handle operations tell it what the plugin reads and writes, and
+:meth:`FileRules.judge` then decides how much of each change may be shown.
+
+- A change is about a *file* if its ``path`` is absolute, or starts with a file that the task has
+  read. Its content is shown only once the target has said that the file is *public*, which means
+  that every account can read it. That takes one more round trip, and only for a check with a diff.
+- Any other change is about a *setting*, such as a projector's input. It is hidden only if it looks
+  like a credential.
+- The task's param ``show_diff`` overrides both rules.
+
+The same object finds the plugin's source files on the controller, and gives each warning once.
 """
 
 from __future__ import annotations
@@ -58,12 +67,12 @@ class FileRules:
 
     def __init__(self) -> None:
         self.is_bundled = False
-        self._start = Path()
-        self._params: Args | None = None  # None if the plugin has no schema
-        self._show_diff: dict[int, bool] = {}  # by item, like the next
-        self._modes: dict[int, str] = {}
-        self._read: set[str] = set()
-        self._private: set[str] = set()  # at any time during the task
+        self._start = Path()  # in a bundle, stands for the folder in which it was staged
+        self._params: Args | None = None  # those that the plugin's schema declares, if it has one
+        self._show_diff: dict[int, bool] = {}  # the param show_diff, by item
+        self._modes: dict[int, str] = {}  # the param mode in octal, by item
+        self._read: set[str] = set()  # the paths that the plugin has read
+        self._private: set[str] = set()  # the files that were private at any time during the task
         self._from_builtins: dict[PlainChange, Change] = {}  # already redacted
         self._implied: dict[int, dict[Change, None]] = {}  # by item, in order
         self._mirrors: dict[str, tuple[int, Path]] = {}  # an item and its source, by folder
@@ -72,6 +81,7 @@ class FileRules:
 
     @staticmethod
     def of(ctx: TaskContext) -> FileRules:
+        """Return the rules of the context's task, which all items of a loop share."""
         if __name__ not in ctx.loop_notes:
             ctx.loop_notes[__name__] = FileRules()
         return cast("FileRules", ctx.loop_notes[__name__])
@@ -79,7 +89,7 @@ class FileRules:
     def prepare(
         self, index: int, args: Args, schema: object, plugin: DiscoveredPlugin, ctx: TaskContext
     ) -> dict[str, object]:
-        """Note an item's params, and return them with the sources that they name looked up."""
+        """Record an item's params, and return them with the full paths of their source files."""
         self.is_bundled = plugin.start is not None  # only a bundle sets one
         self._start = Path(plugin.start or "")
         self._params = as_dict(as_dict(schema).get("properties")) if schema else None
@@ -101,7 +111,11 @@ class FileRules:
         return source
 
     def with_cause(self, failure: PreflightError, index: int) -> PreflightError:
-        """Keep a missing source from waiting for just any earlier change of a dry run."""
+        """If an item failed because its source file is missing, record that in the failure.
+
+        In a dry run, the task then waits only for an earlier change to that file, and not for
+        just any earlier change.
+        """
         source = self._missing_sources.get(index)
         if source is not None and source.name in failure.message:
             failure.depends_on = (str(source),)
@@ -173,11 +187,16 @@ class FileRules:
     def judge(
         self, check: CheckResult, index: int, public: Collection[str], ctx: TaskContext
     ) -> CheckResult:
-        """Like :meth:`applied_to`, once it is known which files are ``public``."""
+        """Return the check of item ``index``, with the changes that may be shown in ``redacted``.
+
+        ``public`` holds those of the files from :meth:`files_in` that every account can read.
+        """
         if not check.changes:
             return check
+        # A change from None to an empty string, although no change is needed, means that a file
+        # editor did not find its file.
         lacks_file = any((each.before, each.after) == (None, "") for each in check.changes)
-        if lacks_file and not check.needs_change:  # an editor has nothing to edit
+        if lacks_file and not check.needs_change:
             return replace(check, changes=[], cannot_tell=True)
         check = replace(check, changes=[*map(self._with_known_facts, check.changes)])
         modes = {each.subject: each.after for each in check.changes if each.attribute == "mode"}
@@ -186,9 +205,11 @@ class FileRules:
             if not self._has_content(change):
                 shown.append(change)
             elif file := self._file_of(change, ctx):
+                # The mode that the file will have, from the plugin's diff or else from the params.
                 mode = modes.get(file) or self._modes.get(index, "")
                 is_public = all(name in public for name in _readings(file))
-                if not is_public or (_OCTAL.fullmatch(mode) and is_private_mode(int(mode, 8))):
+                becomes_private = _OCTAL.fullmatch(mode) and is_private_mode(int(mode, 8))
+                if not is_public or becomes_private:
                     self._private.add(file)
                 elif not mode and self._would_expose(change.after or "", ctx):
                     self._warn_of_secret(file, ctx)
@@ -198,7 +219,8 @@ class FileRules:
         return replace(check, redacted=shown, implied=[*self._implied.pop(index, ())])
 
     def _would_expose(self, text: str, ctx: TaskContext) -> bool:
-        # A plugin without the param may choose a mode in its apply.
+        """Return whether a dry run can tell that writing ``text`` will expose a secret."""
+        # A plugin without the param "mode" may choose a mode in its apply.
         is_mode_known = is_windows(ctx) or "mode" in (self._params or ())
         return ctx.dry_run and is_mode_known and ctx.mask(text) != text
 
@@ -206,18 +228,22 @@ class FileRules:
         """Prefer what the host has seen to what the text of a change suggests."""
         if original := self._from_builtins.get(PlainChange.of(change)):
             return original
+        # If the plugin has read the whole path as a file, its end is not an attribute.
         is_name = change.path in self._read and change.subject not in self._read
         return replace(change, attribute=UNSET) if is_name else change
 
     def _has_content(self, change: Change) -> bool:
+        """Return whether a change may show content that has not been redacted yet."""
         if PlainChange.of(change) in self._from_builtins or change.attribute in _PERMISSIONS:
             return False
         return not has_only_hashes(change)
 
     def _file_of(self, change: Change, ctx: TaskContext) -> str:
+        """Return the file that a change is about, or an empty string for a setting."""
         path = change.path
         if ctx.target.info.runtime_kind == NO_SHELL or "\0" in path:
             return ""
+        # A path such as "site.db:pin" names a part of a file. Take the longest file that was read.
         starts = [path[: end.start()] for end in _AFTER_NAME.finditer(path)]
         read = next((start for start in reversed(starts) if start in self._read), "")
         return read or (path if _ABSOLUTE.match(path) else "")
@@ -253,9 +279,10 @@ async def with_file_rules(report: OnItemResult, ctx: TaskContext) -> AsyncGenera
     is cancelled or fails, those that still wait are reported with their content hidden.
     """
     rules, waiting = FileRules.of(ctx), deque[ItemResult]()
-    askers: list[asyncio.Task[None]] = []
+    askers: list[asyncio.Task[None]] = []  # they ask the target which files are public
 
     def pass_on(count: int, public: Collection[str]) -> None:
+        """Report the ``count`` oldest results that are waiting."""
         for _ in range(count):
             result = waiting.popleft()
             if result.failure is not None:
@@ -274,7 +301,7 @@ async def with_file_rules(report: OnItemResult, ctx: TaskContext) -> AsyncGenera
 
     def on_result(result: ItemResult) -> None:
         waiting.append(result)
-        if len(waiting) > 1:
+        if len(waiting) > 1:  # an asker is at work, and takes this result in its next round
             return
         if rules.files_in(_changes_of(result), ctx):
             askers.append(asyncio.create_task(ask()))

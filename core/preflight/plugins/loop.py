@@ -12,6 +12,13 @@ What follows from that depends on the plugin's :data:`Batching`:
     The items that this passed over are checked afterwards. If one needs a change by then, or a
     failed one is retried, another round follows. That may undo a later item, so a result is held
     back until all earlier items are finished.
+
+``module.py`` creates a :class:`PluginLoop` for each check or apply of a loop. Its terms are:
+
+- An item is *open* from when its turn begins until its result is reported.
+- An item is *due* if its latest check found that it needs a change, so it will be applied next.
+- A result is *held* if the item has been applied, but the result has not been reported yet.
+- A *round* checks all open items, and then applies those that are due in one call.
 """
 
 from __future__ import annotations
@@ -86,7 +93,7 @@ class PluginLoop:
         await self._check(items, self._ctx, self._report)
 
     async def apply(self, items: Sequence[Item], due: Collection[int]) -> None:
-        """Bring the items in order. Those in ``due`` are known to need a change right now."""
+        """Apply the items that need it. Those in ``due`` are known to need a change right now."""
         try:
             while items:
                 batching = await self._plugin.batching(self._ctx)
@@ -95,9 +102,11 @@ class PluginLoop:
                     if len(left) < len(items):
                         items = left
                         continue
+                # Drive the next items from here: all of them for "together", and otherwise one.
                 count = len(items) if batching == "together" else 1
                 self._open = {item.index: item for item in items[:count]}
-                await self._run_rounds(await self._apply({i: None for i in self._open if i in due}))
+                applied = await self._apply({index: None for index in self._open if index in due})
+                await self._run_rounds(applied)
                 items, due = items[count:], ()
         finally:  # after a cancel, the changes that were made must still be reported
             for result in self._held.values():
@@ -133,7 +142,12 @@ class PluginLoop:
         return left
 
     async def _run_rounds(self, just_applied: Collection[int]) -> None:
-        """Check and apply the open items until all are reported."""
+        """Check and apply the open items until all are reported.
+
+        ``just_applied`` are the items of the latest apply. For each item, a round decides two
+        things: ``may_apply`` says whether the item is applied if it needs a change, and ``outcome``
+        is the result to report if the item finishes in this round instead.
+        """
         while self._open:
             failed = {i: result for i, result in self._held.items() if self._may_retry(result)}
             await self._wait_to_retry(failed.values())
@@ -142,21 +156,30 @@ class PluginLoop:
                 index, last = check.index, self._held.get(check.index)
                 needs_change = check.needs_change and check.failure is None
                 if last is None:
+                    # The item has not been applied yet.
                     outcome, may_apply = replace(check, changed=False), True
-                elif index in failed:  # the attempt may have made its change after all
+                elif index in failed:
+                    # Its apply failed and is retried, but may have made the change after all.
                     outcome = replace(check, changed=last.changed, check=last.check)
                     may_apply = True
                     if not needs_change and check.failure is None:
                         self._held[index] = outcome
-                elif last.failure is not None:  # it may have lacked an item that was passed over
+                elif last.failure is not None:
+                    # Its apply failed, and it has no retry left. It may have needed the change of
+                    # an earlier item that was passed over, so try again if such an item is due.
                     outcome, may_apply = last, bool(due) and is_transient(last.failure)
-                else:  # if its own round left it wanting, a later item won, or it always changes
+                else:
+                    # Its apply succeeded. If it needs a change again right after that apply, then
+                    # either a later item has overridden it, or it always changes. Applying it
+                    # again is right only if another round has undone it since.
                     outcome, may_apply = last, index not in just_applied
                 if needs_change and may_apply:
                     due[index] = check.check or CheckResult(
                         needs_change=True, changes=check.changes
                     )
                 elif needs_change or not due:
+                    # An item that needs no change stays open while an earlier item is due, because
+                    # that item's change may outdate this check.
                     self._finish(outcome)
             await self._drop_unapproved(due, failed)
             just_applied = await self._apply(due)
@@ -183,6 +206,7 @@ class PluginLoop:
         def collect(result: ItemResult) -> None:
             applied.add(result.index)
             self._held[result.index] = replace(result, check=due[result.index])
+            # Report in order, up to the first item that is not applied yet or will be retried.
             while self._open:
                 first = next(iter(self._open))
                 if first not in applied or self._may_retry(self._held[first]):

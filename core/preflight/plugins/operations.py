@@ -1,4 +1,18 @@
-"""Serve a plugin's handle operations on its target, one at a time and in order."""
+"""Serve a plugin's handle operations on its target, one at a time and in order.
+
+A *handle operation* is a request from the plugin, such as ``run_command``; ``extensions.py`` lists
+them. A *call* is the host's ``check`` or ``apply``, during which the plugin sends those requests.
+Each ``PluginConnection`` has one :class:`OperationServer`, and hands it the requests as they
+arrive. A failed operation is answered with an error, and the plugin decides whether its call fails.
+
+Once a call is cancelled, the plugin may still undo its partial work. This is *clean-up*:
+
+- An operation that the plugin marks as clean-up is served until the call is killed.
+- An unmarked operation counts as clean-up if it arrives after the host has sent the cancel. If an
+  operation was in flight at that moment, the plugin must first have cancelled it. Otherwise the
+  plugin has ignored the cancel, and its unmarked operations are rejected.
+- An unmarked operation that was queued before the cancel is rejected when its turn comes.
+"""
 
 from __future__ import annotations
 
@@ -106,8 +120,7 @@ class OperationServer:
     """The server for one session's handle operations.
 
     Operations are queued and run for the currently bound call. They are rejected if no call is
-    bound. Those that follow the call's cancel are its clean-up. A plugin that lets its pending
-    operation run on has ignored the cancel, and gets only those that it marks as clean-up.
+    bound. ``ctx.scope.request`` is not None once a cancel of that call has been requested.
     """
 
     def __init__(
@@ -128,11 +141,11 @@ class OperationServer:
         self.call_id = 0
         self._lock = asyncio.Lock()
         self._ops: list[_Op] = []  # a list, because an id can be reused before its first task ends
-        self._bytes = 0
+        self._bytes = 0  # the total size of their params
         self._ctx: TaskContext | None = None
         self._cancel_sent = False
         self._ignores_cancel = False
-        self._deferred: list[Request] = []
+        self._deferred: list[Request] = []  # to be rejected as soon as the cancel has been sent
 
     @property
     def running(self) -> bool:
@@ -238,12 +251,14 @@ class OperationServer:
             await asyncio.wait(tasks)
 
     async def _serve(self, op: _Op) -> None:
+        """Wait for the operation's turn, perform it, and send its result or error."""
         request = op.request
         try:
             op.started = True
             if op.cancelled:
                 raise asyncio.CancelledError
             async with self._lock:
+                # The call may have been cancelled while this operation waited for the lock.
                 if op.ctx.scope.request is not None and not (
                     op.is_cleanup or cleanup.is_marked(request)
                 ):
@@ -273,19 +288,26 @@ class OperationServer:
             self._bytes -= op.size
 
     async def _run_cleanup(self, request: Request, ctx: TaskContext) -> bytes:
+        """Perform a clean-up operation, and tell the operator about it."""
         if not cleanup.is_marked(request):
+            # It may be the job's next step instead, which the plugin is about to cancel.
             await asyncio.sleep(timeouts.WITHDRAW_S)
-        if request.method == "close_forward":  # nothing that the operator need know
+        if request.method == "close_forward":  # not worth reporting
             return await self._run(request, ctx)
         report = partial(self._activity.cleanup, ctx, request.method)
         return await cleanup.reported(request, self._run(request, ctx), report)
 
     async def _run(self, request: Request, ctx: TaskContext) -> bytes:
+        """Perform an operation, and return its encoded result.
+
+        The calls of ``count`` record which extensions the plugin uses, for the console.
+        """
         operation = HANDLE_OPERATIONS[request.method]
         kind = operation.params
         if kind is ForwardParams:
             _refuse_socket_path(request)
         params = _put_params(request) if kind is PutFileParams else _params(request, kind)
+        # The parent is the id of the call for which the plugin sent this operation.
         if params.parent not in (None, self.call_id):
             raise RpcError(OP_FAILED, f"{request.method}: its call {params.parent} has ended")
         if params.parent is not None:
@@ -299,6 +321,8 @@ class OperationServer:
         self._activity.count(OPERATIONS)
         if isinstance(params, RunCommandParams):
             return await self._run_command(params, ctx)
+
+        # All remaining operations are about a file or folder on the target.
         if found := re.match(f"~|{UNEXPANDED}", params.path):
             problem = f"{found[0]} is not expanded in {params.path!r}: write the full path"
             raise RpcError(OP_FAILED, f"{request.method}: {problem}")
@@ -313,11 +337,13 @@ class OperationServer:
         try:
             return await self._transfer(request.method, params, ctx)
         except PreflightError as exc:
+            # With FILE_ERRORS, look at the path to tell the plugin why the target refused.
             is_refusal = exc.reason in (Reason.TARGET_ERROR, Reason.MODULE_ERROR)
             if not is_refusal or FILE_ERRORS not in self.capabilities:
                 raise
             cause = await failure_kind(params.path, ctx, write=operation.writes)
-            if request.method == "compare" and cause == NOT_FOUND:  # no reason for it to fail
+            # A missing path does not make a compare fail, so the cause must be a different one.
+            if request.method == "compare" and cause == NOT_FOUND:
                 cause = await failure_kind(params.path, ctx, write=True)
             raise RpcError(OP_FAILED, exc.message, cause) from exc
 
@@ -370,7 +396,7 @@ class OperationServer:
             "stderr": completed.error_text,
             "exit_code": completed.exit_code,
         }
-        if BYTES in self.capabilities:
+        if BYTES in self.capabilities:  # also send the raw bytes of a stream that is not UTF-8
             fields |= {
                 f"{name}_b64": raw
                 for name, raw in (("stdout", completed.stdout), ("stderr", completed.stderr))

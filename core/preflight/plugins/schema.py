@@ -1,6 +1,12 @@
 """Validate params against a plugin's JSON Schema (2020-12) before sending them.
 
-The schema is untrusted: external references are never loaded, and patterns have a timeout.
+A plugin may declare a schema for its params and its config in the handshake. :class:`Schema` does
+two things with it. ``fit`` converts values whose type is merely wrong, such as "80" for an integer,
+as a built-in module would. ``violations`` turns the remaining errors into messages. Before a run,
+``early_violations`` does both, and ignores the errors that depend on unrendered templates.
+
+The schema is untrusted: external references are never loaded, and patterns have a timeout. A schema
+whose ``additionalProperties`` is ``true`` at the top level is not enforced at all.
 """
 
 from __future__ import annotations
@@ -85,6 +91,7 @@ class Schema:
     def _without_optional(
         self, args: Mapping[str, object], path: Sequence[str | int]
     ) -> Mapping[str, object]:
+        """Return the params without the one at ``path``, unless it is required or a safeguard."""
         if not path or isinstance(path[-1], int) or path[-1] in SAFEGUARDS:
             return args
         rest = cast("Mapping[str, object]", _replace(args, path, _UNSET))
@@ -103,21 +110,21 @@ class Schema:
 
 
 def _leaves(errors: Iterable[ValidationError]) -> Iterator[ValidationError]:
-    """Yield the errors, with those of its branches in place of a union's."""
+    """Yield the errors, replacing the error of a union with the errors of its branches."""
     for error in errors:
         yield from _leaves(error.context) if error.context else [error]
 
 
 def _converted(errors: Sequence[ValidationError]) -> object:
-    """Return the scalar that ``errors`` reject in a type that they expect, or None."""
+    """Convert a rejected scalar to a type that its ``errors`` expect. Return None if that fails."""
     given = cast("object", errors[0].instance)
     if not isinstance(given, str | int | float):
         return None
     if not isinstance(given, str) and any(e.validator not in _TYPE_KEYWORDS for e in errors):
-        return None  # as text, a number would escape its limits
+        return None  # as a string, a number would escape a limit such as maximum
     kinds = {kind for error in errors for kind in _expected_types(error)} - {type(given)}
     if str in kinds:
-        return str(given).lower()
+        return str(given).lower()  # True becomes "true"
     for kind in (int, float, bool):
         if kind in kinds:
             with suppress(msgspec.ValidationError, OverflowError):
@@ -196,20 +203,28 @@ def _explain(error: ValidationError, *, templates: bool) -> list[str]:
     if templates and (is_secret or is_lone_template(instance)):
         return []
     schema = cast("Mapping[str, object]", error.schema)
-    is_name = error.validator == "additionalProperties" and "patternProperties" not in schema
-    if is_name and schema["additionalProperties"] is False:
+    rejects_unknown_names = (
+        error.validator == "additionalProperties"
+        and "patternProperties" not in schema
+        and schema["additionalProperties"] is False
+    )
+    if rejects_unknown_names:
         known = cast("Mapping[str, object]", schema.get("properties", {}))
-        names = [name for name in cast("Mapping[str, object]", instance) if name not in known]
-        hint = f"; expected one of: {', '.join(known)}" if known else ""
-        return [
-            _shortened(f"at {_pointer([*path, name])}: unknown{did_you_mean(name, known) or hint}")
-            for name in names
-        ]
-    if error.validator == "anyOf" and (branch := _matching_branch_errors(error)):
-        return [message for child in branch for message in _explain(child, templates=templates)]
+        expected = f"; expected one of: {', '.join(known)}" if known else ""
+        messages: list[str] = []
+        for name in cast("Mapping[str, object]", instance):
+            if name not in known:
+                hint = did_you_mean(name, known) or expected
+                messages.append(_shortened(f"at {_pointer([*path, name])}: unknown{hint}"))
+        return messages
+    if error.validator == "anyOf":
+        branch = _matching_branch_errors(error)
+        if branch:
+            return [message for child in branch for message in _explain(child, templates=templates)]
     if templates and error.validator not in _STRUCTURAL_KEYWORDS and has_template(instance):
         return []
     if error.validator == "required":
+        # jsonschema reports each missing name separately, and only its message says which.
         missing = [
             name
             for name in cast("list[str]", error.validator_value)
