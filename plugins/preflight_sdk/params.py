@@ -3,6 +3,11 @@
 Supported types are str, int, float, bool, None, object, Literal, Enum, list, tuple[X, ...],
 dict[str, X], unions and nested dataclasses. Field ``metadata`` may use any of ``KEYWORDS``. This
 module is imported on demand, because ``dataclasses`` slows startup.
+
+Both halves walk the type hints recursively. :func:`schema_of` collects nested dataclasses in
+``definitions``, which becomes the schema's ``$defs``. Under :func:`load`, no function raises for a
+bad value. Each appends a message to ``errors`` instead, so that one error lists every mistake.
+``path`` is the value's name in those messages, such as ``screens[0].url``.
 """
 
 from __future__ import annotations
@@ -110,13 +115,13 @@ def _schema(hint: object, definitions: dict[str, object]) -> dict[str, object]:
     if origin in (typing.Union, types.UnionType):
         return _union(type_args, definitions)
     if hint is list or origin is list or (origin is tuple and type_args[1:] == (...,)):
-        return {
-            "type": "array",
-            **({"items": _schema(type_args[0], definitions)} if type_args else {}),
-        }
-    if hint is dict or (origin is dict and type_args[0] is str):
-        values = {"additionalProperties": _schema(type_args[1], definitions)} if type_args else {}
-        return {"type": "object", **values}
+        if not type_args:
+            return {"type": "array"}
+        return {"type": "array", "items": _schema(type_args[0], definitions)}
+    if hint is dict:
+        return {"type": "object"}
+    if origin is dict and type_args[0] is str:
+        return {"type": "object", "additionalProperties": _schema(type_args[1], definitions)}
     if _is_enum(hint):
         return {"enum": [member.value for member in hint]}
     if _is_dataclass(hint):
@@ -149,6 +154,7 @@ def _to_json(value: object) -> object:
 
 
 def _load_object(kind: type, args: Mapping[str, object], path: str, errors: list[str]) -> object:
+    """Return an instance of the dataclass ``kind``, or None if one of its fields is invalid."""
     fields = _fields(kind)
     names = [field.name for field, _ in fields]
     if unknown := sorted(set(args) - set(names)):
@@ -165,7 +171,7 @@ def _load_object(kind: type, args: Mapping[str, object], path: str, errors: list
             continue
         errors_before_field = len(errors)
         value = values[field.name] = _load(hint, args[field.name], field_path, errors)
-        if len(errors) == errors_before_field:
+        if len(errors) == errors_before_field:  # the rules apply only to a value of the right type
             errors += rule_violations(field_path, value, field.metadata)
     return kind(**values) if len(errors) == errors_before else None
 
@@ -202,6 +208,7 @@ def _load_scalar(hint: object, value: object, path: str, errors: list[str]) -> o
 def _load_union(
     type_args: tuple[object, ...], value: object, path: str, errors: list[str]
 ) -> object:
+    """Load a value as the first type that accepts it, or else report the first type's errors."""
     attempts: list[list[str]] = []
     for member in type_args:
         failed: list[str] = []
@@ -217,6 +224,7 @@ def _load_choice(
     known: dict[object, object], value: object, path: str, errors: list[str]
 ) -> object:
     for member, loaded in known.items():
+        # In Python, True == 1, but a boolean must not match a number.
         if member == value and isinstance(member, bool) is isinstance(value, bool):
             return loaded
     expected = ", ".join(str(member) for member in known)
@@ -264,7 +272,11 @@ def _is_dataclass(hint: object) -> typing.TypeGuard[type]:
 
 
 def _short(value: object) -> str:
-    """Only the host knows the secrets. It masks one that was cut if the cut is marked."""
+    """Return a value's ``repr``, shortened for a message.
+
+    The value may be a secret, which only the host knows. The ellipsis lets the host recognize and
+    mask a secret that was cut off.
+    """
     text = repr(value)
     return text if len(text) <= 80 else text[:80] + "…"
 
@@ -303,7 +315,9 @@ def rule_violations(path: str, value: object, metadata: Mapping[str, object]) ->
     """Return an error message for each rule that the value breaks."""
     broken: list[str] = []
     for name, bound in metadata.items():
-        rule = _RULES.get(name)
-        if rule is not None and isinstance(value, rule[0]) and not rule[1](value, bound):
-            broken.append(f"{path} {rule[2].format(bound)}, not {_short(value)}")
+        if name not in _RULES:
+            continue
+        applies_to, is_met, message = _RULES[name]
+        if isinstance(value, applies_to) and not is_met(value, bound):
+            broken.append(f"{path} {message.format(bound)}, not {_short(value)}")
     return broken

@@ -1,5 +1,10 @@
 """Test a plugin without a host, injecting a cancel or kill at any operation.
 
+A plugin's own tests create a :class:`Harness`, which calls the plugin's ``check`` and ``apply`` in
+the same process, and returns an :class:`Outcome`. The plugin gets the real ``Handle``, but the
+handle's port sends nothing to a host. It records each operation as an :class:`Op`, injects the
+planned fault, and lets a :class:`FakeTarget` perform the operation in memory.
+
 Operations are numbered from 1 within each call.
 """
 
@@ -361,6 +366,7 @@ class FakeTarget:
 
     def do(self, op: Op) -> Params:
         """Perform an operation and return its wire result. Raises HandleError on failure."""
+        # Like the host, reject a path that begins with ~, %NAME% or $NAME.
         if found := re.match(r"~|%[^%\\/]+%|\$(?:env:|\{)?[A-Za-z_]\w*", op.path):
             raise HandleError(f"{found[0]} is not expanded in {op.path!r}: write the full path")
         inside = (f"{op.path}/".startswith(f"{path.rstrip('/')}/") for path in self.protected)
@@ -398,20 +404,29 @@ class FakeTarget:
                 return self._run(op.script)
 
     def _copy(self, op: Op) -> Params:
+        """List the files that differ from the source. For ``copy``, also change them."""
         folder = op.path.rstrip("/") + "/"
-        wanted: dict[str, bytes | None] = {}
-        if op.options.get("delete") and "" not in op.files:
+        source_is_file = "" in op.files
+        wanted: dict[str, bytes | None] = {}  # the content by path; None deletes the file
+        if op.options.get("delete") and not source_is_file:
             wanted = {path: None for path in self.files if path.startswith(folder)}
-        wanted |= {folder + name if name else op.path: data for name, data in op.files.items()}
+        for name, data in op.files.items():
+            path = folder + name if name else op.path
+            wanted[path] = data
+
         changes: list[Params] = []
         for path, new in sorted(wanted.items()):
-            if (old := self.files.get(path)) == new:
+            old = self.files.get(path)
+            if old == new:
                 continue
-            before, after = (None if data is None else f"{len(data)} bytes" for data in (old, new))
+            before = None if old is None else f"{len(old)} bytes"
+            after = None if new is None else f"{len(new)} bytes"
             changes.append({"path": path, "before": before, "after": after})
-            if op.method == "copy" and new is None:
+            if op.method != "copy":
+                continue
+            if new is None:
                 del self.files[path]
-            elif op.method == "copy" and new is not None:
+            else:
                 self.files[path] = new
         return {"changes": changes}
 
