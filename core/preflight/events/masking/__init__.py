@@ -3,6 +3,22 @@
 Short fragments of every form, the anchors, are searched for in one pass. The text is compared with
 a whole form only where one of its anchors matches. An anchor leads to a bounded number of
 comparisons, so the time stays linear however repetitive the secrets are.
+
+The event bus masks every event with one :class:`Secrets`. It passes the output of programs through
+a :class:`StreamMasker`, because a secret may be split between two chunks of output.
+
+The terms of this file:
+
+- A *form* is one way to write a secret: plain, quoted, escaped or encoded (``forms.py``).
+- An *anchor* is a fragment of up to eight characters from the start, the end or the inside of a
+  form. A *place* is a form and the offset of an anchor in that form (``anchors.py``).
+- A *span* is a range of the text that is replaced with the mask.
+- *Bounds* are the offsets at which a secret may have been cut: line boundaries and cut marks.
+- *Unwrapped* and *squeezed* text has its padding removed, so that a secret is also found if a
+  program has wrapped it over several lines (``wrapping.py``).
+
+Most text has no anchor and only takes the fast path, ``Secrets.is_clean``. For other text, begin
+reading at ``Secrets.mask_chunk``. ``_spans_to_mask`` decides which partial matches are masked.
 """
 
 from __future__ import annotations
@@ -118,6 +134,7 @@ class Secrets:
         prefix of a secret is masked if it has at least four characters; shorter ones are too
         common.
         """
+        # Join the end of the previous chunk, these lines and the lookahead into one text.
         before, unwrapped = tail
         shown = whole = before + "".join(texts)
         if after:
@@ -129,9 +146,14 @@ class Secrets:
         starts = bounds[len(bounds) - len(texts) - 1 : -1]
         if after:
             bounds.append(len(whole))
+
+        # First find the secrets in the text as it is.
         spans = self._spans(whole, bounds)
         if prefix_chars:
             spans.append((len(whole) - prefix_chars, len(whole)))
+
+        # Then find the secrets that are wrapped over several lines. That search begins with the
+        # unwrapped tail, which is shorter than the real one, so its offsets must be shifted.
         rest = _without_long_matches(whole, spans)
         lines = [rest[start:end] for start, end in pairwise(bounds) if start >= len(before)]
         wrapped = self._wrapped_spans([unwrapped, *lines], ended)
@@ -141,6 +163,8 @@ class Secrets:
             _mask_spans(whole, spans, start, start + len(text))
             for start, text in zip(starts, texts, strict=True)
         ]
+
+        # Keep a longer tail if a secret reaches the end of this chunk, since it may continue.
         end = len(shown.rstrip(PADDING))
         continues = any(first < len(shown) and end <= last for first, last in spans)
         kept = _CONTEXT_CHARS if continues else ANCHOR_CHARS
@@ -151,6 +175,8 @@ class Secrets:
         unwrapped = unwrap(texts)
         if self._lacks_anchors(unwrapped) and not self._ends_in_prefix(unwrapped):
             return
+        # Search the text without its padding. ``bounds`` are the offsets of the lines in that
+        # squeezed text, and ``starts`` are the offsets of the same lines in the original.
         lines = [line for text in texts for line in text.splitlines(keepends=True)]
         parts = [squeeze(line) for line in lines]
         text, bounds = "".join(parts), [0, *accumulate(map(len, parts))]
@@ -160,8 +186,10 @@ class Secrets:
             spans.append((len(text) - size, len(text)))
         for first, last in spans:
             rows = range(bisect_right(bounds, first) - 1, bisect_left(bounds, last))
+            # A match within one line does not cross a break, unless the next chunk continues it.
             if len(rows) == 1 and (ended or last < len(text)):
                 continue
+            # Translate each line's part of the match back to offsets in the original text.
             for row in rows:
                 kept = [
                     at for at, char in enumerate(lines[row], starts[row]) if char not in PADDING
@@ -186,7 +214,16 @@ class Secrets:
         return self._anchors.search.find_all(window)
 
     def _spans(self, text: str, bounds: Sequence[int]) -> _Spans:
-        """Return the spans to mask. ``bounds`` are the offsets of line boundaries."""
+        """Return the spans to mask. ``bounds`` are the offsets of line boundaries.
+
+        For each anchor in the text, this lines up every form that has the anchor with the text, and
+        extends the match in both directions. Three rules keep the time linear:
+
+        - ``compared`` prevents a second comparison of a form in the same position.
+        - Anchors that are ``inside`` a long match are skipped, since that text is masked anyway.
+        - An anchor with too many places is ``ambiguous``. Its surroundings are masked without a
+          comparison, unless a complete match of a form already covers the anchor.
+        """
         if (_ELLIPSIS in text or "..." in text) and not self._lacks_anchors(text):
             # Every offset in a mark, since a dot or space next to it may belong to the secret.
             marks = (range(mark.start(), mark.end() + 1) for mark in _CUT_MARK.finditer(text))
@@ -195,7 +232,7 @@ class Secrets:
         compared: dict[tuple[str, int], int] = {}  # (form, alignment) -> end of the comparison
         ambiguous: list[int] = []  # blocks with too many places to compare
         inside = range(0)  # of a long match; near its edges, another place may match more
-        whole_end = 0
+        whole_end = 0  # the end of the furthest complete match
         for base in range(0, len(text), _WINDOW_CHARS):
             if base in inside and base + _WINDOW_CHARS in inside:
                 continue
@@ -205,16 +242,20 @@ class Secrets:
                     continue
                 places, is_ambiguous = self._anchors.find(anchor, text, start)
                 for form, offset in places:
-                    first = start - offset
+                    first = start - offset  # where the form would begin in the text
                     is_new = compared.get((form, first), -1) < start
                     if is_new and _may_match(text, start, form, offset, bounds):
                         left, right = _matching_range(text, start, form, offset)
                         compared[form, first] = right
+                        # The lines of a multi-line secret are forms of their own, so the whole form
+                        # need not count as cut at a line boundary.
                         ends = () if form in self._multiline else bounds
                         spans += _spans_to_mask(left, right, form, first, ends)
+                        # After a long match, start or extend the range that is skipped.
                         if right - left > 2 * FRAGMENT_CHARS:
                             head = inside.start if left < inside.stop else left + FRAGMENT_CHARS
                             inside = range(head, max(inside.stop, right - FRAGMENT_CHARS))
+                        # A complete match explains the ambiguous anchors within it.
                         if right - left == len(form) and form not in self._lines:
                             whole_end = max(whole_end, right)
                             del ambiguous[bisect_left(ambiguous, left) :]
@@ -267,6 +308,7 @@ def _matching_range(text: str, start: int, form: str, offset: int) -> tuple[int,
     if first >= 0 and text.startswith(form, first):
         return first, first + len(form)
     left, right = start, start
+    # Compare large slices first, and halve their size after each mismatch.
     step = max_step = min(1024, 1 << len(form).bit_length())
     while step:
         at = right - start + offset
@@ -287,7 +329,11 @@ def _matching_range(text: str, start: int, form: str, offset: int) -> tuple[int,
 def _spans_to_mask(
     left: int, right: int, form: str, first: int, bounds: Sequence[int]
 ) -> Iterator[tuple[int, int]]:
-    """Yield a match if it is complete, long, or cut by a line boundary."""
+    """Yield a match if it is complete, long, or cut by a line boundary.
+
+    ``text[left:right]`` equals a part of ``form``, and the whole form would begin at ``first``.
+    With empty ``bounds``, only a complete match or one of ``FRAGMENT_CHARS`` is masked.
+    """
     last = first + len(form)
     if (left, right) == (first, last) or right - left >= FRAGMENT_CHARS:
         yield left, right
