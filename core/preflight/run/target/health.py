@@ -1,4 +1,17 @@
-"""Evaluate a target's health checks, and combine their outcomes into a verdict."""
+"""Evaluate a target's health checks, and combine their outcomes into a verdict.
+
+``target_run.py`` calls :func:`evaluate_health` in three *phases*: ``before`` a rollout changes the
+target, ``after`` the tasks, and during the ``soak``. A health check is an ordinary task, but it
+emits no task events. Its outcome is one of these:
+
+- ``healthy``: the check succeeded.
+- ``unhealthy``: the check found a fault on the target. This file calls that a *finding*.
+- ``unknown``: the check itself could not run, which says nothing about the target.
+
+The worst outcome is the target's verdict. Two kinds of failure do not count: one that the check
+ignores with ``ignore_errors``, and one that is *closed*, which means that the display is off
+because of its ``screen_hours``.
+"""
 
 from __future__ import annotations
 
@@ -65,7 +78,7 @@ async def evaluate_health(
     checks = [spec for spec in plan.health if spec.key not in plan.skipped_by_tag]
     if phase == "before":
         checks = [replace(spec, retries=min(spec.retries, _MAX_RETRIES_BEFORE)) for spec in checks]
-    pictures = deque([b""], maxlen=1)
+    pictures = deque([b""], maxlen=1)  # the latest screenshot that a check has taken
     context = replace(
         context,
         run=replace(context.run, on_picture=pictures.append if plan.in_waves else None),
@@ -78,7 +91,7 @@ async def evaluate_health(
         bases=None,
     )
     outcomes: list[CheckOutcome] = []
-    undecided: set[str] = set()
+    undecided: set[str] = set()  # checks without a usable result; their dependents are left out
     had_fault = before is not None and before.verdict in ("unhealthy", "unknown")
     runs_all = plan.runs_all_checks or phase == "before" or had_fault
     for spec in checks:
@@ -137,6 +150,7 @@ async def _run_check(
     finished: list[TaskFinished] = []
     finished_items: dict[int, ItemFinished] = {}
 
+    # Collect the results instead of reporting them as those of a task.
     def emit(event: Event) -> None:
         if isinstance(event, TaskFinished):
             finished.append(event)
@@ -145,6 +159,7 @@ async def _run_check(
         elif isinstance(event, Diagnostic | TargetOpCancelled):
             context.emit(replace(event, task=""))
 
+    # Run the check within its time limit. A module that only waits gets no default limit.
     inputs = context.module_inputs(spec.module)
     limit_s = spec.timeout or (None if inputs.only_waits else DEFAULT_TIMEOUT_S)
     if limit_s is not None:
@@ -160,6 +175,7 @@ async def _run_check(
             with context.sudo.postponing(context.host.name, partial(postpone_timeout, limit)):
                 status = await task_run.run()
     except TimeoutError:
+        # A timeout is a fault of the target only if the user set it on a command or a wait.
         is_finding = spec.timeout is not None and (inputs.is_command or inputs.only_waits)
         status = "ignored" if spec.tolerates_failure else "failed"
         verdict, message = "unhealthy" if is_finding else "unknown", f"no result in {limit_s:g} s"
@@ -170,6 +186,8 @@ async def _run_check(
         context.results[spec.key] = task_run.result("ok" if status == "changed" else status)
     if status == "skipped" or (status == "ok" and task_run.is_empty_loop):
         return None
+
+    # Describe the outcome.
     outcome = CheckOutcome(
         key=spec.key,
         name=task_run.report.name,
@@ -179,14 +197,18 @@ async def _run_check(
         exit_code=_exit_code(finished[0]) if finished else None,
         is_display_down=any(map(_is_display_down, finished)),
     )
+    # Before the change, the command of a new check may not be installed yet.
     if phase == "before" and isinstance(task_run.failure, NotStartedError):
         return replace(outcome, message="its command is not on the target yet", is_premature=True)
     outcome = replace(outcome, lacks_command=isinstance(task_run.failure, NotStartedError))
+    # The check is closed if every failure, of its items or of itself, is due to screen_hours.
     failures = [each for each in finished_items.values() or finished if each.error]
     if failures and all(each.error_parts and each.error_parts.is_dark for each in failures):
         return replace(outcome, is_closed=True)
     if spec.for_each is None:
         return outcome
+
+    # Add the outcomes of the loop items. An unhealthy item outweighs an unknown verdict.
     entries = cast("list[Result]", task_run.result("ok").get("results", []))
     items = [*_item_outcomes(outcome, entries, finished_items, context.mask, inputs.is_command)]
     if verdict == "unknown" and (bad := [item for item in items if item.verdict == "unhealthy"]):
@@ -229,6 +251,7 @@ def _item_outcomes(
     for index, entry in enumerate(entries):
         identity = _identity(entry["item"], mask)
         seen[identity] += 1
+        # Equal items are told apart by how often their value has occurred so far.
         key = hashlib.sha256(canonical_json([identity, seen[identity]])).hexdigest()[:12]
         if (event := finished.get(index)) is None:  # the time ran out
             yield replace(check, key=key, name=str(index))

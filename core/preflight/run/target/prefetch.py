@@ -14,6 +14,17 @@ the results of an earlier batch, or in the *next checks*, which have travelled w
 
 The footprint of a command is everything. So once a check has found a command due, later batches end
 with that command.
+
+``task_pass.py`` keeps one :class:`CheckPrefetcher` for a target's tasks.
+``run/task/check_batching.py`` defines which checks are *batchable*, and sends the batches. The
+other terms of this file:
+
+- A task's *turn* is the time at which it really runs. An *index* or *position* is a task's place in
+  the plan.
+- A check's *footprint* is the part of the target on which its result depends.
+- A *due command* is a command whose check has found that it must run.
+- A *marked* step is a step of a built-in action that has ``_check_ahead``
+  (``run/task/own_guards.py``).
 """
 
 from __future__ import annotations
@@ -96,6 +107,7 @@ class CheckPrefetcher:
         spec, context = self._plan.tasks[index], self._context
         self._awaited_results.discard(spec.key)
         is_apply = not (context.dry_run or context.only_checks)
+        # A failed or cancelled task may have changed anything.
         if is_apply and status not in ("ok", "changed", "skipped"):
             self.invalidate()
         elif task_run.has_reached_apply:
@@ -124,6 +136,8 @@ class CheckPrefetcher:
             for index, results in self._prefetched.items()
             if not any(overlaps(change, each.footprint) for change in changes for each in results)
         }
+        # Make the next batch smaller, since another change would waste its results too. The size
+        # grows again with each batch that is sent.
         if CHANGES_ANYTHING in changes:
             self._batch_size = 0
         else:
@@ -165,6 +179,7 @@ class CheckPrefetcher:
         self._due_commands.discard(index)
         if index + 1 in self._prefetched:
             return None
+        # Only the next task that has checks matters: the batch would begin with its checks.
         for position, own in islice(self._upcoming(index, MAX_BATCH, MAX_BATCH, ctx), 1):
             if position not in self._prefetched and position not in self._postponed:
                 checks = chain(own, *self._batched_with(position, own).values())
@@ -189,6 +204,7 @@ class CheckPrefetcher:
         earlier = self._footprints.get(index, [])
         self._footprints = {index: [CHANGES_ANYTHING]}  # unless all checks succeed
         outcomes: Sequence[Outcome] | None = self._prefetched.pop(index, [])
+        # A check that is repeated after a failure must look at the target again.
         is_known = len(outcomes) == len(batch) and not any(each.ctx.after_failure for each in batch)
         if self._plan.tasks[index].check_ahead is True:
             outcomes = [await self._check_marked(index, batch[0], outcomes if is_known else [])]
@@ -205,7 +221,11 @@ class CheckPrefetcher:
     async def _check_marked(
         self, index: int, prepared: PreparedCheck, fetched: Sequence[Outcome]
     ) -> CheckResult:
-        """Check a step with ``_check_ahead``. It begins a new batch, unless one has passed it."""
+        """Check a step that has ``_check_ahead``, with any answer that was ``fetched`` for it.
+
+        Without an answer, the step begins a new batch, unless later tasks already have results that
+        a new batch would discard.
+        """
         is_passed = any(position > index for position in self._prefetched)
         if fetched:
             self._used += 1
@@ -218,11 +238,17 @@ class CheckPrefetcher:
     async def _check_with_upcoming(
         self, index: int, batch: Sequence[PreparedCheck]
     ) -> Sequence[Outcome] | None:
+        """Send a task's checks together with those of the next tasks, and store their results.
+
+        Return the outcomes of the task's own checks, or ``None`` if they must be checked one by
+        one.
+        """
         self._prefetched.clear()
         self._postponed.clear()
         self._used = 0
         upcoming, ctx = self._batched_with(index, batch), batch[0].ctx
         self._batch_size = min(self._max_batch_size, self._batch_size * 4 + _MIN_BATCH)
+        # If this batch has travelled with the previous change, its answer is already on its way.
         sent = self._next_checks if self._is_batchable(self._plan.tasks[index]) else None
         known = sent.answer_to if sent and sent.fetch else None
         # A result may become stale, so a check that warns or prints is repeated in its turn.
@@ -233,8 +259,11 @@ class CheckPrefetcher:
         if len(checks) == 1 and known is None:
             return None
         if (outcomes := await check_batch(checks, known)) is None:
+            # The batch timed out or was incomplete, so stop prefetching on this target.
             self._batch_size = self._max_batch_size = 0
             return None
+
+        # Hand out the other outcomes. A task keeps its results only if all its checks succeeded.
         remaining = iter(outcomes[len(batch) :])
         follows_command = self._is_due(index, _results(outcomes[: len(batch)]))
         for position, ahead in upcoming.items():
@@ -281,6 +310,7 @@ class CheckPrefetcher:
                 continue
             if position not in self._resolved and self._has_its_results(spec):
                 self._resolved[position] = resolve_task(self._context, spec)
+            # A marked step need not wait for the results that it reads: they are forecast.
             is_forecast = spec.check_ahead is True and not self._has_its_results(spec)
             task_run = TaskRun(
                 self._with_forecast(spec) if is_forecast else self._context,
@@ -301,6 +331,7 @@ class CheckPrefetcher:
                     continue
                 return
             room -= len(checks)
+            # A loop is prefetched whole or not at all, and one batch runs as one account.
             if room < 0 or any(check.ctx.become != ctx.become for check in checks):
                 return
             if spec.check_ahead is True:

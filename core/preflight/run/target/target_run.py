@@ -1,13 +1,22 @@
-"""The steps that every target takes.
+"""Take one target through the steps of a run.
 
     connect ─→ refuse? ─→ rehearse ─→ render ahead ─→ tasks ─→ health ─→ report
                           (a review)  (an apply)
 
-A rollout visits the target twice, on one login if its turn comes soon. The first has a silent
-check in place of the tasks, and is the only one if the target is up to date. So has the apply of a
-target that must not be changed, because a warning about it is set to ``error``. A plain apply that
-may bring a held change also begins with that check. In a pass of ``watch``, health comes right
-after the login, so that no task can hold it up.
+The runner, or a worker process, has one :class:`TargetRun` for each target. Begin reading at
+``_take_steps``. A *visit* goes through these steps once. It returns an :data:`Ending`, or ``None``
+if the target must wait for its *turn*, the time at which a rollout lets it make its changes.
+
+A *first check* is a silent dry run of all tasks. It is used in three cases:
+
+- A rollout visits the target twice, on one login if its turn comes soon. The first visit has the
+  first check in place of the tasks, and is the only visit if the target is up to date.
+- A target has an *objection* if a warning about it is set to ``error``. It must not be changed, so
+  its apply also has the first check in place of the tasks.
+- A plain apply that may bring a held change begins with the first check.
+
+In a polling cycle of ``watch`` (``plan.in_pass``), the health checks come right after the login, so
+that no task can delay them.
 """
 
 from __future__ import annotations
@@ -100,6 +109,7 @@ class TargetRun:
         run, report = self._context, self.report
         async with AsyncExitStack() as connection:
             try:
+                # A run of health checks may borrow an open connection: see ``Engine.borrow``.
                 lender, target = run.borrowed or (None, None)
                 is_open = lender == self._plan.host  # a playbook may set other credentials
                 if target is None or not is_open:
@@ -147,6 +157,7 @@ class TargetRun:
     async def _take_steps(
         self, context: TargetContext, slot: Slot, barriers: BarrierGroup, *, is_first: bool
     ) -> Ending | None:
+        """Take the steps of one visit. Return ``None`` if the target must wait for its turn."""
         plan, report, turn = self._plan, self.report, self._turn
         if plan.in_pass and not context.run.warning_gate.target_error(self.name):
             await self._evaluate_health(context, "after")
@@ -155,6 +166,7 @@ class TargetRun:
         if is_first and (refusal := await self._refusal_of_actions(context)):
             return refusal
 
+        # A reviewed apply first rehearses its tasks, and refuses the target if any differs.
         review = TargetReview(is_resumed=bool(plan.left_out_by_retry))
         if context.dry_run:
             report.health_digest = await health_digest(plan, context)
@@ -171,6 +183,7 @@ class TargetRun:
             await self._run_pass(FailingPass(plan, context, cause))
             return report.completed
 
+        # The first visit of a rollout only finds out what the target needs.
         if turn and is_first:
             noting = replace(context, on_checked=turn.record_check)
             first = FirstCheck(plan, noting, rendered, barriers)
@@ -179,6 +192,8 @@ class TargetRun:
             return await self._check_first(FirstCheck(plan, context, rendered, barriers), context)
         if turn is None:
             return await self._run_without_waves(context, rendered, review, slot, barriers)
+
+        # This is the target's turn in a rollout. Each change needs the rollout's permission.
         if not await self._unless_cancelled(partial(turn.begin, context)):
             return None
         asking = replace(context, on_checked=turn.ask)
@@ -277,7 +292,11 @@ class TargetRun:
     async def _check_first(
         self, first: FirstCheck, context: TargetContext, turn: Turn | None = None
     ) -> Ending | None:
-        """Finish a target that is up to date. Queue any other for its wave, or else stop it."""
+        """Run the first check, and finish the target if it is up to date.
+
+        In a rollout, any other target is queued for its wave, and the result is ``None``. A target
+        that has an objection, and would need a change, ends with that objection.
+        """
         await first.run()
         is_done = first.is_up_to_date and (turn is None or await turn.may_finish())
         health = None
@@ -301,7 +320,10 @@ class TargetRun:
         return None
 
     async def _report_halts(self, first: FirstCheck, context: TargetContext) -> None:
-        """Say what a check would. An interrupted soak is no news to the rollout that repeats it."""
+        """Report the same halts as a dry run would.
+
+        An interrupted soak is left out, because this rollout is about to repeat that soak.
+        """
         guard = HaltGuard(self._plan, context)
         if changes := guard.changes(first.outcomes.statuses):
             await guard.load()
@@ -312,6 +334,7 @@ class TargetRun:
         return self._turn is None or await self._turn.admit(stage)
 
     async def _unless_cancelled(self, step: Callable[[], Awaitable[bool | None]]) -> bool:
+        """Run ``step`` and return whether its result is true. Return False after a cancel."""
         with suppress(Stopped):
             async with self._context.control.scope(self.name):
                 return bool(await step())
@@ -354,6 +377,7 @@ class TargetRun:
         has_new_facts: bool = False,
         ends_soak: bool = False,
     ) -> HealthChecked | None:
+        """Evaluate and report the health. Return ``None`` without checks or after a cancel."""
         if not self._plan.health:
             return None
         if self._plan.in_pass and phase in self.health:  # it was judged ahead of the tasks
@@ -370,7 +394,7 @@ class TargetRun:
             return self.report.health_unknown(phase, difference)
         before = self.health.get("before")
         health = await evaluate_health(self._plan, context, phase, before)
-        ends_soak |= self.counts.failed > 0  # a failed target gets none
+        ends_soak |= self.counts.failed > 0  # a failed target gets no soak
         with suppress(Stopped):
             async with context.control.scope(self.name):
                 health = health and await self._note.note_health(

@@ -67,7 +67,7 @@ MAX_BATCH = 30
 """Even if they are wasted, this many checks cost less than a round trip."""
 
 _TIMEOUT_S = 20.0  # for the whole batch, so one hanging check cannot block the others
-_PREPARE_S = 1.0  # a change waits no longer for the next checks, which may have to hash a film
+_PREPARE_S = 1.0  # a change waits no longer for the next checks, which may have to hash a video
 _SALT = secrets.token_bytes(16)
 _MIN_SUFFIX_CHARS = 100  # a common suffix of this length is sent only once
 _COMPARED_SCRIPTS = 5
@@ -219,10 +219,12 @@ async def request_of(batch: Sequence[PreparedCheck]) -> Query | None:
 async def _run_batch(
     batch: Sequence[PreparedCheck], known: JoinBatch | None
 ) -> list[Outcome] | None:
+    """Take the three steps in the docstring of this file. Return ``None`` if that fails."""
     requests = [_PendingQuery() for _ in batch]
     hashes: list[str] = []
     answers: Sequence[Answer | None] | PreflightError | None
     async with asyncio.TaskGroup() as group:
+        # Start every check, and wait until each has submitted its query or has ended.
         checks = [
             group.create_task(_check_or_error(prepared, SharedTrip(request.submit, hashes)))
             for prepared, request in zip(batch, requests, strict=True)
@@ -230,6 +232,8 @@ async def _run_batch(
         for check, request in zip(checks, requests, strict=True):
             if not request.query.done():
                 await asyncio.wait({check, request.query}, return_when=asyncio.FIRST_COMPLETED)
+        # Send the queries. An error is raised only after the task group has ended, since the group
+        # would wrap it in an ExceptionGroup.
         submitted = [pending for pending in requests if pending.query.done()]
         try:
             queries = [pending.query.result() for pending in submitted]
@@ -237,6 +241,7 @@ async def _run_batch(
             answers = await _send(ctx, queries, sorted(hashes))
         except PreflightError as exc:
             answers = exc
+        # Resume each check with its answer, or cancel all checks if there are no answers.
         if isinstance(answers, Sequence):
             for request, answer in zip(submitted, answers, strict=True):
                 request.answer.set_result(answer)
@@ -279,6 +284,7 @@ async def _call_batch(ctx: TaskContext, queries: Sequence[Query]) -> Sequence[An
         raise
     results = cast("list[Answer | str | None]", reply["results"])
     _log.debug("batch of %d calls, %d failed", len(results), results.count(None))
+    # Line the answers up with the queries. A query that was no call has no answer.
     answers = (None if isinstance(result, str) else result for result in results)
     return [next(answers) if isinstance(query, Call) else None for query in queries]
 
@@ -320,6 +326,8 @@ async def _exec_joined(
     marker = hashlib.sha256(_SALT + script.encode(errors="surrogatepass")).hexdigest()[:24]
     limit = DEFAULT_KEEP_BYTES * len(scripts)
     result = await ctx.exec(f"pf_mark={marker}\n{script}", short=True, keep_bytes=limit)
+    # For each script, the stream has its stdout, the marker with its exit code, its stderr, and the
+    # marker again.
     output, *sections = result.stdout.split(f"\036{marker} ".encode())
     results: list[ExecResult] = []
     for section in sections:
@@ -340,10 +348,11 @@ def join_scripts(scripts: tuple[str, ...]) -> str:
 
     Each runs in its own subshell, except for those that can share one, which must come last.
     """
-    suffixes: dict[str, str] = {}
+    suffixes: dict[str, str] = {}  # the shell variable that holds each common suffix
     lines: list[str] = []
     shared: list[str] = []
     for index, script in enumerate(scripts):
+        # Use a suffix that is already in a variable, or find one that the next scripts share.
         suffix = next((other for other in suffixes if script.endswith(other)), "")
         if not suffix:
             following = scripts[index + 1 : index + 1 + _COMPARED_SCRIPTS]
@@ -367,6 +376,7 @@ def join_scripts(scripts: tuple[str, ...]) -> str:
 
 def _common_suffix(first: str, second: str) -> str:
     """Return the longest common suffix that consists of whole lines."""
+    # Find the length by binary search, then drop the first line, which may be partial.
     low, high = 0, min(len(first), len(second))
     while low < high:
         middle = (low + high + 1) // 2
