@@ -3,6 +3,20 @@
 A wave runs in *rounds*: first the targets that try a change, and after their soak the others.
 Whatever happens meanwhile (a target ends, a check has a result, the operator pauses) moves a member
 and calls ``_update``, which halts if it must, and wakes all that wait.
+
+The runner creates the :class:`Rollout`. The package's docstring lists the five rules that comments
+refer to by number. The terms of this file:
+
+- A *member* is a target of the rollout. ``members.py`` shows its states.
+- The *first check* is the silent dry run with which each target finds the changes that it *needs*.
+- To *call* a member is to give it its *turn*, in which it runs its tasks.
+- A *resumed* member goes first, because an earlier rollout broke it or did not finish its soak. It
+  is *absent* if it is offline or refused.
+- A *head start* lets targets begin while others are still being checked (``head_start.py``).
+- A member is *in doubt* while the rollout asks the operator whether to go on.
+
+The class has four parts: the main loop, the ``Gate`` methods that targets call, the reactions to
+whatever happens meanwhile, and the events.
 """
 
 from __future__ import annotations
@@ -131,6 +145,7 @@ class Rollout:
                 self._turns[name].set()
 
     async def _roll_out(self) -> None:
+        """Wait for the first check of all targets, then run waves until the end or a halt."""
         members = self._members
         if not await self._call_ready_until(lambda: not members.count(State.CHECKING)):
             return
@@ -149,6 +164,10 @@ class Rollout:
             self._halt(reason, waits_for=self._unselected_halts)
             return
         await self._finish_head_start()
+
+        # Form each wave from the queued members that may change now. A member may not if it needs a
+        # held change, or a change that an absent machine must try first. If that leaves no member,
+        # the rollout halts.
         former = WaveFormer(self._plan, members.count(*WAITING))
         while await self._until(self._can_choose) and (queue := self._queue()):
             needs = {member: member.first_check.needs for member in queue}
@@ -160,10 +179,13 @@ class Rollout:
                 self._halt_for(absent)
             else:
                 self._halt(self._judge.describe_held(held, chain(*needs.values())))
+
+        # Check the changed targets once more, unless a soak has just done so.
         if not self._is_over and not self._is_health_current:
             await self._watcher.check_all(members.having(*WATCHED))
 
     def _ready(self) -> list[Member]:
+        """Return the members that may get a head start now."""
         return self._head_start.ready() if self._head_start and not self._is_paused else []
 
     async def _call_ready_until(self, is_done: Callable[[], bool]) -> bool:
@@ -193,6 +215,7 @@ class Rollout:
     async def _recall_earlier_halts(self) -> None:
         """Find the targets that other checkouts broke, and the changes that broke absent ones."""
         members = self._members
+        # What the tracking files on the targets say about earlier rollouts, by target.
         notes = {each.name: each.first_check.earlier for each in members if each.has_reported}
         if is_all_at_once(self._plan):
             notes.clear()
@@ -228,6 +251,7 @@ class Rollout:
         self._halt(reason, waits_for=absent)
 
     async def _run_wave(self, wave: PlannedWave) -> None:
+        """Run rounds until no member of the wave is waiting."""
         self._wave += 1
         own = [self._members[name] for name in wave.targets]
         while waiting := [each for each in own if each.state in (State.QUEUED, State.HELD)]:
@@ -240,6 +264,7 @@ class Rollout:
         self._emit_wave(wave, "passed", [each for each in own if each.state is State.PASSED])
 
     async def _run_round(self, wave: PlannedWave, waiting: Sequence[Member]) -> None:
+        """Call the members that may change together, wait for their tasks, and soak them."""
         members = self._members
         self._proof.release_failed()
         called = self._proof.next_round(waiting)
@@ -303,6 +328,7 @@ class Rollout:
         return [member for member in self._members if member.state is State.QUEUED]
 
     def _can_choose(self) -> bool:
+        """Return whether the next wave can be formed, or no member is left to wait for."""
         count = self._members.count
         return not self._is_blocked() and (count(State.QUEUED) > 0 or not count(*WAITING))
 
@@ -322,7 +348,7 @@ class Rollout:
             await self._updated.wait()
         return not self._is_over
 
-    # The gate.
+    # The gate: the methods that targets call. ``gate.py`` documents them.
 
     async def admit(self, target: str, stage: Stage) -> bool:
         member = self._members[target]
@@ -387,11 +413,13 @@ class Rollout:
         if self._must_wait and (absent := self._awaited_by(member, [change])):
             self._halt_for(absent)
             return "stop"
+        # The first check did not show every change, so a held change may turn up only now.
         is_unforeseen = self._proof.is_unforeseen(member, change)
         is_at_risk = is_unforeseen and not member.is_unhealthy_or_unknown
         if is_at_risk and (held := self._held.among({member: [change]})):
             self._halt(self._judge.describe_held(held, [change]))
             return "stop"
+        # Rule 2: the member waits if another target is still trying this change.
         if not self._proof.claim(member, change):
             summary = f"{target} waits before {change.name!r}, which another target tries first"
             self._emit(Diagnostic(level="info", summary=summary))
@@ -402,11 +430,13 @@ class Rollout:
         return "go"
 
     def _set_aside(self, member: Member, state: State) -> None:
+        """Make a member wait in ``state``, without holding up the others at a barrier."""
         self._barriers.leave(member.name)
         self._members.move(member, state)
         self._update()
 
     def _are_unedited(self, sources: Sources) -> bool:
+        """Halt and return False if a source differs from what an earlier target received."""
         for path, digest in sources.items():
             if self._sources.get(path, digest) != digest:
                 reason = (
@@ -420,6 +450,7 @@ class Rollout:
     # What happens meanwhile.
 
     async def _follow(self, name: str, run_target: Callable[[str], Awaitable[str]]) -> None:
+        """Run one target, and judge it however it ends."""
         status, member, run = "failed", self._members[name], self._runs[name]
         try:
             status = await run_target(name)
@@ -431,6 +462,7 @@ class Rollout:
             self._update()
 
     def _checked(self, member: Member, health: HealthChecked | None) -> None:
+        """Judge a member's new health. ``health`` is ``None`` without checks or after a cancel."""
         request = self._control.request_for(member.name)
         if health is not None and health.changed_by:
             reason = (
@@ -463,6 +495,7 @@ class Rollout:
         self._updated = asyncio.Event()
 
     def _update(self) -> None:
+        """Wake all that wait in ``_until``, and halt the rollout if there is a reason to."""
         self._wake_all()
         if self._is_over:
             return
