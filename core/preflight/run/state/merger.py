@@ -2,6 +2,11 @@
 
 A write reads the file under a lock, replaces this run's results, triggers and marks, and keeps the
 *foreign* ones, those of other runs. ``recorder.py`` decides when to write.
+
+A *trigger* says that a handler must run because a task has changed something (``recorder.py``). A
+*mark* says that a task has begun to create the path in its ``creates``, which may therefore be half
+made (``half_made.py``). Both have an *owner*, the run that wrote them, until that run finishes the
+target or dies.
 """
 
 from __future__ import annotations
@@ -136,7 +141,11 @@ class StateMerger:
     def _removed_tasks(
         self, target: str, stored: PlaybookState, forgotten_by: str, *, forget: bool
     ) -> list[NamedWarning]:
-        """Warn of those in ``stored`` and in the imports' states. ``forget`` drops the latter."""
+        """Return a warning about the tasks that have run on the target, but have left the playbook.
+
+        They are found in ``stored`` and in the states of imported playbooks. With ``forget``, they
+        are deleted from the imports' states. ``_merge`` drops them from this playbook's own state.
+        """
         if self._definitions is None:
             return []
         removed = [removed_from_playbook(stored.tasks, self._tasks, self._definitions)]
@@ -159,11 +168,13 @@ class StateMerger:
     def _merge(
         self, stored: PlaybookState, progress: TargetProgress, foreign: set[Trigger]
     ) -> PlaybookState:
+        """Return the state to write: this run's progress, and the stored entries that stay."""
         owner = "" if progress.finished else self._owner
         triggers = set(foreign)
         for due in progress.own_triggers(self._owner.partition("/")[0]):
             items = progress.items(due.handler, due.cause)
             triggers.add(self._handlers.trigger(due.handler, due.cause, owner, items, (), due.run))
+        # A handler whose ``when`` skipped some loop items stays due for those items.
         for handler, backlog in progress.due_items.copy().items():
             if remaining := backlog.remaining():
                 cause = self._tasks[handler].on_change[0]
@@ -178,6 +189,7 @@ class StateMerger:
         }
         for key in progress.in_progress.copy():
             in_progress[key] = self._half_made.mark(key, progress, owner)
+        # Tasks that have left the playbook lose their results.
         tasks = {key: task for key, task in stored.tasks.items() if key in self._tasks}
         skipped = {
             key: task
@@ -217,7 +229,11 @@ class StateMerger:
         return triggers, warnings
 
     def _is_done(self, trigger: Trigger, target: str) -> bool:
-        """Another controller cannot have known which loop items were due."""
+        """Return whether another controller has already run the handler for this trigger.
+
+        That does not count for a trigger about single loop items, because the other controller
+        cannot have known which items were due.
+        """
         due = Due(trigger.handler, trigger.cause, trigger.run_id)
         task = self._tasks[trigger.handler]
         by_item = trigger.items or trigger.due_items or (task.for_each and task.when is not None)

@@ -219,6 +219,7 @@ class StateRecorder:
         """
         progress = self._progress[target]
         progress.changing_items[task] = dict(items)
+        # This change renews the triggers of its handlers, so they now count as this run's.
         renewed = self._handlers.by_cause.get(task, ())
         progress.origins = {k: run for k, run in progress.origins.items() if k[0] not in renewed}
         if paths:
@@ -237,12 +238,18 @@ class StateRecorder:
         return f"cannot save the state: {problem}" if problem else ""
 
     async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
+        """Record that an approved change was already made before this run."""
         self._progress[target].found_done[task] = list(items.values())
 
     async def adopt(
         self, target: str, handler: str, noted: NotedHandler
     ) -> dict[str, list[str]] | None:
-        """Take over a handler's triggers; return its earlier causes, or ``None`` if not due."""
+        """Take over a handler's triggers; return its earlier causes, or ``None`` if not due.
+
+        The result maps each cause to the digests of its changed loop items. It is empty if only
+        this run has made the handler due. ``noted`` is what the target's pending-work file says
+        about the handler.
+        """
         self._files.done_elsewhere.setdefault(target, set()).update(noted.done)
         is_halted_on = target in self._halted_on and not noted.has_later_apply
         progress = self._progress[target]
@@ -253,6 +260,9 @@ class StateRecorder:
         triggers, _ = self._files.foreign_triggers(state)
         for other in self._files.other_states(target):
             triggers.update(other.triggers_of(handler, self._is_alive))
+
+        # An earlier run can leave a handler due in three ways. First, a state file has a trigger
+        # that no live run owns.
         if any(trigger.handler == handler and not trigger.owner for trigger in triggers):
             if self._read_only:
                 progress.adopt(handler, triggers)
@@ -260,6 +270,7 @@ class StateRecorder:
                 self._warn(
                     target, progress, self._write(target, progress, handler_to_adopt=handler)
                 )
+        # Second, a rollout halted on this target, and the handler was edited since it last ran.
         elif is_halted_on and self._was_edited(state.tasks.get(handler)):
             progress.due.add(handler)
             progress.adopted.setdefault(
@@ -267,8 +278,10 @@ class StateRecorder:
             )
             progress.triggers.update((handler, cause) for cause in progress.adopted[handler])
             progress.maybe_changed.update(progress.adopted[handler])
+        # Third, the pending-work file or the review implies a trigger that no state file has.
         elif handler not in progress.adopted and handler not in progress.due_items:
             task, done = self._tasks[handler], progress.found_done
+            # These causes belong to other live runs, which will run the handler themselves.
             owned = {trigger.cause for trigger in triggers if trigger.handler == handler}
             causes = {key: done.get(key, []) for key in noted.causes or () if key not in owned}
             if self._review and noted.causes is None:
@@ -303,6 +316,7 @@ class StateRecorder:
                 self._emit(Diagnostic(target=target, level="info", summary=summary))
 
     def _update_triggers(self, event: TaskFinished | ItemFinished) -> None:
+        """Make a cause's handlers due after a change. Keep the triggers after a possible one."""
         handlers = self._handlers.by_cause.get(event.task)
         if not handlers:
             return
@@ -336,6 +350,7 @@ class StateRecorder:
             self._save(event.target)  # at once, or a kill would repeat the item
 
     def _finish_task(self, event: TaskFinished) -> None:
+        """Record a task's result, drop its obsolete triggers, and save now or in the background."""
         progress = self._progress[event.target]
         had_mark = event.task in progress.in_progress
         partial = self._settle_guard_paths(event, progress)
@@ -375,6 +390,7 @@ class StateRecorder:
         return bool(owner) and self._is_active(owner.partition("/")[0])
 
     def _save_next(self) -> None:
+        """Save one target in the background, then pause in proportion to the time that took."""
         self._timer = None
         if self._unsaved:
             start = time.perf_counter()
