@@ -1,4 +1,17 @@
-"""The life cycle of a run: assemble its parts, open its record, run the plans, clean up."""
+"""The life cycle of a run: assemble its parts, open its record, run the plans, clean up.
+
+Every run goes through :class:`Engine`, in four stages:
+
+1. The constructor decrypts the secrets, creates the run's folder, collects the first warnings and
+   builds the run's configuration.
+2. ``__aenter__`` opens the record, claims the targets against other runs, and starts the workers.
+   If it fails, the run leaves no record.
+3. ``run`` hands the plans to ``run/runner.py``.
+4. ``__aexit__`` closes everything, updates the summary of the runs, and prunes old records.
+
+Warnings are collected during the first two stages and emitted when the run begins.
+``_settle_warnings`` refuses the run if the project has set one of them to ``error``.
+"""
 
 from __future__ import annotations
 
@@ -149,12 +162,15 @@ class Engine:
 
         vault.mask_with(self.bus.hide)
         self._plans = decrypt_plan_secrets(prepared.plans, vault, prepared.playbook)
+
+        # Plan the waves. A dry run has none, but plans those that an apply would have.
         self._rollout = None if request.dry_run else prepared.plan_rollout()
         self._rollout_of_apply = None
         if request.dry_run and request.health == "auto":
             with suppress(ConfigError):  # a check does not depend on its waves
                 self._rollout_of_apply = prepared.plan_rollout()
         rollout = self._rollout or self._rollout_of_apply
+        # A "resumed" wave has the targets at which an earlier rollout stopped.
         resumed = [wave for wave in rollout.waves if wave.kind == "resumed"] if rollout else []
         self._resumed = {name for w in resumed for name in w.targets if name not in w.passed}
         self._halted_at = [] if self._rollout else prepared.halted_at()
@@ -162,6 +178,8 @@ class Engine:
         if self._rollout is not None:
             self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
+
+        # Collect the secrets to mask: those of the playbook, the logins and the whole project.
         self._identity = vault.keys_text  # set only if the tasks of this run need the key
         self._warnings: list[NamedWarning] = []
         self._plans = SudoPasswords(vault.find, self._warnings.append).add_to_plans(self._plans)
@@ -178,6 +196,7 @@ class Engine:
 
         self._discard_command_with_secret()
 
+        # Look for other runs before creating the folder, since they may refuse this run.
         self._targets = {plan.host.name for plan in self._plans}
         self._other_runs = self._find_other_runs()
         self._trace = WireTrace(request.trace_wire, emit=self.bus.emit, mask=self.bus.mask)
@@ -186,6 +205,7 @@ class Engine:
         if not request.bundle:
             remember_secrets(vault)
 
+        # Collect the warnings with which the run begins.
         self._warnings += prepared.warnings()
         for warning in self._warnings:  # as errors, these fail their machines and not the run
             warning.is_advisory |= warning.name in FOR_ONE_MACHINE
@@ -223,6 +243,8 @@ class Engine:
             addresses = {plan.host.name: plan.host.endpoint for plan in self._plans}
             self.bus.add_sink(LastSeenRecorder(project, addresses))
             self.bus.add_sink(LastKnownRecorder())
+
+        # Build the configuration, which workers also receive, and the context of this process.
         self._state_key, recorder = self._open_state()
         self._config = self._run_config(self._state_key, recorder)
         _log.debug("recording in %s with %s", self.folder, self._config.settings)
@@ -240,6 +262,8 @@ class Engine:
         try:
             await self._read_checkout()
             await self._open_record()
+            # A plain run goes ahead even if other runs use its targets. Any other run waits or
+            # leaves.
             is_plain, dry_run = self._request.if_busy == "go", self._request.dry_run
             to_ask = [] if self._request.bundle else plugins_with_config_files(self._prepared)
             may_start_plugins = bool(to_ask) or self._validate_plugins is not None
@@ -351,6 +375,7 @@ class Engine:
             if run.run_id == review.run_id:
                 break  # the others are older than the review
             is_apply = run.started is not None and run.started.mode == "apply"
+            # A run that has not finished may have made changes too.
             if is_apply and (run.finished is None or run.finished.tasks.changed):
                 with suppress(ConfigError):
                     applied = load_request(run.folder).review
@@ -359,6 +384,7 @@ class Engine:
         return ""
 
     def _missing_approved_targets(self) -> list[str]:
+        """Return the targets that have approved changes in the review, but are not in this run."""
         review = self._request.review
         if review is None or self._request.retry is not None:
             return []
@@ -464,7 +490,10 @@ class Engine:
         self._context = replace(self._context, change_settings=settings)
 
     async def _note_asked_checks(self) -> None:
-        """Let a console repeat this run's health checks. Nobody has asked for those of a pass."""
+        """Record that the operator has run these health checks, so that a console may repeat them.
+
+        A run of ``watch`` does not count, because no operator asked for its checks.
+        """
         if self._request.bundle or is_pass(self.folder):
             return
         project, playbook = self._prepared.project.folder, self._prepared.playbook_name
