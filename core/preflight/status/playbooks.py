@@ -1,7 +1,10 @@
 """Load a project's playbooks offline, and decide which of them are meant for a target.
 
-A playbook with ``targets`` says whom it is for. One without is for whomever the operator runs it
-on, so the answer comes from the target's history. :data:`_REASONS_TO_BE_MEANT` has the rules.
+A playbook is *meant for* a target if the target must match the playbook to be up to date.
+``status`` assesses those playbooks, and ``watch`` checks them. A playbook with ``targets`` lists
+its targets itself. A playbook without ``targets`` is meant for the targets that the operator has
+run it on, so the answer comes from each target's history. :data:`_REASONS_TO_BE_MEANT` has the
+rules.
 """
 
 from __future__ import annotations
@@ -180,6 +183,8 @@ class Playbooks:
     def _select(
         self, target: str, used: Sequence[str], ledger: Ledger
     ) -> list[LoadedPlaybook | BrokenPlaybook]:
+        """Return the playbooks that are meant for a target on which ``used`` have run."""
+        # A playbook that has run but no longer exists may have been renamed or split up.
         missing = {name for name in ledger.attempts if self.load(name) is None}
         past = _Past(
             target,
@@ -196,6 +201,8 @@ class Playbooks:
         for name in self.allowing(target, [*dict.fromkeys([*used, *self._found])]):
             playbook = self.load(name)
             if isinstance(playbook, BrokenPlaybook):
+                # A broken playbook counts if its ``targets`` allow the target, or if it has run
+                # there.
                 if playbook.targets is not None or name in used:
                     broken.append(playbook)
             elif playbook and any(rule(playbook, past) for rule in _REASONS_TO_BE_MEANT):
@@ -219,7 +226,7 @@ def _load(
     digests: Digests,
     name: str,
 ) -> LoadedPlaybook | BrokenPlaybook | None:
-    """Return ``None`` if the playbook was deleted, or is a bundle."""
+    """Load a playbook offline. Return ``None`` if it was deleted, or is a bundle."""
     path = project.folder / name
     if not os.path.isfile(path) or path.suffix == ".zip":
         return None
@@ -230,6 +237,8 @@ def _load(
         prepared, problems = None, exc.problems
     if prepared is not None and not problems:
         return LoadedPlaybook(name, prepared, digests)
+
+    # The playbook has errors. Find out which targets it is for, so that only those report it.
     files = prepared.playbook.files if prepared is not None else []
     selectors = files[-1].targets if files else guess_targets(path)
     if prepared and not all(_is_in_a_task(each, prepared.playbook) for each in problems):
