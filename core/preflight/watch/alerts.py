@@ -6,6 +6,11 @@ An alert closes when the last of its problems does, and exactly the destinations
 about it hear that. Nothing here reads a clock or a file.
 
 When only some of an alert's problems recover, a ``reminder`` lists the remaining ones.
+
+A *pass* is one polling cycle of ``watch``, after which the watcher calls :meth:`AlertState.record`.
+A *problem* is one thing that is wrong on a target, identified by its kind and its *cause*, such as
+a task or the login. It is confirmed after ``alert_after`` bad passes (``problems.py``). A *notice*
+tells one destination about one alert, and waits in that destination's outbox (``outbox.py``).
 """
 
 from __future__ import annotations
@@ -94,6 +99,8 @@ class AlertState(msgspec.Struct):
                     problem.fire(trigger)
         ended = self._update_alerts()
 
+        # Queue the news for each destination. It hears of an open alert only if this pass has seen
+        # one of the alert's problems.
         present_ids = {
             problem.alert_id
             for target, observation in observations.items()
@@ -112,6 +119,7 @@ class AlertState(msgspec.Struct):
             enqueue(self.outbox[name], self._notices(name, wanted, ended, now, remind_s))
 
     def _count_pass(self, target: str, observation: Observation, alert_after: int) -> None:
+        """Add the target's new problems, and advance all its problems by one pass."""
         problems = self.problems.setdefault(target, [])
         known = {(problem.cause, problem.finding.kind): problem for problem in problems}
         for cause, found in observation.examined.items():
@@ -136,7 +144,7 @@ class AlertState(msgspec.Struct):
 
     def _update_alerts(self) -> list[Alert]:
         """Make the alerts match the reported problems. Return those that have ended."""
-        members: dict[str, list[Problem]] = {}
+        members: dict[str, list[Problem]] = {}  # the problems of each open alert, by its ID
         for target, problems in self.problems.items():
             for problem in problems:
                 if problem.is_reported:
@@ -152,6 +160,7 @@ class AlertState(msgspec.Struct):
         return [self.alerts.pop(key) for key in list(self.alerts) if key not in members]
 
     def _raise_alert(self, target: str, problem: Problem) -> str:
+        """Open this pass's alert for the problem's target and kind if needed. Return its ID."""
         key = alert_id(target, problem.finding.kind, self.last_pass_at)
         self.alerts.setdefault(key, Alert(key, target, problem.finding, problem.since))
         return key
@@ -201,7 +210,10 @@ def alert_id(target: str, kind: Kind, raised_at: str) -> str:
 
 
 def _wants(destination: Destination, kind: Kind) -> bool:
-    """Apply a destination's filter. A screen that cannot be seen may well be dark."""
+    """Return whether a destination's filter accepts a kind of problem.
+
+    ``unhealthy`` includes ``unknown``, because a display that cannot be checked may well be dark.
+    """
     if not destination.problems or kind in destination.problems:
         return True
     return kind == "unknown" and "unhealthy" in destination.problems

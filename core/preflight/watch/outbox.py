@@ -10,6 +10,10 @@ halves, and those in halves again, until they are accepted or the notice at faul
 A message that is not accepted within 30 seconds is tried again after each pass, also after a
 restart of the watcher. It is split if it is refused with HTTP 400, 413 or 422, or fails twice
 without a clear cause.
+
+A *notice* is one piece of news about one alert, and a *message* is a list of notices that are sent
+together. In each *pass* (a polling cycle of ``watch``), ``alerts.py`` calls :func:`enqueue` and the
+watcher calls :func:`deliver`.
 """
 
 from __future__ import annotations
@@ -77,6 +81,7 @@ async def _send_in_parts(
 ) -> None:
     """Send the notices that are not held back. Raises :class:`DeliveryError` if one is left."""
     ready = [notice for notice in message.notices if notice.alert_id not in held_back]
+    # The size of a part is halved after a refusal, and doubled after a success.
     size = len(ready)
     refusals: list[DeliveryError] = []
     while ready and len(refusals) < _MAX_REFUSED_NOTICES:
@@ -90,6 +95,8 @@ async def _send_in_parts(
             if len(part) > 1:
                 size = len(part) // 2
             else:
+                # This one notice is refused. Skip the other notices of its alert, to keep their
+                # order.
                 refusals.append(exc)
                 refused = part[0].alert_id
                 ready = [notice for notice in ready if notice.alert_id != refused]
@@ -132,6 +139,8 @@ def _gather(queue: list[Message]) -> None:
     dropped: set[str] = set()
     seen: set[str] = set()
     kept: list[Notice] = []
+    # Go from the newest notice to the oldest, so that the latest alerts are the ones kept, and a
+    # reminder is dropped if a later notice is about the same alert.
     for notice in reversed(notices):
         if notice.is_closing and notice.alert_id in raised:
             ended_alerts[notice.target, notice.problem] += 1

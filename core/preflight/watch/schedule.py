@@ -1,7 +1,11 @@
 """Decide which targets a pass visits, how long it waits for them, and what it reports.
 
-A single pass waits for all. A repeated one leaves slow visits running, and later passes count
-what those find:
+A *pass* is one polling cycle of ``preflight watch`` or of the home screen, which both call
+:meth:`Schedule.make_pass`. A *visit* checks one target against all its playbooks (``visit.py``). A
+*survey* runs the visits that begin together (``survey.py``).
+
+A single pass waits for all its visits. A repeated pass leaves slow visits running, and later passes
+count what those visits find:
 
     the target's earlier visit      a new pass
     has ended                       visits it again
@@ -82,6 +86,10 @@ class Schedule:
         options: SurveyOptions,
         would_alert: Callable[[str, Observation], bool],
     ) -> dict[str, Outcome]:
+        """Make one pass, and return each target's outcome, or nothing if the schedule was stopped.
+
+        ``would_alert`` tells whether an observation of a target would raise an alert.
+        """
         self._set_concurrency(options)
         if begun := self._begin(hosts, options):
             await self._wait(begun, would_alert)
@@ -109,6 +117,7 @@ class Schedule:
         return [visit for visit in self._visits.get(target, ()) if not visit.ended.is_set()]
 
     def _begin(self, hosts: Sequence[Host], options: SurveyOptions) -> list[asyncio.Task[None]]:
+        """Start a survey of the free targets, and one of the stand-ins. Return their tasks."""
         free, stuck_in_task = list[Host](), list[Host]()
         for host in hosts:
             if not (visits := self._unfinished(host.name)):
@@ -129,15 +138,18 @@ class Schedule:
     async def _wait(
         self, begun: Sequence[asyncio.Task[None]], would_alert: Callable[[str, Observation], bool]
     ) -> None:
+        """Wait until the surveys end or the next pass is due, or less long if an alert is ready."""
         if self._every_s is None or self.shared.patience_s is None:
             await asyncio.wait(begun)
             return
         visits = [visit for of_target in self._visits.values() for visit in of_target]
+        # ``quiet_since`` is the time at which a visit last ended.
         ended, quiet_since = 0, time.monotonic()
         deadline = quiet_since + max(self._every_s, _MIN_WAIT_S)
         while not all(task.done() for task in begun) and (now := time.monotonic()) < deadline:
             if (count := sum(visit.ended.is_set() for visit in visits)) > ended:
                 ended, quiet_since = count, now
+            # Do not let slow visits delay an alert, once no other visit has ended for a while.
             if now - quiet_since > self.shared.patience_s and any(
                 would_alert(visit.target, visit.news()) for visit in visits if not visit.skip_reason
             ):
@@ -145,7 +157,11 @@ class Schedule:
             await asyncio.wait(begun, timeout=min(_POLL_S, deadline - now))
 
     def _outcome(self, target: str) -> Outcome:
-        """Combine what the visits have found since the last pass. The later one wins."""
+        """Combine what the target's visits have found since the last pass. The later visit wins.
+
+        ``news`` is what no pass has counted for the alerts yet. ``found`` is all that is currently
+        known about the target, and is kept between passes.
+        """
         latest, found = self._visits[target][-1], self._last_found[target]
         if latest.skip_reason:
             del self._last_found[target]
@@ -153,7 +169,7 @@ class Schedule:
         visits = [visit for visit in self._visits[target] if not visit.skip_reason]
         news = visits[0].news()
         for visit in visits:
-            if visit.is_complete:  # what it has not examined is outdated
+            if visit.is_complete:  # earlier findings that this visit has not examined are outdated
                 news = visit.news()
                 found.examined = {it: found.examined.get(it) for it in visit.observation.examined}
                 found.has_newer_commit = False
@@ -183,12 +199,16 @@ class Schedule:
         )
 
     def _tell_status(self, hosts: Sequence[Host], options: SurveyOptions) -> None:
-        """Store where the health could not be judged, so that no older verdict stands."""
+        """Store the playbooks whose health could not be judged on each target.
+
+        ``preflight status`` then shows their health as unknown, instead of an older verdict.
+        """
         folder = options.project.folder
         sightings, recorder = read_last_seen(folder), LastSeenRecorder(folder)
         for host in hosts:
             stored = unjudged = sightings.get(host.name, Sighting()).unjudged
             for visit in (each for each in self._visits[host.name] if not each.skip_reason):
+                # A complete visit replaces the stored entries of the playbooks that are watched.
                 if visit.is_complete and not visit.observation.is_unreachable:
                     watched = options.playbooks or unjudged.keys()
                     unjudged = {name: it for name, it in unjudged.items() if name not in watched}

@@ -1,4 +1,7 @@
-"""The visits that one pass begins. They find what is wrong with the targets, and change none.
+"""Run the visits that one pass of ``watch`` begins. They find problems, and change no target.
+
+A *pass* is one polling cycle, and a *visit* checks one target against all its playbooks.
+``schedule.py`` starts each :class:`Survey`, and reads the findings from its ``visits``.
 
 1. A target takes its playbooks in turn, each as an ordinary check that begins with the health
    checks. If the tasks cannot be planned, those run alone. An import is left out where its
@@ -170,6 +173,7 @@ class Survey:
             self._last_seen.save()
 
     async def _visit(self, status: TargetStatus) -> None:
+        """Take one target through its playbooks, and log in if none of them has reached it."""
         target = status.host.name
         visit = self.visits[target]
         for queue in (each for each in self._queues if target in each.finished):
@@ -192,6 +196,8 @@ class Survey:
             await asyncio.wait([login])
         if target in self._lost:
             self._report_lost_playbook(visit, self._lost[target])
+
+        # A target that was never reached and has no playbook is not set up yet, and is no problem.
         was_tried = target in self._last_seen.addresses  # not so if its password is missing
         is_new = was_tried and not (visit.has_playbook or status.sighting.seen_at)
         if is_new and visit.observation.is_unreachable:
@@ -202,6 +208,7 @@ class Survey:
         return self.visits[target].may_contact and not self._shared.is_stopped
 
     def _is_needed(self, playbook: LoadedPlaybook | BrokenPlaybook, status: TargetStatus) -> bool:
+        """Return whether a playbook needs its own run, apart from that of its importer."""
         target = status.host.name
         if isinstance(playbook, BrokenPlaybook) or not self._is_settled(playbook, target):
             return True
@@ -220,7 +227,7 @@ class Survey:
         return False
 
     def _follow_importers(self, target: str) -> None:
-        """Where a playbook was not checked itself, let an importer speak for its problems."""
+        """Update the known problems of an imported playbook from the check of its importer."""
         checked, observation = self._checked[target], self.visits[target].observation
         for playbook, targets in self._with_problems:
             if (
@@ -232,7 +239,10 @@ class Survey:
                     observation.follow(causes_in(playbook, importer, target) or {})
 
     def _candidates_for_lost_playbooks(self, library: Playbooks) -> dict[str, list[str]]:
-        """Return them by target. One that never had any playbook is a spare."""
+        """Return, for each target that has lost its playbook, the playbooks that could be meant.
+
+        A target that never had a playbook is a spare, and is left out.
+        """
         without = [name for name, visit in self.visits.items() if not visit.has_playbook]
         possible = {name: found for name in without if (found := library.possible_for(name))}
         lost = self._with_lost_playbook(library) if possible else ()
@@ -269,6 +279,10 @@ class Survey:
         self._group.create_task(self._try_playbook(queue, targets))
 
     async def _try_playbook(self, queue: _Queue, targets: list[str]) -> None:
+        """Check a playbook on the gathered targets, and release each of them from the queue.
+
+        If the playbook cannot be checked, its health checks are tried alone.
+        """
         playbook, error = queue.playbook, ""
 
         def finish(target: str) -> None:
@@ -358,7 +372,10 @@ class Survey:
 
 
 def _has_no_health(playbook: LoadedPlaybook | BrokenPlaybook, status: TargetStatus) -> bool:
-    """A verdict in the status counts too: a bad edit may have lost the checks."""
+    """Return whether the playbook has no health checks for the target, and has no verdict there.
+
+    A stored verdict counts because a bad edit may have removed the checks.
+    """
     if playbook.prepared is None or playbook.name in status.history.health:
         return False
     return not any(
