@@ -22,17 +22,14 @@ from preflight_tui.console.keys.table import (
     DIALOG_CONTEXTS,
     HOME_CONTEXTS,
     TABLE,
-    YIELDING_CONTEXTS,
-    YIELDING_KEYS,
     Key,
     bound,
+    by_id,
     keys_of,
     names,
 )
 
 _KEY_NAMES = {key.value for key in Keys} | {name for key in TABLE for name in key.keys.split(",")}
-# These are newer than users' files, whose keys must keep working, and without a warning.
-_YIELDING = {"home.stop_live", "log.select", "nav.extend_up", "nav.extend_down", "nav.open_task"}
 _VIEWER = {"viewer", "dialog"}  # the log viewer's keys, which those of its output pane would shadow
 
 
@@ -123,7 +120,11 @@ def _conflicts(overrides: Mapping[str, str]) -> Iterator[tuple[str, str, str, bo
         for key, other in product(keys.split(","), TABLE):
             if other.id in overrides or key not in other.keys.split(","):
                 continue
-            if other.id in _YIELDING and "log" in contexts[other.id] and contexts[name] & _VIEWER:
+            if (
+                other.is_yielding_key(key)
+                and "log" in contexts[other.id]
+                and contexts[name] & _VIEWER
+            ):
                 yield key, name, other.id, False
             for everywhere, scope in scopes:
                 new, old = contexts[name] & scope, contexts[other.id] & scope
@@ -134,7 +135,7 @@ def _conflicts(overrides: Mapping[str, str]) -> Iterator[tuple[str, str, str, bo
 
 def _contexts(key: Key) -> set[str]:
     """Return where a key works. Those of the output work in all panes beside it, too."""
-    contexts = (context for context in bound(key) if (key.id, context) not in YIELDING_CONTEXTS)
+    contexts = (context for context in bound(key) if not key.is_yielding_context(context))
     return {"app" if context == "output" else context for context in contexts}
 
 
@@ -148,6 +149,6 @@ def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
         else:
             problem = f"{shown} now runs {name} instead of {old}"
             resolved[old] = ",".join(other for other in keys_of(old, resolved) if other != key)
-        if old not in _YIELDING and (old, key) not in YIELDING_KEYS:
+        if not by_id(old).is_yielding_key(key):
             problems.append(f"keys.toml: {problem}")
     return UserKeys(resolved, problems)

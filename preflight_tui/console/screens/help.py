@@ -23,7 +23,6 @@ from preflight_tui.console.keys.table import (
     PRIORITY,
     SECTIONS,
     TABLE,
-    YIELDING_CONTEXTS,
     Key,
     bindings,
     bound,
@@ -254,7 +253,7 @@ class HelpDialog(TextDialog):
         others = [key for key in TABLE if key not in shared]
 
         def is_listed(key: Key, context: str) -> bool:
-            return context in bound(key) and (key.id, context) not in YIELDING_CONTEXTS
+            return context in bound(key) and not key.is_yielding_context(context)
 
         return [
             self._section("machines and playbooks", shared),
