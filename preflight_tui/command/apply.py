@@ -7,6 +7,7 @@ from argparse import SUPPRESS, ArgumentParser, Namespace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
     add_bundle_flags,
     add_playbook_flags,
@@ -25,18 +26,27 @@ def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_playbook_flags(parser, nargs="?")
     parser.add_argument(
-        "--review", action="store_true", help="check first, then pick changes in the console"
+        "--review",
+        action="store_true",
+        help="check first, then pick changes in the console",
+        group=Group.REVIEW,
+        position=1,
     )
     parser.add_argument(
         "--reviewed",
         type=Path,
         metavar="FILE",
         help="apply only what check --save wrote to FILE, including its playbook and targets",
+        group=Group.REVIEW,
+        position=2,
     )
     parser.add_argument(
         "--allow-offline",
         action="store_true",
         help="exit with 0 if the only trouble is that some targets never answered",
+        group=Group.LIMITS,
+        position=2,
+        lifts_safeguard=True,
     )
     # The console runs the playbook again, as in the run that is recorded in this folder.
     parser.add_argument("--for-run", type=Path, help=SUPPRESS)

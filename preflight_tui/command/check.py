@@ -6,6 +6,7 @@ from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
 from preflight.errors import EXIT_FAILED
+from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
     RUN_OUTPUTS,
     add_bundle_flags,
@@ -21,7 +22,12 @@ def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_playbook_flags(parser, nargs="?")
     parser.add_argument(
-        "--save", type=Path, metavar="FILE", help="save the changes for apply --reviewed"
+        "--save",
+        type=Path,
+        metavar="FILE",
+        help="save the changes for apply --reviewed",
+        group=Group.REVIEW,
+        position=3,
     )
     parser.add_argument(
         "--exit-code", action="store_true", help="exit with 4 when changes are pending"

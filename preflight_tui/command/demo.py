@@ -6,6 +6,7 @@ from argparse import ArgumentParser, Namespace
 from typing import TYPE_CHECKING
 
 from preflight.errors import ConfigError
+from preflight_tui.command.parser import Parser
 from preflight_tui.command.shared.flags import add_run_flags
 from preflight_tui.command.shared.running import in_console
 
@@ -72,7 +73,7 @@ def run(args: Namespace) -> int:
 
 
 def _has_run_flags(args: Namespace) -> bool:
-    parser = ArgumentParser()
+    parser = Parser("demo", "")
     add_arguments(parser)
     defaults = vars(parser.parse_args([]))
     return any(getattr(args, name) != defaults[name] for name in defaults.keys() - _DISPLAY_FLAGS)

@@ -29,8 +29,18 @@ def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     add_targets_argument(parser)
     add = parser.add_argument
-    add("--modules", action="store_true", help="also test the modules on temporary resources")
-    add("--yes", action="store_true", help="do not ask for confirmation of --modules")
+    add(
+        "--modules",
+        action="store_true",
+        help="also test the modules on temporary resources",
+        keeps_abbreviations_in=("doctor",),
+    )
+    add(
+        "--yes",
+        action="store_true",
+        help="do not ask for confirmation of --modules",
+        lifts_safeguard=True,
+    )
     add("--ask-sudo-password", action="store_true", help="prompt for the password that sudo needs")
     add(
         "--timeout",

@@ -50,11 +50,13 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--become",
         action="store_true",
         help=f"run as root; sudo gets the variable {PASSWORD_VARIABLE}, or you are asked",
+        lifts_safeguard=True,
     )
     parser.add_argument(
         "--become-user",
         metavar="NAME",
         help="run as this account, with its display, sound and services; not on Windows",
+        lifts_safeguard=True,
     )
     add_secret_variable_flag(parser)
     add_run_flags(parser)

@@ -57,7 +57,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     add_target_flag(
         parser, "targets and groups, comma-separated, or all; repeatable", required=True
     )
-    add("--become", action="store_true", help="read as root")
+    add("--become", action="store_true", help="read as root", lifts_safeguard=True)
     add("--dir", type=Path, default="fetched", metavar="DIR", help="save here (default: fetched)")
     # The console's log viewer follows one path on one target, and saves nothing.
     add("--for-viewer", action="store_true", help=SUPPRESS)

@@ -10,8 +10,8 @@ from typing import Any, NoReturn, Protocol, cast
 
 from preflight.errors import EXIT_USAGE
 from preflight.parsing.suggest import did_you_mean
-from preflight_tui.command.flag_groups import group_flags
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
+from preflight_tui.command.shared.flag_options import LAST, Flag, Group, group_flags
 from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags
 from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_out
 from preflight_tui.views.text.wording import first_few
@@ -40,12 +40,36 @@ class Parser(ArgumentParser):
     def __init__(self, prog: str, description: str) -> None:
         self.arguments: list[Action] = []
         self.help_flags: Sequence[str] = ()
-        super().__init__(prog=prog, description=description, allow_abbrev=False)  # see spelling.py
+        self.flags: dict[str, Flag] = {}  # under each of their names, including hidden flags
+        # Abbreviations are expanded by spelling.py.
+        super().__init__(prog=prog, description=description, allow_abbrev=False, add_help=False)
+        self.add_argument(
+            "-h",
+            "--help",
+            action="help",
+            help="show this help message and exit",
+            group=Group.COMMON,
+        )
 
-    def add_argument(self, *args: Any, **kwargs: Any) -> Action:  # noqa: ANN401
-        """Add and record an argument. Argument groups bypass this, so commands use none."""
+    def add_argument(
+        self,
+        *args: Any,  # noqa: ANN401
+        group: Group | None = None,
+        position: int = LAST,
+        lifts_safeguard: bool = False,
+        keeps_abbreviations_in: tuple[str, ...] = (),
+        **kwargs: Any,  # noqa: ANN401
+    ) -> Action:
+        """Add and record an argument. :class:`Flag` explains the keywords.
+
+        The argument groups of argparse bypass this method, so commands use none.
+        """
         action = super().add_argument(*args, **kwargs)
         self.arguments.append(action)
+        for name in action.option_strings:
+            self.flags[name] = Flag(
+                action, group, position, lifts_safeguard, keeps_abbreviations_in
+            )
         return action
 
     @property
@@ -64,7 +88,8 @@ class Parser(ArgumentParser):
         formatter = self.formatter_class(prog=self.prog)
         formatter.add_usage(self.usage, self.arguments, [])
         formatter.add_text(self.description)
-        listed = [self.options[flag] for flag in self.help_flags] or self.arguments
+        names = self.help_flags or self.flags
+        listed = list(dict.fromkeys(self.flags[name] for name in names))  # -v and --verbose are one
         sections = {"positional arguments": self.positionals, **group_flags(listed)}
         for heading, actions in sections.items():
             formatter.start_section(heading)
@@ -116,9 +141,8 @@ def parse(argv: list[str], prog: str) -> Namespace:
 
 def _spell_out(argv: list[str], command: str, parser: Parser) -> list[str]:
     """Return ``argv`` with every flag in full."""
-    flags = {flag: action for action in parser.arguments for flag in action.option_strings}
     try:
-        return spell_out(argv, command, flags)
+        return spell_out(argv, command, parser.flags)
     except SpellingError as exc:
         parser.error(str(exc))
 
@@ -158,7 +182,13 @@ def build_parser(command: Command, name: str) -> Parser:
     parser.help_flags = getattr(module, "HELP_FLAGS", ())
     if "--output" in parser.options and "--verbose" not in parser.options:
         _accept_legacy_output_flags(parser)
-    parser.add_argument("--debug", action="store_true", help="log diagnostic details to stderr")
+    parser.add_argument(
+        "--debug",
+        action="store_true",
+        help="log diagnostic details to stderr",
+        group=Group.ADVANCED,
+        position=8,
+    )
     # The console passes these to the commands that it starts.
     parser.add_argument("--engine-logins", default="", help=SUPPRESS)  # a target on each line
     parser.add_argument("--engine-ready-fd", type=int, default=-1, help=SUPPRESS)

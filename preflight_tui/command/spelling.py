@@ -3,33 +3,17 @@
 A flag may be shortened to a prefix that no other flag of the command has. Two kinds of word are
 refused instead, because a wrong guess would do harm:
 
-- a prefix of a flag that lifts a safeguard, such as ``--all`` for ``--allow-empty``;
+- a prefix of a flag declared with ``lifts_safeguard``, such as ``--all`` for ``--allow-empty``;
 - another tool's flag that would be read as one of ours, such as Ansible's ``--check`` as
   ``--checksum``, or OpenTofu's ``-exclude=x`` as ``-e xclude=x``.
 """
 
 from __future__ import annotations
 
-from argparse import REMAINDER, Action
-from collections.abc import Collection, Mapping, Sequence
+from argparse import REMAINDER
+from collections.abc import Mapping, Sequence
 
-SAFEGUARD_FLAGS = frozenset(
-    {
-        "--allow-empty",
-        "--allow-offline",
-        "--allow-plaintext-secrets-in-bundle",
-        "--apply",
-        "--become",
-        "--become-user",
-        "--contact-device",
-        "--ignore-warning",
-        "--local",
-        "--max-failed",
-        "--update",
-        "--yes",
-    }
-)
-"""The flags that lift a safeguard, which must be written in full."""
+from preflight_tui.command.shared.flag_options import Flag
 
 _DRY_RUN_FLAGS = ("--check", "-C", "--diff", "--dry-run", "--dryrun", "-n", "--noop", "--whatif")
 # The commands that change a target, and how to see beforehand what they would do.
@@ -66,29 +50,13 @@ _ANSIBLE_HINTS = {
     ("-K", "--ask-become-pass"): "use --secret-var become_password",
     ("-u", "--user"): "set 'username' in the inventory; exec also has --become-user",
 }
-# These flags keep the abbreviations that a newer flag of the command would make ambiguous.
-_PREFERRED_FLAGS = {
-    "apply": ("--ascii", "--bundle", "--if-busy"),
-    "check": ("--bundle", "--if-busy"),
-    "demo": ("--if-busy",),
-    "doctor": ("--modules",),
-    "exec": ("--bandwidth-limit", "--if-busy"),
-    "health": ("--if-busy",),
-    "plan": ("--var",),
-    "plugin new": ("--dir",),
-    "plugin run": ("--if-busy",),
-    "retry": ("--if-busy",),
-    "stage": ("--engine-wheels", "--var"),
-    "state diff": ("--var",),
-    "validate": ("--var",),
-}
 
 
 class SpellingError(Exception):
     """A word is ambiguous, or must not be taken for a flag. The message says what to write."""
 
 
-def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Action]) -> list[str]:
+def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Flag]) -> list[str]:
     """Expand the abbreviated ``flags`` of a command. Raises :class:`SpellingError`.
 
     Unknown words are left for the parser to report.
@@ -101,7 +69,7 @@ def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Action]) ->
         word, equals, value = argument.partition("=")
         flag = word
         if word not in flags:
-            flag = _expand(word, flags, _PREFERRED_FLAGS.get(command, ()))
+            flag = _expand(word, command, flags)
             is_harmless = only_checks and flag != word
             if not is_harmless:
                 _refuse_dry_run(word, command)
@@ -109,7 +77,7 @@ def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Action]) ->
                 raise SpellingError(f"{word} is not a flag here: {_ONE_DASH_HINTS[word]}")
         if flag != word:
             spelled[index] = f"{flag}{equals}{value}"
-        if flag in flags and flags[flag].nargs == REMAINDER:
+        if flag in flags and flags[flag].action.nargs == REMAINDER:
             break
     return spelled
 
@@ -124,18 +92,19 @@ def ansible_hint(word: str, command: str) -> str:
     return ""
 
 
-def _expand(word: str, flags: Collection[str], preferred: Collection[str]) -> str:
+def _expand(word: str, command: str, flags: Mapping[str, Flag]) -> str:
     """Return the flag that ``word`` abbreviates, or ``word`` itself if there is none."""
     if not word.startswith("--") or word == "--":
         return word
-    matches = [flag for flag in preferred if flag.startswith(word)]
-    matches = matches or [flag for flag in flags if flag.startswith(word)]
+    matches = [name for name in flags if name.startswith(word)]
+    preferred = [name for name in matches if command in flags[name].keeps_abbreviations_in]
+    matches = preferred or matches
     if not matches:
         return word
     if len(matches) > 1:
         raise SpellingError(f"ambiguous option: {word} could match {', '.join(matches)}")
     (flag,) = matches
-    if flag in SAFEGUARD_FLAGS:
+    if flags[flag].lifts_safeguard:
         raise SpellingError(
             f"{word} is not a flag here; if you mean {flag}, which lifts a safeguard, "
             "write it in full"

@@ -84,6 +84,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         dest="plaintext_secrets",
         action="store_true",
         help="store secrets decrypted, so that no key is needed",
+        lifts_safeguard=True,
     )
     parser.add_argument("--sign", type=Path, metavar="KEY", help="sign the bundles with an SSH key")
     parser.add_argument(
@@ -100,6 +101,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         type=Path,
         metavar="DIR",
         help="build preflight.pyz from these wheels, without downloading",
+        keeps_abbreviations_in=("stage",),
     )
     parser.add_argument(
         "--plugin-python",

@@ -28,7 +28,10 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="an action to fetch with its dependencies, or a playbook whose actions to fetch",
     )
     parser.add_argument(
-        "--update", action="store_true", help="pin the current commits of tags and branches"
+        "--update",
+        action="store_true",
+        help="pin the current commits of tags and branches",
+        lifts_safeguard=True,
     )
     add_output_flags(parser)
 

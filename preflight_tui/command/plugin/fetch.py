@@ -21,7 +21,10 @@ def add_arguments(parser: ArgumentParser) -> None:
     """Add the command's arguments."""
     parser.add_argument("names", nargs="*", metavar="PLUGIN", help="plugins (default: all)")
     parser.add_argument(
-        "--update", action="store_true", help="pin the commit that each tag or branch has now"
+        "--update",
+        action="store_true",
+        help="pin the commit that each tag or branch has now",
+        lifts_safeguard=True,
     )
     add_output_flags(parser)
 

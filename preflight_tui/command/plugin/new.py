@@ -16,7 +16,11 @@ def add_arguments(parser: ArgumentParser) -> None:
         "name", metavar="NAME", help="module name for playbooks: letters, digits, _ and -"
     )
     parser.add_argument(
-        "--dir", type=Path, default=Path("plugins"), help="output directory (default: plugins)"
+        "--dir",
+        type=Path,
+        default=Path("plugins"),
+        help="output directory (default: plugins)",
+        keeps_abbreviations_in=("plugin new",),
     )
     add_output_flags(parser)
 

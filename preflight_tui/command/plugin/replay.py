@@ -25,6 +25,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--contact-device",
         action="store_true",
         help="allow a device's trace: this sends commands to the real device",
+        lifts_safeguard=True,
     )
     add_plugin_flags(parser)
     add_output_flags(parser)

@@ -42,11 +42,17 @@ def add_arguments(parser: ArgumentParser) -> None:
     add("plugin", metavar="PLUGIN", help="plugin name or path")
     add("--params", metavar="FILE|JSON", help="the task's params, as in a playbook")
     add("--config", metavar="FILE|JSON", help="the plugin's config, as in a playbook")
-    add("--apply", action="store_true", help="make the change that the check asks for")
+    add(
+        "--apply",
+        action="store_true",
+        help="make the change that the check asks for",
+        lifts_safeguard=True,
+    )
     add(
         "--become",
         action="store_true",
         help=f"act as root; a password for sudo comes from the variable {PASSWORD_VARIABLE}",
+        lifts_safeguard=True,
     )
     add_target_flag(parser, "one target (default: the controller)")
     add_variable_flags(parser)

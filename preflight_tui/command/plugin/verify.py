@@ -78,7 +78,10 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--answers", metavar="FILE|JSON", help="files and script results for the in-memory target"
     )
     parser.add_argument(
-        "--local", action="store_true", help="let the plugin make real changes on the controller"
+        "--local",
+        action="store_true",
+        help="let the plugin make real changes on the controller",
+        lifts_safeguard=True,
     )
     add_target_flag(parser, "let the plugin make real changes on this one target, such as a mock")
     parser.add_argument(
@@ -86,6 +89,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         action="store_true",
         help="act as root, also in --reset and --look; "
         f"a password for sudo comes from the variable {PASSWORD_VARIABLE}",
+        lifts_safeguard=True,
     )
     parser.add_argument(
         "--reset",

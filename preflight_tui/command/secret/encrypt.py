@@ -31,7 +31,10 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--from-stdin", action="store_true", help="read stdin, minus a final newline"
     )
     parser.add_argument(
-        "--allow-empty", action="store_true", help="let an empty value replace an existing secret"
+        "--allow-empty",
+        action="store_true",
+        help="let an empty value replace an existing secret",
+        lifts_safeguard=True,
     )
     add_key_flags(parser)
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from preflight.project.rollout import PARSERS, RolloutOptions
 from preflight.project.settings import Settings, parse_duration
 from preflight.project.warning_names import unknown_warning
+from preflight_tui.command.shared.flag_options import Group
 
 DEFAULT_CONCURRENCY = 32
 RUN_OUTPUTS = ("text", "json", "junit")
@@ -50,15 +51,31 @@ def add_playbook_flags(parser: ArgumentParser, *, nargs: str | None = None) -> N
         action=_AddTags,
         metavar="TAGS",
         help="only tasks with any of these tags; repeatable",
+        group=Group.COMMON,
+        position=3,
     )
-    add("--skip-tags", metavar="TAGS", help="skip tasks with any of these tags; repeatable")
+    add(
+        "--skip-tags",
+        metavar="TAGS",
+        help="skip tasks with any of these tags; repeatable",
+        group=Group.COMMON,
+        position=4,
+    )
     add_plugin_flags(parser)
 
 
 def add_target_flag(parser: ArgumentParser, description: str, *, required: bool = False) -> None:
     """Add ``--target``."""
     add = partial(parser.add_argument, action="append", default=[])
-    add("-t", "--target", required=required, metavar="NAMES", help=description)
+    add(
+        "-t",
+        "--target",
+        required=required,
+        metavar="NAMES",
+        help=description,
+        group=Group.COMMON,
+        position=1,
+    )
 
 
 def add_targets_argument(parser: ArgumentParser) -> None:
@@ -77,7 +94,15 @@ def add_run_argument(parser: ArgumentParser, default: str = "the newest") -> Non
 def add_variable_flags(parser: ArgumentParser) -> None:
     """Add ``--var`` and ``--secret-var``."""
     add = partial(parser.add_argument, action="append", default=[])
-    add("-e", "--var", metavar="K=V", help="set a variable (a.b=c for a nested one); repeatable")
+    add(
+        "-e",
+        "--var",
+        metavar="K=V",
+        help="set a variable (a.b=c for a nested one); repeatable",
+        group=Group.COMMON,
+        position=2,
+        keeps_abbreviations_in=("plan", "stage", "state diff", "validate"),
+    )
     add_secret_variable_flag(parser)
 
 
@@ -89,6 +114,8 @@ def add_secret_variable_flag(parser: ArgumentParser) -> None:
         default=[],
         metavar="K=@FILE",
         help="set a secret variable: K=@FILE, K=V, or just K to be asked; repeatable",
+        group=Group.ADVANCED,
+        position=1,
     )
 
 
@@ -96,7 +123,13 @@ def add_concurrency_flag(parser: ArgumentParser, default: int | None = None) -> 
     """Add ``--concurrency``. Without ``default``, the project's setting applies."""
     description = f"targets in parallel (default: {default or DEFAULT_CONCURRENCY}; 0: all)"
     parser.add_argument(
-        "--concurrency", type=_int_at_least(0), default=default, metavar="N", help=description
+        "--concurrency",
+        type=_int_at_least(0),
+        default=default,
+        metavar="N",
+        help=description,
+        group=Group.LIMITS,
+        position=6,
     )
 
 
@@ -110,77 +143,131 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         type=_int_at_least(1),
         metavar="N",
         help="spread the targets over N processes (default: by run size)",
+        group=Group.ADVANCED,
+        position=6,
     )
     add(
         "--cluster",
         default="",
         metavar="ADDRESS",
         help="spread the targets over the workers of a dask scheduler",
+        group=Group.ADVANCED,
+        position=7,
     )
-    add("--timeout", type=duration, metavar="TIME", help="cancel the run after TIME, such as 30m")
+    add(
+        "--timeout",
+        type=duration,
+        metavar="TIME",
+        help="cancel the run after TIME, such as 30m",
+        group=Group.LIMITS,
+        position=3,
+    )
     add(
         "--wait-for-targets",
         type=duration,
         metavar="TIME",
         help="wait up to TIME for offline targets, and run on each as it appears",
+        group=Group.LIMITS,
+        position=1,
     )
     add(
         "--cancel-grace",
         type=duration,
         metavar="TIME",
         help="time for a cancelled plugin to clean up before it is killed (default: 2s)",
+        group=Group.PLUGINS,
+        position=3,
     )
     add(
         "--fail-fast",
         action="store_true",
         default=None,
         help="cancel the run when a target fails",
+        group=Group.LIMITS,
+        position=4,
     )
     add(
         "--bandwidth-limit",
         type=bandwidth,
         metavar="RATE",
         help="limit all uploads together, in bytes per second (500k, 2M) or bits (8Mbit)",
+        group=Group.LIMITS,
+        position=7,
+        keeps_abbreviations_in=("exec",),
     )
     add(
         "--checksum",
         action="store_true",
         default=None,
         help="read all files again, even if their size and time are unchanged",
+        group=Group.ADVANCED,
+        position=2,
     )
     add(
         "--if-busy",
         choices=("go", "wait", "leave"),
         default="go",
         help="if another run is using a target: continue (go), wait, or exit with code 2 (leave)",
+        group=Group.LIMITS,
+        position=5,
+        keeps_abbreviations_in=("apply", "check", "demo", "exec", "health", "plugin run", "retry"),
     )
-    add("--run-id", default="", metavar="ID", help="use this id for the run")
+    add(
+        "--run-id",
+        default="",
+        metavar="ID",
+        help="use this id for the run",
+        group=Group.ADVANCED,
+        position=3,
+    )
     add(
         "--keep-runs",
         type=_int_at_least(0),
         metavar="N",
         help="keep the last N runs of each kind (default: 20; 0: all)",
+        group=Group.ADVANCED,
+        position=4,
     )
     add(
         "--max-message-bytes",
         type=_int_at_least(4096),
         metavar="N",
         help="size limit for plugin messages (default: 64 MiB)",
+        group=Group.PLUGINS,
+        position=4,
     )
-    add("--trace-wire", type=Path, metavar="FILE", help="record all plugin messages in FILE")
+    add(
+        "--trace-wire",
+        type=Path,
+        metavar="FILE",
+        help="record all plugin messages in FILE",
+        group=Group.PLUGINS,
+        position=5,
+    )
     add(
         "-v",
         "--verbose",
         action="store_true",
         help="print every task with its output, and every diff in full",
+        group=Group.COMMON,
+        position=5,
     )
-    add("-q", "--quiet", action="store_true", help="print only warnings, failures and the summary")
+    add(
+        "-q",
+        "--quiet",
+        action="store_true",
+        help="print only warnings, failures and the summary",
+        group=Group.COMMON,
+        position=6,
+    )
     add_warning_flag(parser)
     add(
         "--max-fail-lines",
         type=_int_at_least(0),
         metavar="N",
         help="print N lines of a failed task's output; 0: all",
+        group=Group.OUTPUT,
+        position=4,
     )
     add_output_flags(parser, outputs=outputs, console=True)
 
@@ -194,6 +281,9 @@ def add_warning_flag(parser: ArgumentParser) -> None:
         default=[],
         metavar="NAMES",
         help="ignore these warnings, even if the project makes them errors; repeatable",
+        group=Group.OUTPUT,
+        position=3,
+        lifts_safeguard=True,
     )
 
 
@@ -205,18 +295,25 @@ def add_rollout_flags(parser: ArgumentParser) -> None:
         type=checked_by(PARSERS["waves"]),
         metavar="WAVES",
         help="apply in waves of these sizes or groups, such as 1,25%%,rest",
+        group=Group.ROLLOUT,
+        position=1,
     )
     add(
         "--soak",
         type=checked_by(PARSERS["soak"]),
         metavar="TIME",
         help="how long each wave must stay healthy (default: 0)",
+        group=Group.ROLLOUT,
+        position=2,
     )
     add(
         "--max-failed",
         type=checked_by(PARSERS["max_failed"]),
         metavar="N",
         help="halt the rollout when more than N targets, or N%%, have failed (default: 0)",
+        group=Group.ROLLOUT,
+        position=3,
+        lifts_safeguard=True,
     )
 
 
@@ -228,19 +325,29 @@ def rollout_options(args: Namespace) -> RolloutOptions:
 def add_bundle_flags(parser: ArgumentParser) -> None:
     """Add the flags for running a bundle instead of a playbook."""
     parser.add_argument(
-        "--bundle", type=Path, metavar="FILE", help="run a staged bundle on this machine"
+        "--bundle",
+        type=Path,
+        metavar="FILE",
+        help="run a staged bundle on this machine",
+        group=Group.BUNDLES,
+        position=1,
+        keeps_abbreviations_in=("apply", "check"),
     )
     parser.add_argument(
         "--signers",
         type=Path,
         metavar="FILE",
         help="allowed_signers file to verify the bundle with",
+        group=Group.BUNDLES,
+        position=2,
     )
     parser.add_argument(
         "--secret-identity",
         default="",
         metavar="FILE",
         help="private key for the bundle's secrets",
+        group=Group.BUNDLES,
+        position=3,
     )
 
 
@@ -273,6 +380,8 @@ def add_state_flag(parser: ArgumentParser) -> None:
         type=Path,
         metavar="FILE",
         help="use this state file instead of .preflight/state",
+        group=Group.ADVANCED,
+        position=5,
     )
 
 
@@ -285,9 +394,15 @@ def add_plugin_flags(parser: ArgumentParser) -> None:
         default=[],
         metavar="DIR",
         help="look for plugins here first; repeatable",
+        group=Group.PLUGINS,
+        position=1,
     )
     parser.add_argument(
-        "--plugin-dir-only", action="store_true", help="look for plugins only in --plugin-dir"
+        "--plugin-dir-only",
+        action="store_true",
+        help="look for plugins only in --plugin-dir",
+        group=Group.PLUGINS,
+        position=2,
     )
 
 
@@ -302,6 +417,8 @@ def add_output_flags(
         default=None,
         metavar="|".join(documented),
         help="; ".join(f"{name}: {_OUTPUTS[name]}" for name in documented[1:]),
+        group=Group.OUTPUT,
+        position=1,
     )
 
     def console_help(description: str) -> str:
@@ -313,6 +430,8 @@ def add_output_flags(
         action="store_true",
         default=SUPPRESS,
         help=console_help("print text; do not open the console"),
+        group=Group.OUTPUT,
+        position=2,
     )
     colours = ("auto", "always", "never")
     add(
@@ -320,6 +439,8 @@ def add_output_flags(
         choices=colours,
         default="auto",
         help=console_help("when to use colour (auto: on a terminal)"),
+        group=Group.OUTPUT,
+        position=5,
     )
     add("--no-color", dest="color", action="store_const", const="never", help=SUPPRESS)
     if console:
@@ -329,9 +450,23 @@ def add_output_flags(
 def add_console_flags(parser: ArgumentParser) -> None:
     """Add the flags that choose how the console is drawn."""
     add = parser.add_argument
-    add("--ascii", action="store_true", help="draw the console with ASCII characters only")
+    add(
+        "--ascii",
+        action="store_true",
+        help="draw the console with ASCII characters only",
+        group=Group.OUTPUT,
+        position=7,
+        keeps_abbreviations_in=("apply",),
+    )
     themes = ("dark", "light", "contrast", "ansi")
-    add("--theme", choices=themes, default="", help="the console's colour theme")
+    add(
+        "--theme",
+        choices=themes,
+        default="",
+        help="the console's colour theme",
+        group=Group.OUTPUT,
+        position=6,
+    )
 
 
 def _comma_list(text: str) -> list[str]:

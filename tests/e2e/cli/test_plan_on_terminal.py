@@ -1,11 +1,11 @@
 """On a terminal, ``plan`` shows a built-in action as the one task that its user wrote."""
 
 import sys
-from argparse import ArgumentParser
 
 import pytest
 
 from preflight_tui.command import plan as command
+from preflight_tui.command.parser import Parser
 from tests.support.site import Site, sh
 
 KIOSK = {"name": "Kiosk", "uses": "preflight/linux-kiosk", "with": {"media_folder": "films"}}
@@ -21,7 +21,7 @@ def plan(tmp_path, monkeypatch, capsys):
     def lines(task, *flags, is_terminal=True):
         site.playbook(task, become=True, health=[{"name": "Look", **sh("true")}])
         monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal)
-        command.add_arguments(parser := ArgumentParser())
+        command.add_arguments(parser := Parser("plan", ""))
         assert command.run(parser.parse_args(["site.yml", *flags])) == 0
         return [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
 

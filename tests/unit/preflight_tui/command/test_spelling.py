@@ -6,10 +6,25 @@ import pytest
 
 from preflight_tui.command.parser import build_parser, parse
 from preflight_tui.command.registry import COMMANDS
-from preflight_tui.command.spelling import SAFEGUARD_FLAGS, SpellingError, spell_out
+from preflight_tui.command.spelling import SpellingError, spell_out
 
 pytestmark = pytest.mark.tier("ci")
 
+# A released flag must not lose this protection. A new one needs no entry.
+SAFEGUARD_FLAGS = {
+    "--allow-empty",
+    "--allow-offline",
+    "--allow-plaintext-secrets-in-bundle",
+    "--apply",
+    "--become",
+    "--become-user",
+    "--contact-device",
+    "--ignore-warning",
+    "--local",
+    "--max-failed",
+    "--update",
+    "--yes",
+}
 OTHER_TOOLS = {
     "ansible": """--check --chec --che --ch -C --diff -D --syntax-check --list-hosts --list-tasks
         --list-tags --step --start-at-task --limit -l --inventory -i --extra-vars --forks -f --user
@@ -48,14 +63,14 @@ def leaves(commands=COMMANDS, parent=""):
 
 @pytest.fixture(scope="module")
 def flags_by_command():
-    return {
-        name: {
-            flag: action
-            for action in build_parser(command, name).arguments
-            for flag in action.option_strings
-        }
-        for name, command in leaves()
-    }
+    return {name: build_parser(command, name).flags for name, command in leaves()}
+
+
+def test_a_flag_keeps_abbreviations_only_in_commands_that_have_it(flags_by_command):
+    for flags in flags_by_command.values():
+        for name, flag in flags.items():
+            for command in flag.keeps_abbreviations_in:
+                assert name in flags_by_command[command]
 
 
 def test_flags_of_other_tools_select_nothing_unexpected(flags_by_command):
@@ -87,13 +102,16 @@ def test_no_abbreviation_lifts_a_safeguard(flags_by_command):
     seen = set()
     for command, flags in flags_by_command.items():
         for flag in flags:
-            if flag not in SAFEGUARD_FLAGS and not flag.startswith(("--allow", "--force")):
+            is_declared = flags[flag].lifts_safeguard
+            if not (
+                is_declared or flag in SAFEGUARD_FLAGS or flag.startswith(("--allow", "--force"))
+            ):
                 continue
             seen.add(flag)
             for word in (flag[:end] for end in range(3, len(flag))):
                 with suppress(SpellingError):
                     assert spell_out([word], command, flags) != [flag]
-    assert seen == SAFEGUARD_FLAGS
+    assert seen >= SAFEGUARD_FLAGS
 
 
 @pytest.mark.parametrize(
