@@ -1,4 +1,8 @@
-"""``help``: search the bundled manual."""
+"""``help``: show an entry of the bundled manual, or search the manual.
+
+An exact name is printed whole. A search has the same hits everywhere: a pipe gets all of them
+whole, and a terminal gets one screen with a piece of the best hit and a list of the others.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +16,20 @@ from preflight.errors import ConfigError
 from preflight.warnings import Warn
 from preflight_tui.command.parser import build_parser, top_parser
 from preflight_tui.command.registry import resolve_command
-from preflight_tui.command.shared.docs.manual import Section, best_sections, look_up, pages
+from preflight_tui.command.shared.docs.manual import (
+    Section,
+    entries_named,
+    pages,
+    rows_named,
+    with_numbered_links,
+)
+from preflight_tui.command.shared.docs.ranking import search
 from preflight_tui.command.shared.terminal.printing import print_error, print_table
 from preflight_tui.views.text.sanitize import plain
 
 _TOPICS = "a command, a module, a key, a flag, an error code, or a warning"
 _PREPARATION = "prepare-windows.ps1"
+_MAX_HITS = 4
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -37,24 +49,32 @@ def run(args: Namespace) -> int:
     if words == [_PREPARATION]:
         print((files("preflight.targets.windows") / _PREPARATION).read_text("ascii"), end="")
         return 0
+
+    query = " ".join(words)
+    if query.replace("-", "_") in set(Warn):
+        query = query.replace("-", "_")
+    entries = entries_named(query)
+    hits: list[Section] = []
     command, path, extra_words = resolve_command(words)
     is_command = not extra_words
     if is_command:
         print(build_parser(command, f"preflight-tui {path}").format_help())
-    query = " ".join(words)
-    as_warning = query.replace("-", "_")
-    query = as_warning if as_warning in set(Warn) else query
+        entries = entries or rows_named(query)
+    elif not entries:
+        hits = search(query)[:_MAX_HITS]
     hint = _plugin_hint(words[0]) if len(words) == 1 else ""
-    if sys.stdout.isatty() and not is_command and (answers := best_sections(query)):
-        _show_on_one_screen(answers, hint)
+
+    if hits and sys.stdout.isatty():
+        # Imported late, because Rich is slow to load and a pipe does not need it.
+        from preflight_tui.command.shared.docs.one_screen import show_on_one_screen
+
+        show_on_one_screen(query, hits, hint)
         return 0
-    text = look_up(query)
-    if not text and not is_command and not hint:
-        message = f"the manual has no entry for {query!r}"
-        print_error(f"{message}; all pages: preflight-tui help")
+    if entries or hits:
+        _show_whole(entries or hits)
+    elif not is_command and not hint:
+        print_error(f"the manual has no entry for {query!r}; all pages: preflight-tui help")
         return 1
-    if text or not hint:
-        _show(text)
     if hint:
         print(hint)
     return 0
@@ -73,28 +93,15 @@ def _plugin_hint(name: str) -> str:
     return plain(f"{name} is a plugin. See its params: {command}") if is_plugin else ""
 
 
-def _show_on_one_screen(answers: list[tuple[Section, str]], hint: str) -> None:
-    from rich.console import Console
-    from rich.markdown import Markdown
-    from rich.segment import SegmentLines
-    from rich.text import Text
-
-    console = Console()
-    (best, text), *others = answers
-    footer = Text(f"\nRead all: preflight help {best.address}")
-    for section, _ in others:
-        footer.append(f"\n{' › '.join(section.titles[-2:])}", "bold")
-        footer.append(f"\n  preflight help {section.address}")
-    if hint:
-        footer.append(f"\n{hint}", "bold")
-    room = max(console.height - len(console.render_lines(footer)) - 1, 3)  # 1 for the prompt
-    lines = console.render_lines(Markdown(f"**{' › '.join(best.titles)}**\n\n{text}"), pad=False)
-    lines = [line for line in lines if any(segment.text.strip() for segment in line)]
-    console.print(SegmentLines(lines[:room], new_lines=True))
-    console.print(footer, soft_wrap=True)
+def _markdown(section: Section) -> str:
+    """Return the section under its heading, followed by the destinations of its links."""
+    text, destinations = with_numbered_links(section)
+    links = "\n".join(f"- {mark} `{destination}`" for mark, destination in destinations.items())
+    return "\n\n".join(part for part in (f"## {section.title}", text, links) if part)
 
 
-def _show(text: str) -> None:
+def _show_whole(sections: list[Section]) -> None:
+    text = "\n\n".join(_markdown(section) for section in sections)
     if not sys.stdout.isatty():
         print(text)
         return

@@ -23,8 +23,6 @@ changes nothing, and reports `ok`.
 
 ## Services on Linux: systemd
 
-<!-- help: systemd -->
-
 A service that the task starts must still be running one second later. Otherwise the task fails and
 shows the unit's journal. The task also fails if systemd skips the unit because a `Condition…=` line
 is not met. A unit in systemd's state `failed` counts as stopped.

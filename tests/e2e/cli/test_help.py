@@ -2,22 +2,40 @@
 
 from __future__ import annotations
 
+import io
 import re
+import sqlite3
 import sys
 from argparse import Namespace
-from functools import partial
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import pytest
 
 from preflight.errors import Reason
 from preflight.modules import BUILTINS
+from preflight.warnings import Warn
 from preflight_tui.command.help import run
-from preflight_tui.command.shared.docs.manual import best_sections, look_up, pages
+from preflight_tui.command.shared.docs.manual import (
+    all_sections,
+    entries_named,
+    pages,
+    with_numbered_links,
+)
+from preflight_tui.command.shared.docs.ranking import search
 from tests.support.command import preflight
 from tests.support.pages import ROOT
 
 BEST_SECTIONS = {
+    "auto login": "preflight/linux-autologin",
+    "change wifi": "Connect to Wi-Fi or change the Wi-Fi password",
+    "emergency": "Show an emergency notice on all screens",
+    "hide mouse cursor": "Hide the mouse cursor",
+    "ignore errors": "Ignore an error and continue",
+    "no sound hdmi": "Set the volume and the audio output",
+    "portrait": "Rotate the screen to portrait",
+    "run once": "Equivalents of Ansible keywords",
+    "wifi": "Connect to Wi-Fi or change the Wi-Fi password",
     "add user": "Built-in modules › user",
     "ask-become-pass": "Equivalents of Ansible keywords",
     "become password": "Run tasks as root with sudo: become",
@@ -81,24 +99,80 @@ BEST_SECTIONS = {
 """Common queries, and the section that each must show first."""
 
 
+CITED_TOPICS = {
+    "account in use": "Remove or change an account that is in use",
+    "ansible": "Migrate from Ansible",
+    "antivirus": "Antivirus software and Microsoft Defender",
+    "become_password": "Run tasks as root with sudo: become",
+    "denies access": "Troubleshoot WinRM and PowerShell errors",
+    "desktop": "Run a kiosk on a desktop: Debian 12 and Ubuntu",
+    "esbuild": "Build a Node plugin with npm dependencies",
+    "go-back": "Roll back a bad change",
+    "locale": "Set the locale and system language",
+    "monitoring": "Monitor the fleet and get alerts",
+    "mount": "Mount a disk",
+    "network shares": "Access network shares (SMB) from a Windows task",
+    "passwords while you move": "Handle passwords and Ansible Vault during the migration",
+    "patch day": "Install Windows updates on a chosen day (patch day)",
+    "prepare": "Prepare a Windows PC for remote management",
+    "recommended packages": "Install recommended packages with apt",
+    "register": "Store the result of a task in a variable: register",
+    "reset_connection": "Use new groups and environment variables in later tasks",
+    "slideshow": "Schedule a slideshow by date and time",
+    "ssh password": "Type or store a login password",
+    "sysctl": "Set kernel parameters with sysctl",
+    "variables per system": "Replace include_vars with variables per system or variant",
+}
+"""The topics that this or an earlier release tells users to look up, and the section of each.
+The name of a page, module, warning or error code needs no entry.
+"""
+
+
+class _Terminal(io.StringIO):
+    def isatty(self) -> bool:
+        return True
+
+
+@pytest.fixture(autouse=True)
+def _small_terminal(monkeypatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("LINES", "24")
+
+
+def in_a_pipe(query: str) -> str:
+    with redirect_stdout(io.StringIO()) as output:
+        run(Namespace(words=[query]))
+    return output.getvalue()
+
+
+def on_a_terminal(query: str) -> str:
+    with redirect_stdout(_Terminal()) as output:
+        assert run(Namespace(words=[query])) == 0
+    return re.sub(r"\x1b\[[\d;]*m", "", output.getvalue())
+
+
+def headings(markdown: str) -> list[str]:
+    return re.findall(r"(?m)^## (.*)", markdown)
+
+
 @pytest.mark.parametrize("query", BEST_SECTIONS)
 def test_best_section_comes_first(query: str) -> None:
-    heading = look_up(query).partition("\n")[0]
-    assert heading.endswith((f"## {BEST_SECTIONS[query]}", f" › {BEST_SECTIONS[query]}"))
+    first = headings(in_a_pipe(query))[0]
+    assert f" › {first}".endswith(f" › {BEST_SECTIONS[query]}")
 
 
 @pytest.mark.parametrize(
     ("phrase", "title"),
     [
         ("how do I undo a change?", "Roll back a bad change"),
-        ("hide the mouse cursor", "preflight/linux-screen"),
+        ("hide the mouse cursor", "Hide the mouse cursor"),
         ("I forgot my key", "If you lose your key"),
         ("get an email when a kiosk is down", "Monitor the fleet and get alerts"),
         ('"static" AND (ip NEAR addresses*', "Set a static IP address"),
     ],
 )
 def test_everyday_phrase_finds_its_section_among_the_first_three(phrase: str, title: str) -> None:
-    assert title in "".join(re.findall(r"(?m)^## .*", look_up(phrase))[:3])
+    assert title in "".join(headings(in_a_pipe(phrase))[:3])
 
 
 @pytest.mark.parametrize(
@@ -111,26 +185,70 @@ def test_everyday_phrase_finds_its_section_among_the_first_three(phrase: str, ti
         ("keyboard", "keyboard: true"),
     ],
 )
-def test_search_on_a_terminal_fits_on_a_screen(query, answer, capsys, monkeypatch) -> None:
-    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
-    monkeypatch.setenv("COLUMNS", "80")
-    monkeypatch.setenv("LINES", "24")
-    assert run(Namespace(words=[query])) == 0
-    screen = capsys.readouterr().out
+def test_terminal_has_the_hits_of_a_pipe_on_one_screen(query: str, answer: str) -> None:
+    screen = on_a_terminal(query)
     assert answer in screen
-    assert len(screen.splitlines()) < 24
-    names = re.findall(r"preflight help (\S+)", screen)
-    for name, (section, _) in zip(names, best_sections(query), strict=True):
-        assert look_up(name).startswith(f"## {' › '.join(section.titles)}\n")
+    assert sum(len(line.rstrip()) // 81 + 1 for line in screen.splitlines()) < 24
+    addresses = re.findall(r"preflight help (\S+)", screen.partition("Read all:")[2])
+    titles = [entries_named(address)[0].title for address in addresses]
+    assert titles == headings(in_a_pipe(query))
+
+
+def test_pipe_gets_each_hit_whole() -> None:
+    output = in_a_pipe("change wifi")
+    for section in search("change wifi")[:4]:
+        text, _ = with_numbered_links(section)
+        assert f"## {section.title}\n\n{text}\n" in output
+
+
+@pytest.mark.parametrize(
+    ("query", "is_cut_above", "is_cut_below"),
+    [("video player", False, True), ("run once", True, False), ("uninstall", False, False)],
+)
+def test_terminal_marks_each_cut(query: str, is_cut_above: bool, is_cut_below: bool) -> None:
+    screen = on_a_terminal(query)
+    assert ("[… the section starts earlier]" in screen) == is_cut_above
+    assert ("[… the section continues]" in screen) == is_cut_below
+
+
+@pytest.mark.parametrize("show", [in_a_pipe, on_a_terminal])
+def test_link_says_where_it_leads(show) -> None:
+    assert re.search(r"\[\d\] `?preflight help desktop", show("video player"))
+
+
+def test_every_link_to_the_manual_has_a_command_that_opens_it() -> None:
+    addresses = {section.address for section in all_sections()}
+    for section in all_sections():
+        _, destinations = with_numbered_links(section)
+        for destination in destinations.values():
+            if destination.startswith("preflight help "):
+                assert destination.removeprefix("preflight help ") in addresses
+            elif "://" not in destination:
+                assert (ROOT / destination.removesuffix(" in preflight's source")).exists()
 
 
 @pytest.mark.parametrize("name", ["ssh", "rollback", "run-id", "sudo-auth-failed", "0.7.0"])
 def test_exact_name_is_no_search(name: str) -> None:
-    assert best_sections(name) == []
+    assert entries_named(name)
 
 
-def test_phrase_without_a_known_subject_finds_nothing() -> None:
-    assert look_up("how do I xyzzy") == ""
+@pytest.mark.parametrize("query", ["how do I xyzzy", "how do I", '"*'])
+def test_phrase_without_a_known_subject_finds_nothing(query: str) -> None:
+    assert in_a_pipe(query) == ""
+
+
+def test_search_works_without_sqlite(monkeypatch) -> None:
+    monkeypatch.setitem(sys.modules, "sqlite3", None)
+    assert "Set a static IP address" in headings(in_a_pipe("static ip address"))[0]
+
+
+def test_search_works_without_fts5(monkeypatch) -> None:
+    class WithoutFts5(sqlite3.Connection):
+        def execute(self, sql, *parameters):
+            return super().execute(sql.replace("fts5", "missing_module"), *parameters)
+
+    monkeypatch.setattr(sqlite3, "connect", WithoutFts5)
+    assert "Set a static IP address" in headings(in_a_pipe("static ip address"))[0]
 
 
 @pytest.mark.parametrize(
@@ -169,7 +287,7 @@ def test_a_page_name_shows_that_page_first() -> None:
     for name in names:
         (file,) = ROOT.glob(f"docs/*/{name}.md")
         title = file.read_text("utf-8").partition("\n")[0]
-        assert look_up(name).startswith(f"#{title}\n"), name
+        assert f"# {entries_named(name)[0].title}" == title
 
 
 def test_unknown_word_exits_1(tmp_path: Path) -> None:
@@ -180,31 +298,44 @@ def test_unknown_word_exits_1(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("query", ["old records", "plugin password"])
 def test_upgrade_steps_come_after_todays_pages(query: str) -> None:
-    headings = [line for line in look_up(query).splitlines() if line.startswith("## ")]
     is_old = [
-        line.startswith(("## Upgrade preflight", "## Upgrade from a release")) for line in headings
+        section.page in ("upgrading", "older-upgrades")
+        for section in search(query)
+        if not section.path.startswith("internals/")
     ]
     assert set(is_old) == {False, True}
     assert is_old == sorted(is_old)
 
 
 def test_number_of_a_release_opens_its_upgrade_steps() -> None:
-    assert look_up("0.7.0").partition("\n")[0].endswith("Upgrade to 0.7.0")
+    assert headings(in_a_pipe("0.7.0"))[0].endswith("Upgrade to 0.7.0")
 
 
 @pytest.mark.tier("full")
-def test_covers_every_module_and_error_code() -> None:
-    about = partial(map, look_up)
-    assert all(text.startswith("## ") for text in about(BUILTINS))
-    assert all("\n| reason |" in text for text in about(Reason))
+def test_covers_every_module_warning_and_error_code() -> None:
+    for module in BUILTINS:
+        assert f"modules/{module}" in [entry.page for entry in entries_named(module)]
+    for warning in Warn:
+        assert f"`{warning}`" in [entry.titles[-1] for entry in entries_named(warning)]
+    for reason in Reason:
+        assert any(f"| `{reason}`" in entry.text for entry in entries_named(reason)), reason
 
 
-def test_topics_named_in_messages_exist() -> None:
-    sources = [file for part in ("core", "preflight_tui") for file in (ROOT / part).rglob("*.py")]
-    topics = [
-        topic
-        for file in sources
-        for topic in re.findall(r"preflight(?:-tui)? help ([a-z][\w -]+)", file.read_text("utf-8"))
-    ]
-    assert len(topics) >= 2
-    assert all(map(look_up, topics))
+@pytest.mark.parametrize("topic", CITED_TOPICS)
+def test_cited_topic_opens_its_section(topic: str) -> None:
+    assert entries_named(topic)[0].titles[-1] == CITED_TOPICS[topic]
+
+
+def test_every_cited_topic_is_tested() -> None:
+    tested = {*CITED_TOPICS, *dict(pages()), *BUILTINS, *Warn, *Reason, "prepare-windows.ps1"}
+    cited: set[str] = set()
+    for folder in ("core", "preflight_tui", "docs"):
+        for file in (ROOT / folder).rglob("*"):
+            if file.suffix in (".py", ".md", ".yml", ".sh", ".ps1"):
+                # A message may be split over two string literals.
+                text = re.sub(r'"\n\s*f?"', "", file.read_text("utf-8"))
+                cited.update(
+                    re.findall(r"preflight(?:-tui)? help ([a-z][\w /-]*\w(?:\.ps1)?)", text)
+                )
+    assert len(cited) > len(CITED_TOPICS)
+    assert cited - tested == set()

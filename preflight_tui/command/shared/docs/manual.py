@@ -1,233 +1,208 @@
-"""Split the bundled manual into sections and search them."""
+"""Read the bundled manual, and find its entries by their exact names.
+
+The table of contents in ``README.md`` lists the pages. Each page is split at its headings into
+sections, and each section into blocks: paragraphs, list items, code blocks and table rows.
+``ranking.py`` searches these sections for a query that is not a name.
+"""
 
 from __future__ import annotations
 
+import posixpath
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterator
 from functools import cache
 from importlib.resources import files
 from importlib.resources.abc import Traversable
 from pathlib import Path
 from typing import NamedTuple
 
-from preflight_tui.command.shared.docs.ranking import rank
-
-_BEST_PAGES = 4
-_SHORT_SECTION = 1500
-"""Up to this many characters, a section that answers a phrase is shown whole."""
-_SCREENFUL = 800  # characters
-_UPGRADES = {"upgrading", "older-upgrades"}
-_SPECIAL_PAGES = {
-    ("guides/desktop",): "desktop|ubuntu|debian 12|firefox",
-    ("reference/windows", "start/windows"): "windows|winrm|powershell",
-    ("plugins/",): "plugin|sdk|protocol",
-}
-"""These pages come after the kiosk's, unless a search names their subject."""
-_RELEASE = re.compile(r"\d+\.\d+(\.\d+)?")
+_CONTENTS_ROW = re.compile(r"^\| \[[^]]+\]\(([a-z]+/[a-z\d-]+)\.md\) \| (.+) \|$", re.MULTILINE)
+_HEADING = re.compile(r"(#+) (.+)")
 _KEYWORDS = re.compile(r"<!-- help: (.+) -->")
-"""Matches the comment that gives a section further names, such as "rollback"."""
+"""Matches the comment that gives a section additional names, such as "rollback"."""
 _HIDDEN = re.compile(r"^!\[.*\]\(.*\)\n\n|^<!--(?! help:).*-->\n\n?", re.MULTILINE)
 """Matches images and the other comments."""
-_LINK = re.compile(r"\[([^\]]+)\]\([^)\s$]+\)")  # not PowerShell's [bool](Get-Thing $name)
-_WORD = re.compile(r"[^\W_]+")
-_PARTS = re.compile(
-    r"^$"
-    r"|^ *```(?s:.*?)^ *```$"
-    r"|^\|.*$"
-    r"|^.+(?:\n(?! *```|\||- |\d+\. ).+)*(?:(?<=:)\n\n *```(?s:.*?)^ *```$)?",
-    re.MULTILINE,
+_LINK = re.compile(r"\[([^\]]+)\]\(([^)\s$]+)\)")  # not PowerShell's [bool](Get-Thing $name)
+_BLOCK = re.compile(
+    r"""
+      ^[ ]*```(?s:.*?)^[ ]*```$                   # a code block
+    | ^\|.*$                                      # a table row
+    | ^.+(?:\n(?![ ]*```|\||-[ ]|\d+\.[ ]).+)*    # a paragraph or a list item,
+      (?:(?<=:)\n\n[ ]*```(?s:.*?)^[ ]*```$)?     # with the code block that it introduces
+    """,
+    re.MULTILINE | re.VERBOSE,
 )
-"""Matches a blank line, a code block, a table row, a list item, or a paragraph together with the
-code block that it introduces.
-"""
+_RELEASE = re.compile(r"\d+\.\d+(\.\d+)?")
+_UPGRADE_PAGES = ("upgrading", "older-upgrades")
+
+
+class Block(NamedTuple):
+    """A paragraph, a list item, a code block or a table row."""
+
+    text: str
+    start: int
+    """The block's position in the text of its section."""
+    table_header: str = ""
+    """For a row, the first two lines of its table, with their line breaks."""
+
+    @property
+    def cells(self) -> list[str]:
+        """The cells of a table row."""
+        cells = re.split(r"(?<!\\)\|", self.text)[1:-1]
+        return [cell.strip().replace("\\|", "|") for cell in cells]
 
 
 class Section(NamedTuple):
-    """A section's text, with its headings from the page title down."""
+    """The Markdown between one heading and the next."""
 
-    page: str
+    path: str
+    """The page's file, relative to the manual and without ``.md``."""
     titles: tuple[str, ...]
+    """The headings from the page's title down to the section's own."""
     text: str
     keywords: tuple[str, ...]
+    starts_page: bool
+
+    @property
+    def page(self) -> str:
+        """The page's name."""
+        return _page_name(self.path)
+
+    @property
+    def title(self) -> str:
+        """The section's headings in one line."""
+        return " › ".join(self.titles)
 
     @property
     def address(self) -> str:
-        """A name that needs no quotes, such as ``opening-hours/shut-down``."""
-        heading = "-".join(_WORD.findall(self.titles[-1].lower()))
-        return self.page if len(self.titles) == 1 else f"{self.page}/{heading}"
+        """A name that needs no quotes in a shell, such as ``linux-settings/mount-a-disk``."""
+        if self.starts_page:
+            return self.page
+        words = re.findall(r"[^\W_]+", self.titles[-1].lower())
+        return f"{self.page}/{'-'.join(words)}"
 
     @property
     def names(self) -> set[str]:
-        """The names that select this section: its heading, its keywords and its address."""
-        return {self.titles[-1].strip("`").lower(), *self.keywords, self.address}
+        """The names that select this section: its heading, its keywords and its address.
 
-    def is_in(self, page: str, titles: tuple[str, ...]) -> bool:
-        """Return whether this is the section with these titles, or one of its subsections."""
-        return self.page == page and self.titles[: len(titles)] == titles
-
-    def parts(self) -> Iterator[tuple[str, str]]:
-        """Yield each paragraph, list item, code block and row as ``(table header, text)``."""
-        header: list[str] = []
-        for part in _PARTS.findall(self.text):
-            if not part.startswith("|"):
-                header = []
-                yield "", part
-            elif len(header) < 2:
-                header.append(part)
-            else:
-                yield "\n".join(header), part
+        A heading that ends with a key, like "Loop over a list: for_each", also has that name.
+        """
+        heading = self.titles[-1].strip("`").lower()
+        names = {heading, *self.keywords, self.address}
+        final_key = re.search(r": (\w+)$", heading)
+        if final_key:
+            names.add(final_key[1])
+        return names
 
     @property
-    def heading(self) -> str:
-        """The heading to search in. Headings with code are found only by exact name."""
-        return "" if "`" in self.titles[-1] else self.titles[-1]
+    def is_background(self) -> bool:
+        """Whether the section is about preflight's internals or its earlier releases."""
+        return self.path.startswith("internals/") or self.page in _UPGRADE_PAGES
 
-    def relevance(self, query: str) -> float:
-        """Return the largest share of the heading's or a keyword's words that the query has."""
-        labels = [_WORD.findall(label) for label in (self.heading, *self.keywords)]
-        terms = _WORD.findall(query)
-        shares = [
-            sum(any(_matches(word, term) for term in terms) for word in words) / len(words)
-            for words in labels
-            if words
-        ]
-        return max(shares, default=0)
+    def contains(self, other: Section) -> bool:
+        """Return whether ``other`` is this section or one of its subsections."""
+        return other.path == self.path and other.titles[: len(self.titles)] == self.titles
 
-    def rows_about(self, query: str) -> str:
-        """Return the table rows that match by their first cell, together with the heading."""
-        return self.select(lambda cell, _: _matches(f"{self.heading} {cell}", query))
+    def blocks(self) -> Iterator[Block]:
+        """Yield the blocks of the text. A table's header is not a block of its own."""
+        header_lines: list[str] = []
+        for match in _BLOCK.finditer(self.text):
+            if not match[0].startswith("|"):
+                header_lines = []
+                yield Block(match[0], match.start())
+            elif len(header_lines) < 2:
+                header_lines.append(f"{match[0]}\n")
+            else:
+                yield Block(match[0], match.start(), "".join(header_lines))
 
-    def parts_about(self, query: str) -> str:
-        """Return the parts that match by their text, together with the heading and keywords."""
-        labels = " ".join((self.heading, *self.keywords))
-        return self.select(lambda _, part: bool(part) and _matches(f"{labels} {part}", query))
+    def rows(self) -> list[Block]:
+        """Return the rows of all tables in the text."""
+        return [block for block in self.blocks() if block.table_header]
 
-    def select(self, predicate: Callable[[str, str], bool]) -> str:
-        """Return the parts for which ``predicate(first cell, text)`` is true."""
-        lines: list[str] = []
-        last = ""
-        for header, part in self.parts():
-            if predicate(_cells(part)[0] if header else "", part):
-                lines += (
-                    [part] if header and header == last else ["", *filter(None, [header]), part]
-                )
-                last = header
-        return "\n".join(lines).strip()
+    def rows_defining(self, name: str) -> list[Block]:
+        """Return the rows that have the name as code in their first cell, with "-" or "_"."""
+        any_spelling = re.escape(name.lstrip("-").replace("_", "-")).replace(r"\-", "[-_]")
+        definition = re.compile(rf"`-*{any_spelling}[`: ]", re.IGNORECASE)
+        return [row for row in self.rows() if definition.search(row.cells[0])]
+
+    def starting_at(self, block: Block) -> Section:
+        """Return the section without the text before ``block``. A row keeps its table's header."""
+        return self._replace(text=block.table_header + self.text[block.start :])
+
+
+def manual_folder() -> Traversable:
+    """Return the manual's folder in an installed package or a source checkout."""
+    installed = files("preflight_tui") / "manual"
+    if installed.is_dir():
+        return installed
+    return Path(__file__).parents[4] / "docs"
 
 
 def pages() -> list[tuple[str, str]]:
     """Return the name and summary of each page."""
-    return [(_name(path), summary) for path, summary in _contents()]
+    return [(_page_name(path), summary) for path, summary in _contents()]
 
 
-def look_up(terms: str) -> str:
-    """Search the manual and return the result as Markdown.
-
-    A page or section of that name is the whole answer. Otherwise the matches in the pages for users
-    come before those in the pages for maintainers. Upgrade steps come last, unless the query is
-    the number of a release. A phrase begins with the best sections, which need not have every word.
-    """
-    query = terms.strip("` ").lower()
-    named = sorted(
-        _sections_named(query), key=lambda section: section.page != query.replace(" ", "-")
-    )
-    if named:
-        return _format_sections((section, section.text) for section in named)
-    for_users, for_maintainers, upgrades = groups = _groups()
-    if _RELEASE.fullmatch(query):
-        groups = (upgrades, for_users, for_maintainers)
-    matches = [match for group in groups for match in _search(group, query)]
-    if " " not in query:
-        return _format_sections(matches)
-    # A heading or keyword that consists of the phrase's words is a surer sign than any score.
-    sure = [match for match in matches[:1] if match[0].relevance(query) == 1]
-    answers: dict[Section, str] = {}
-    for section, text in (*sure, *_best_answers(for_users, query), *matches):
-        answers.setdefault(section, text)
-    return _format_sections(answers.items())
+@cache
+def all_sections() -> list[Section]:
+    """Return all sections, with the reference first, because it defines the terms."""
+    paths = [path for path, _ in _contents()]
+    paths.sort(key=lambda path: not path.startswith("reference/"))
+    sections: list[Section] = []
+    subpage_sections: list[Section] = []
+    for path in paths:
+        page_sections = list(_read_page(path))
+        sections += page_sections
+        # The pages in modules/ are not in the table of contents. They belong to modules.md.
+        folder = manual_folder() / path
+        if folder.is_dir():
+            for name in sorted(file.name.removesuffix(".md") for file in folder.iterdir()):
+                subpage_sections += _read_page(f"{path}/{name}", page_sections[0].titles)
+    return sections + subpage_sections
 
 
-def best_sections(terms: str) -> list[tuple[Section, str]]:
-    """Return a search's best sections, with the text to show. An exact name is no search."""
-    query = terms.strip("` ").lower()
-    # A key, a flag or an error code has its own row, unless it is also a subject, like "keyboard".
-    key = re.escape(query.lstrip("-")).replace(r"\-", "[-_]")
-    row = re.compile(rf"^\| [^|\n]*`-*{key}[` ]", re.MULTILINE)
-    has_row = any(row.search(section.text) for section in _sections())
-    is_subject = any(_matches(section.heading, query) for section in _sections())
-    is_key = has_row and not (query.isalpha() and is_subject)
-    if is_key or _sections_named(query) or _RELEASE.fullmatch(query):
+def entries_named(name: str) -> list[Section]:
+    """Return what the manual has under exactly this name, or nothing if it needs a search."""
+    name = name.strip("` ").lower()
+    if _RELEASE.fullmatch(name):
+        return _upgrade_steps(name)
+    sections = _sections_named(name)
+    if sections:
+        return sections
+
+    # A plain word such as "keyboard" is the name of a param, but also a subject with sections
+    # of its own. The search finds those sections.
+    rows = rows_named(name)
+    is_error_code = any(section.page == "errors" for section in rows)
+    if name.isalpha() and _is_in_a_heading(name) and not is_error_code:
         return []
-    for_users, *_ = groups = _groups()
-    answers = list(_best_answers(for_users, query))
-    if not answers:
-        return [each for group in groups for each in _search(group, query)][:_BEST_PAGES]
-    # If the heading has no word of the search, the answer may be far from the section's start.
-    (best, _), *others = answers
-    from_start = len(best.text) < _SCREENFUL or any(
-        _matches(best.heading, word) for word in query.split()
-    )
-    return [(best, best.text if from_start else _best_parts(best, query) or best.text), *others]
+    return rows
 
 
-def _groups() -> tuple[list[Section], list[Section], list[Section]]:
-    internal = {_name(path) for path, _ in _contents() if path.startswith("internals/")}
-    for_users = [section for section in _sections() if section.page not in internal | _UPGRADES]
-    for_maintainers = [section for section in _sections() if section.page in internal]
-    upgrades = [section for section in _sections() if section.page in _UPGRADES]
-    return for_users, for_maintainers, upgrades
+def rows_named(name: str) -> list[Section]:
+    """Return the table rows that define a command, key, flag or error code.
 
-
-def _best_answers(sections: list[Section], phrase: str) -> Iterator[tuple[Section, str]]:
-    """Yield the best section of each of the best pages. Of a long one, take its best parts."""
-    summaries = dict(pages())
-    sections = [section for section in sections if section.text]
-    texts = [
-        (
-            " ".join((section.heading, *section.keywords)),
-            " ".join((*section.titles, summaries.get(section.page, ""))),
-            section.text,
-        )
-        for section in sections
-    ]
-    scores = rank(phrase, texts, weights=(8, 3, 1))
-    # A phrase usually asks how to do something. The many short warnings touch on every subject.
-    favour = {_name(path): 1.2 for path, _ in _contents() if path.startswith("guides/")}
-    favour["warnings"] = 0.7
-    for prefixes, subject in _SPECIAL_PAGES.items():
-        if not re.search(subject, phrase):
-            favour |= {_name(path): 0.6 for path, _ in _contents() if path.startswith(prefixes)}
-    best: dict[str, Section] = {}
-    for index in sorted(
-        scores, key=lambda index: -scores[index] * favour.get(sections[index].page, 1)
-    ):
-        best.setdefault(sections[index].page, sections[index])
-    for section in list(best.values())[:_BEST_PAGES]:
-        is_long = len(section.text) > _SHORT_SECTION
-        yield section, (is_long and _best_parts(section, phrase)) or section.text
-
-
-def _best_parts(section: Section, phrase: str) -> str:
-    parts = [part for _, part in section.parts()]
-    best = [parts[index] for index in rank(phrase, [(part,) for part in parts], weights=(1,))][:3]
-    return section.select(lambda _, part: part in best)
-
-
-def _search(sections: list[Section], query: str) -> list[tuple[Section, str]]:
-    """Return the matching headings and first table cells, or else any matching paragraphs.
-
-    A word in a heading counts for all that is below it, and the sections whose headings are closest
-    to the query come first.
+    Each section that has such rows is returned with only those rows as its text.
     """
-    headed = [section for section in sections if _matches(section.heading, query)]
-    others = [section for section in sections if section not in headed]
-    rows = [(section, text) for section in others if (text := section.rows_about(query))]
-    rows.sort(key=lambda row: (f"\n| `{query}` |" not in row[1], -row[0].relevance(query)))
-    matches = [(section, section.text) for section in headed if section.text] + rows
-    if not matches:
-        matches = [(section, text) for section in sections if (text := section.parts_about(query))]
-        matches.sort(key=lambda match: (-match[0].relevance(query), -match[1].lower().count(query)))
-    return matches
+    found: list[Section] = []
+    for section in all_sections():
+        tables: dict[str, str] = {}
+        for row in section.rows_defining(name):
+            table = tables.get(row.table_header, row.table_header)
+            tables[row.table_header] = f"{table}{row.text}\n"
+        if tables:
+            found.append(section._replace(text="\n".join(tables.values()).strip()))
+    return sorted(found, key=lambda section: section.is_background)
+
+
+def key_descriptions(name: str) -> dict[str, str]:
+    """Map the keys in a section's tables to their descriptions."""
+    descriptions: dict[str, str] = {}
+    for section in _sections_named(name):
+        for row in section.rows():
+            for key in re.findall(r"`([\w.]+)`", row.cells[0]):
+                descriptions.setdefault(key, without_links(row.cells[-1]))
+    return descriptions
 
 
 def without_links(markdown: str) -> str:
@@ -235,100 +210,95 @@ def without_links(markdown: str) -> str:
     return _LINK.sub(r"\1", markdown)
 
 
-def key_descriptions(name: str) -> dict[str, str]:
-    """Map the keys in a section's tables to their descriptions."""
-    descriptions: dict[str, str] = {}
-    for section in _sections_named(name):
-        for header, row in section.parts():
-            cell, *_, description = _cells(row) if header else ("", "")
-            for key in re.findall(r"`([\w.]+)`", cell):
-                descriptions.setdefault(key, description)
-    return descriptions
+def with_numbered_links(section: Section) -> tuple[str, dict[str, str]]:
+    """Return the text with a mark such as ``[1]`` after each link, and where each mark leads."""
+    marks: dict[str, str] = {}
+
+    def mark_link(link: re.Match[str]) -> str:
+        destination = _destination(section, link[2])
+        mark = marks.setdefault(destination, f"[{len(marks) + 1}]")
+        return f"{link[1]} {mark}"
+
+    text = _LINK.sub(mark_link, section.text)
+    return text, {mark: destination for destination, mark in marks.items()}
 
 
-def manual_folder() -> Traversable:
-    """Return the manual's folder in an installed package or a source checkout."""
-    installed = files("preflight_tui") / "manual"
-    return installed if installed.is_dir() else Path(__file__).parents[4] / "docs"
+def _destination(source: Section, link: str) -> str:
+    """Return the command that shows what a link points to, or else its URL or its file."""
+    if "://" in link:
+        return link
+    relative_file, _, anchor = link.partition("#")
+    file = f"{source.path}.md"
+    if relative_file:
+        file = posixpath.normpath(posixpath.join(posixpath.dirname(file), relative_file))
+    page = [section for section in all_sections() if f"{section.path}.md" == file]
+    if not page:
+        return f"{posixpath.normpath(f'docs/{file}')} in preflight's source"
+    for section in page:
+        if anchor == re.sub(r"[^\w\- ]", "", section.titles[-1]).lower().replace(" ", "-"):
+            return f"preflight help {section.address}"
+    return f"preflight help {page[0].address}"
+
+
+def _sections_named(name: str) -> list[Section]:
+    """Return the sections with this name and their subsections. A page of that name is first."""
+    named = [section for section in all_sections() if name in section.names]
+    found = _with_subsections(named)
+    return sorted(found, key=lambda section: section.page != name.replace(" ", "-"))
+
+
+def _upgrade_steps(release: str) -> list[Section]:
+    """Return the steps for upgrading to a release, such as 0.7.0 or 0.7."""
+    number = re.compile(rf"\bto {re.escape(release)}\b")
+    upgrades = [section for section in all_sections() if section.page in _UPGRADE_PAGES]
+    return _with_subsections([section for section in upgrades if number.search(section.titles[-1])])
+
+
+def _with_subsections(parents: list[Section]) -> list[Section]:
+    return [each for each in all_sections() if any(parent.contains(each) for parent in parents)]
+
+
+def _is_in_a_heading(word: str) -> bool:
+    pattern = re.compile(rf"\b{word}s?\b", re.IGNORECASE)
+    headings = [section.titles[-1] for section in all_sections() if not section.is_background]
+    return any(pattern.search(heading) for heading in headings)
 
 
 def _contents() -> list[tuple[str, str]]:
     """Return the path, without ``.md``, and the summary of each page in the table of contents."""
-    overview = (manual_folder() / "README.md").read_text(encoding="utf-8")
-    return re.findall(
-        r"^\| \[[^]]+\]\(([a-z]+/[a-z\d-]+)\.md\) \| (.+) \|$", overview, re.MULTILINE
-    )
+    return _CONTENTS_ROW.findall((manual_folder() / "README.md").read_text(encoding="utf-8"))
 
 
-def _name(path: str) -> str:
-    """Return a page's name, which is its path below the folder of its part."""
+def _page_name(path: str) -> str:
+    """Return the path without its first folder: ``ssh`` for ``reference/ssh``."""
     return path.partition("/")[2]
 
 
-def _sections_of(path: str) -> Iterator[Section]:
-    page = _name(path)
+def _read_page(path: str, parent_titles: tuple[str, ...] = ()) -> Iterator[Section]:
     source = (manual_folder() / f"{path}.md").read_text(encoding="utf-8")
-    text = without_links(_HIDDEN.sub("", source))
     titles: tuple[str, ...] = ()
+    for level, heading, text in _split_at_headings(_HIDDEN.sub("", source)):
+        titles = (*titles[: level - 1], without_links(heading))
+        keywords: tuple[str, ...] = ()
+        comment = _KEYWORDS.search(text)
+        if comment:
+            keywords = tuple(comment[1].split(", "))
+        visible_text = _KEYWORDS.sub("", text).strip()
+        yield Section(path, parent_titles + titles, visible_text, keywords, starts_page=level == 1)
+
+
+def _split_at_headings(markdown: str) -> list[tuple[int, str, str]]:
+    """Return the level of each heading, the heading, and the text below it."""
+    parts: list[tuple[int, str, list[str]]] = []
     lines: list[str] = []
     is_code = False
-    for line in text.splitlines():
-        is_code ^= line.lstrip().startswith("```")
-        heading = None if is_code else re.match(r"(#+) (.+)", line)
-        if heading is None:
+    for line in markdown.splitlines():
+        if line.lstrip().startswith("```"):
+            is_code = not is_code
+        heading = _HEADING.match(line)
+        if heading and not is_code:
+            lines = []
+            parts.append((len(heading[1]), heading[2], lines))
+        else:
             lines.append(line)
-            continue
-        if titles:
-            yield _section(page, titles, "\n".join(lines))
-        titles = (*titles[: len(str(heading[1])) - 1], str(heading[2]))
-        lines = []
-    yield _section(page, titles, "\n".join(lines))
-
-
-def _section(page: str, titles: tuple[str, ...], text: str) -> Section:
-    comment = _KEYWORDS.search(text)
-    keywords = tuple(comment[1].split(", ")) if comment else ()
-    return Section(page, titles, _KEYWORDS.sub("", text).strip(), keywords)
-
-
-@cache
-def _sections() -> list[Section]:
-    """Return all sections, with the reference first, because it defines the terms."""
-    sections: list[Section] = []
-    subpages: list[Section] = []
-    for page, _ in sorted(_contents(), key=lambda page: not page[0].startswith("reference/")):
-        own = list(_sections_of(page))
-        sections += own
-        if (folder := manual_folder() / page).is_dir():  # its pages count as sections of this one
-            for name in sorted(file.name.removesuffix(".md") for file in folder.iterdir()):
-                subpages += [
-                    section._replace(titles=(own[0].titles[0], *section.titles))
-                    for section in _sections_of(f"{page}/{name}")
-                ]
-    return sections + subpages
-
-
-def _sections_named(name: str) -> list[Section]:
-    """Return the sections with this name, and their subsections."""
-    roots = [(section.page, section.titles) for section in _sections() if name in section.names]
-    return [section for section in _sections() if any(section.is_in(*top) for top in roots)]
-
-
-def _format_sections(parts: Iterable[tuple[Section, str]]) -> str:
-    return "\n\n".join(f"## {' › '.join(section.titles)}\n\n{text}" for section, text in parts)
-
-
-def _matches(text: str, query: str) -> bool:
-    """Return whether ``text`` has every query word: short ones whole, longer ones as a prefix."""
-    words = _WORD.findall(query) or [re.escape(query)]
-    stems = [word.removesuffix("s") if len(word) > 3 else word for word in words]
-    ends = ["" if len(stem) > 3 else r"s?(?![^\W_])" for stem in stems]
-    return all(
-        re.search(rf"(?<![^\W_]){stem}{end}", text, re.IGNORECASE)
-        for stem, end in zip(stems, ends, strict=True)
-    )
-
-
-def _cells(row: str) -> list[str]:
-    cells = re.split(r"(?<!\\)\|", row)[1:-1]
-    return [cell.strip().replace("\\|", "|") for cell in cells]
+    return [(level, heading, "\n".join(lines)) for level, heading, lines in parts]

@@ -1,76 +1,178 @@
-"""Rank texts by how well they answer an everyday phrase, with SQLite's full-text search."""
+"""Search the manual for a query in everyday words, with SQLite's full-text search (FTS5).
+
+A section need not have every word of the query. Its score is the sum of four BM25 scores: those of
+its heading, of the headings above it, of its text, and of its best block. BM25 gives more weight to
+rare words and to short texts, so the best block lets one row of a long table be found.
+
+If a query finds the wrong section, first use the reader's words in the right section's heading.
+"""
 
 from __future__ import annotations
 
 import re
-import sqlite3
 from collections.abc import Sequence
 from contextlib import closing
-from itertools import combinations
+from itertools import islice, pairwise
 
-_PAIRED_WORDS = 12
-_FILLER = re.compile(
-    r"a|an|and|are|at|be|by|can|cannot|do|does|doesn|don|for|from|get|how|i|if|in|into|is|it|make"
-    r"|all|every|me|my|of|on|or|our|s|should|t|that|the|this|to|too|want|we|what|where|which|why|with|won"
+from preflight_tui.command.shared.docs.manual import (
+    Block,
+    Section,
+    all_sections,
+    pages,
+    without_links,
 )
-"""Matches the words of a question that say nothing of its subject."""
-_EVERYDAY_WORDS = {
-    "alert": "notify notified notification alarm",
-    "autologin": "autologon",
-    "autostart": "startup",
-    "browser": "chrome website webpage fullscreen",
-    "frozen": "stuck hang froze",
-    "bundle": "internet airgapped",
-    "check": "preview",
-    "film": "video movie content media",
-    "lose": "lost forgot forgotten",
-    "machine": "computer pc",
-    "picture": "image photo slide poster jpg",
-    "spreadsheet": "excel xlsx",
-    "switch": "turn",
-    "visitor": "patron customer guest people",
-    "volume": "loud louder quiet quieter",
-    "offline": "unreachable",
-    "package": "software",
-    "pointer": "cursor mouse",
-    "remove": "uninstall delete",
-    "restart": "reboot",
-    "retry": "resume rerun",
-    "rotate": "portrait landscape orientation sideways vertical",
-    "screen": "display tv",
-    "secret": "credential vault",
-    "sound": "audio mute",
-    "tutorial": "quickstart beginner",
-    "waves": "batches gradually staged",
+
+_CONTEXT_WEIGHT = 0.5
+_BLOCK_WEIGHT = 0.5
+_DEFINITION_FACTOR = 2.0
+"""For a section whose table defines the whole query as a key, like "run once" as ``run_once``."""
+_GUIDE_FACTOR = 1.15
+"""A query usually asks how to do something, which the guides explain."""
+_SPECIAL_CASE_FACTOR = 0.85
+_SPECIAL_CASES = ("windows", "desktop", "plugin", "ansible", "warning")
+"""A section with such a word in its titles repeats a general subject for a special case. It
+scores less, unless the query has that word too.
+"""
+
+_WORD = re.compile(r"[^\W_]+")
+_COMPOUND = re.compile(r"\b[^\W_]+(?:[-_][^\W_]+)+")
+"""Matches words such as ``run_once`` and ``Wi-Fi``."""
+_FILLER = re.compile(
+    r"a|an|and|are|at|be|by|can|do|does|doesn|don|for|from|get|how|i|if|in|into|is|it|make|me|my"
+    r"|of|on|or|our|s|should|t|that|the|this|to|too|want|we|what|where|which|why|with|won"
+)
+"""Matches the words of a question that say nothing about its subject."""
+_MANUALS_WORD = {
+    "chrome": "chromium",
+    "computer": "machine",
+    "cursor": "pointer",
+    "display": "screen",
+    "film": "video",
+    "forgot": "lose",
+    "host": "target",
+    "mouse": "pointer",
+    "movie": "video",
+    "photo": "image",
+    "picture": "image",
+    "stuck": "frozen",
+    "tv": "screen",
 }
-"""The manual's terms, and what people call the same things."""
-_TERMS = {word: term for term, words in _EVERYDAY_WORDS.items() for word in words.split()}
+"""Maps common words to the word that the manual uses for the same thing."""
 
 
-def rank(phrase: str, texts: Sequence[Sequence[str]], weights: Sequence[float]) -> dict[int, float]:
-    """Map the index of each text that has a word of the phrase to its score, best first.
+def search(query: str) -> list[Section]:
+    """Return the sections that have a word of the query, with the best first.
 
-    A text has one field for each weight, and the first is its heading. Words match by their stems,
-    and rare ones count more.
+    Sections about preflight's internals or its earlier releases come after all others.
     """
-    words = _subject_words(phrase)
-    terms = [_TERMS.get(word) or _TERMS.get(word.removesuffix("s"), word) for word in words]
-    singles = [f'"{word}"' for word in dict.fromkeys((*words, *terms))]
-    # In a heading, common words may be rare as a pair, like "run command".
-    pairs = [f'field0: "{one} {other}"' for one, other in combinations(terms[:_PAIRED_WORDS], 2)]
-    query = " OR ".join(singles + pairs) or '""'
-    rows = [(" ".join(_subject_words(first)), *others) for first, *others in texts]
-    fields = ", ".join(f"field{number}" for number in range(len(weights)))
-    slots = ", ".join("?" * len(weights))
+    terms = _terms(query)
+    sections = [section for section in all_sections() if section.text]
+    summaries = dict(pages())
+    headings: list[list[str]] = []
+    contexts: list[str] = []
+    blocks: list[list[str]] = []
+    for section in sections:
+        headings.append([section.titles[-1], *section.keywords])
+        contexts.append(f"{section.title} {summaries.get(section.page, '')}")
+        blocks.append([block.text for block in section.blocks()])
+    heading_scores = _best_scores(terms, headings)
+    context_scores = _scores(terms, contexts)
+    text_scores = _scores(terms, [section.text for section in sections])
+    block_scores = _best_scores(terms, blocks)
+
+    scores: dict[Section, float] = {}
+    for index, section in enumerate(sections):
+        score = heading_scores[index] + text_scores[index]
+        score += _CONTEXT_WEIGHT * context_scores[index] + _BLOCK_WEIGHT * block_scores[index]
+        if score > 0:
+            scores[section] = score * _factor(section, query)
+    return sorted(scores, key=lambda section: (section.is_background, -scores[section]))
+
+
+def best_block(section: Section, query: str) -> Block:
+    """Return the block that best matches those words of the query that the titles do not have.
+
+    If the titles have every word, the whole section is the answer, and this is its first block.
+    """
+    other_words = [word for word in _words(query) if not _scores(_terms(word), [section.title])[0]]
+    blocks = list(section.blocks())
+    scores = _scores(_terms(" ".join(other_words)), [block.text for block in blocks])
+    return blocks[scores.index(max(scores))]
+
+
+def _factor(section: Section, query: str) -> float:
+    """Return the number by which the section's score is multiplied."""
+    words = _WORD.findall(query.lower())
+    if len(words) > 1 and section.rows_defining("_".join(words)):
+        return _DEFINITION_FACTOR
+    location = f"{section.path} {section.title}".lower()
+    if any(case in location and case not in query.lower() for case in _SPECIAL_CASES):
+        return _SPECIAL_CASE_FACTOR
+    if section.path.startswith("guides/"):
+        return _GUIDE_FACTOR
+    return 1.0
+
+
+def _best_scores(terms: list[str], groups: list[list[str]]) -> list[float]:
+    """Return the score of the best text in each group."""
+    scores = iter(_scores(terms, [text for group in groups for text in group]))
+    return [max(islice(scores, len(group)), default=0.0) for group in groups]
+
+
+def _words(query: str) -> list[str]:
+    return [word for word in _WORD.findall(query.lower()) if not _FILLER.fullmatch(word)]
+
+
+def _terms(query: str) -> list[str]:
+    """Return the query's words, their synonyms, and each two neighbours joined into one word."""
+    words = _words(query)
+    terms = list(words)
+    for word in words:
+        synonym = _MANUALS_WORD.get(word.removesuffix("s"))
+        if synonym:
+            terms.append(synonym)
+    for first, second in pairwise(_WORD.findall(query.lower())):
+        if first in words or second in words:
+            terms.append(first + second)
+    return list(dict.fromkeys(terms))
+
+
+def _searchable(markdown: str) -> str:
+    """Return the text to index, in which each compound also appears as one word.
+
+    This way the query "run once" finds ``run_once`` by its term "runonce", and "wifi" finds Wi-Fi.
+    """
+    text = without_links(markdown)
+    joined = [re.sub("[-_]", "", compound) for compound in _COMPOUND.findall(text)]
+    return " ".join((text, *joined))
+
+
+def _scores(terms: list[str], texts: Sequence[str]) -> list[float]:
+    """Return a score for each text, which is 0 if the text has none of the terms."""
+    if not terms:
+        return [0.0] * len(texts)
+    searchable = [_searchable(text) for text in texts]
+    scores = _bm25_scores(terms, searchable)
+    if scores is None:
+        scores = [len(set(terms).intersection(_words(text))) for text in searchable]
+    return scores
+
+
+def _bm25_scores(terms: list[str], texts: list[str]) -> list[float] | None:
+    """Score the texts by the stems of the terms. Return None if this Python has no FTS5.
+
+    The usual builds of Python have FTS5, but both it and ``sqlite3`` are optional.
+    """
+    try:
+        import sqlite3
+    except ImportError:
+        return None
     with closing(sqlite3.connect(":memory:")) as index:
         try:
-            index.execute(f"CREATE VIRTUAL TABLE texts USING fts5({fields}, tokenize=porter)")
-        except sqlite3.OperationalError:  # this SQLite was built without FTS5
-            return {}
-        index.executemany(f"INSERT INTO texts VALUES ({slots})", rows)
-        search = f"SELECT rowid - 1, -bm25(texts, {slots}) FROM texts(?) ORDER BY 2 DESC"
-        return dict(index.execute(search, (*weights, query)))
-
-
-def _subject_words(text: str) -> list[str]:
-    return [word for word in re.findall(r"[^\W_]+", text.lower()) if not _FILLER.fullmatch(word)]
+            index.execute("CREATE VIRTUAL TABLE texts USING fts5(text, tokenize=porter)")
+        except sqlite3.OperationalError:
+            return None
+        index.executemany("INSERT INTO texts (rowid, text) VALUES (?, ?)", enumerate(texts))
+        any_term = " OR ".join(f'"{term}"' for term in terms)
+        matches = dict(index.execute("SELECT rowid, -bm25(texts) FROM texts(?)", (any_term,)))
+    return [matches.get(number, 0.0) for number in range(len(texts))]
