@@ -66,6 +66,11 @@ The console copies text with `wl-copy`, `xclip`, `xsel`, `pbcopy` or PowerShell,
 the text to tmux or the terminal. If the confirmation says "Sent", only the terminal has received
 the text. Some terminals ignore such text, so it may not be in your clipboard.
 
+## Disable the mouse in the console
+
+To select text with your terminal, press `M`, which disables the console's own use of the mouse.
+Press `M` again to enable the mouse.
+
 ## Choose a colour theme
 
 `--theme` accepts `dark`, `light`, `contrast` or `ansi`. The theme `ansi` uses the terminal's own

@@ -53,7 +53,9 @@ def test_runs_without_installed_packages(engine, tmp_path):
 def test_includes_the_manual(engine, tmp_path):
     result = run(engine, tmp_path, "help", "sudo-auth-failed")
     assert (result.returncode, result.stderr) == (0, "")
-    assert "sudo refused the password" in result.stdout
+    assert "sudo rejected the password" in result.stdout
+    search = run(engine, tmp_path, "help", "changing", "the", "wifi")
+    assert "Connect to Wi-Fi" in search.stdout.partition("\n")[0]
 
 
 @pytest.mark.tier("full")

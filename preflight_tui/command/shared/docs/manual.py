@@ -259,9 +259,10 @@ def _with_subsections(parents: list[Section]) -> list[Section]:
 
 
 def _is_in_a_heading(word: str) -> bool:
+    """Return whether a heading for users has the word. Headings about code do not count."""
     pattern = re.compile(rf"\b{word}s?\b", re.IGNORECASE)
     headings = [section.titles[-1] for section in all_sections() if not section.is_background]
-    return any(pattern.search(heading) for heading in headings)
+    return any(pattern.search(heading) for heading in headings if "`" not in heading)
 
 
 def _contents() -> list[tuple[str, str]]:

@@ -50,7 +50,6 @@ _MANUALS_WORD = {
     "film": "video",
     "forgot": "lose",
     "host": "target",
-    "mouse": "pointer",
     "movie": "video",
     "photo": "image",
     "picture": "image",
@@ -153,9 +152,10 @@ def _scores(terms: list[str], texts: Sequence[str]) -> list[float]:
         return [0.0] * len(texts)
     searchable = [_searchable(text) for text in texts]
     scores = _bm25_scores(terms, searchable)
-    if scores is None:
-        scores = [len(set(terms).intersection(_words(text))) for text in searchable]
-    return scores
+    if scores is not None:
+        return scores
+    # Without FTS5, count the terms that each text has.
+    return [len(set(terms).intersection(_words(text))) for text in searchable]
 
 
 def _bm25_scores(terms: list[str], texts: list[str]) -> list[float] | None:
