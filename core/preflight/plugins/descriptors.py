@@ -172,8 +172,7 @@ def become_refusal(plugin: str) -> str:
 
 def may_become(plugin: DiscoveredPlugin) -> bool:
     """Return whether a plugin supports ``become``, as far as is known without starting it."""
-    from preflight.plugins.extensions import BECOME
-    from preflight.plugins.protocol import plugin
+    from preflight.plugins.extensions import BECOME  # most runs have no plugin
 
     if descriptor := DescriptorCache().get(plugin):
         return BECOME in descriptor.capabilities.plugin
