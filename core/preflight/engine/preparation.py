@@ -79,6 +79,14 @@ from preflight.validation.false_words import false_words
 from preflight.validation.host_variables import overridden_host_vars
 from preflight.validation.letter_case import miscased_vars
 from preflight.validation.lint import lint_playbook
+from preflight.validation.misused_names import (
+    hidden_vars,
+    misspelt_vars,
+    misused_versions,
+    overridden_import_vars,
+    shadowed_vars,
+    unknown_groups,
+)
 from preflight.validation.readable_secrets import world_readable_warnings
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
@@ -88,14 +96,8 @@ from preflight.validation.unquoted_secrets import unquoted_secrets
 from preflight.validation.variables import (
     ansible_vars_in_roles,
     guarded_ansible_vars,
-    hidden_vars,
     items_in_conditional_names,
-    misspelt_vars,
-    misused_versions,
-    overridden_import_vars,
-    shadowed_vars,
     undefined_in_conditions,
-    unknown_groups,
 )
 from preflight.warnings import NamedWarning, Warn, WarningPolicy
 

@@ -1,28 +1,44 @@
-"""Find undefined variables, misspelt ``-e`` overrides and misused names such as ``facts``."""
+"""Find the variables that tasks read, but that a target does not define.
+
+``engine/validation.py``, ``engine/preparation.py`` and ``engine/lifecycle.py`` call these checks
+before any target is contacted.
+
+A *step* is a task, or one use of an action. A *path* is a variable with the keys below it:
+``("wifi", "ssid")`` stands for ``wifi.ssid``. A step *needs* a path if rendering the step is
+certain to read it, without a default. A *lacking name* is a variable that Ansible defines and
+preflight does not.
+
+Only a needed path can be an error. The other uses get at most a warning, so that a playbook that
+can succeed is not refused:
+
+- :func:`undefined_vars` reports the needed paths.
+- :func:`items_in_names` reports a task's name that reads the loop variable.
+- :func:`undefined_in_conditions` warns about the parts of a condition that may not be evaluated.
+- :func:`guarded_ansible_vars` and :func:`ansible_vars_in_roles` warn about lacking names whose
+  absence a default or a condition would hide.
+
+A mistake is reported once, so each warning leaves out the names that another check reports.
+``conditions.py`` is imported inside the functions, because it loads Jinja, which is slow.
+"""
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
-from itertools import combinations
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import cast
 
 from msgspec.structs import replace
 
 from preflight.advice import Advice
-from preflight.builtin_actions import rules_of
 from preflight.errors import Problem
 from preflight.parsing.ansible_vault import ENCRYPTED, VAULT_ADVICE, encrypted_message
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.parsing.suggest import did_you_mean
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.actions.remote import is_remote
-from preflight.project.inventory.ansible_connection import is_connection_variable
-from preflight.project.inventory.loader import Project, merge_vars
+from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
     Action,
@@ -33,14 +49,12 @@ from preflight.project.playbook.model import (
 )
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
-from preflight.project.playbook.task_texts import TaskTexts
-from preflight.project.playbook.used_vars import Text, mentioned_names, reads_variable, texts_of
-from preflight.project.variables import OVERRIDE_FORMS, value_at
+from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
+from preflight.project.variables import value_at
 from preflight.system.listing import first_few
 from preflight.templating import ansible_names
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.template import check_template, has_template, required_vars
-from preflight.validation.ansible_become import is_become_variable
 from preflight.validation.enabled import is_enabled, role_values_read
 from preflight.validation.lint import condition_params
 from preflight.validation.places import Places
@@ -51,12 +65,16 @@ _MISSING = object()
 _ANSIBLE_NAME = re.compile("ansible_|omit")
 
 _Paths = frozenset[tuple[str, ...]]
-_MEANINGS = {
-    "env": "the target's environment",
-    "facts": "what the target reports",
-    "target": "the inventory entry",
-}
-_GROUPS = re.compile(r"target\W+groups|group_names")
+
+
+@dataclass
+class _UndefinedUse:
+    """A variable that a step needs, with the targets that have no usable value for it."""
+
+    step: TaskSpec | Action
+    name: str  # a path, joined with dots
+    hosts: list[str] = field(default_factory=list[str])
+    is_encrypted: bool = False  # on one of the hosts, its value is from Ansible Vault
 
 
 def undefined_vars(
@@ -69,86 +87,147 @@ def undefined_vars(
     files: Mapping[str, Sequence[TemplateFile]] = {},
     project: Project | None = None,
 ) -> list[Problem]:
-    """Report variables that a task certainly needs and a target does not define.
+    """Report the variables that a step needs and a target does not define.
 
-    Conditional uses and tasks excluded by tags are ignored, as is a playbook with an unreadable
-    import. With ``on_all``, report only variables that no target defines. ``files`` maps task keys
-    to their template files. A name is reported where it is first used, unless ``each_use`` is set.
-    With the ``project``, the advice allows for its files that Ansible Vault encrypted.
-    With ``conditional``, report instead the uses whose conditions the variables alone make true.
+    Tasks that the tags exclude are ignored. So is a playbook with an unreadable import, since that
+    import may define the variables.
+
+    - ``on_all``: report only the variables that no target defines. These refuse a whole run.
+    - ``each_use``: report every use of a variable, instead of only the first.
+    - ``conditional``: look instead at the steps that have a condition, on the targets whose
+      variables alone make that condition true.
+    - ``files``: the template files of each task, by its key.
+    - ``project``: lets the advice refer to the inventory, and to its files from Ansible Vault.
     """
     if playbook.is_partial:
         return []
-    steps = (*playbook.tasks, *actions_of(playbook.tasks))
-    find_needed = _needed_if_enabled if conditional else _needed
-    needed = {step.key: (step, find_needed(step, files)) for step in steps}
-    roles = {key: _role_action(step) for key, (step, _) in needed.items()}
-    scope_of = {key: action.key if action else "" for key, action in roles.items()}
-    actions = {scope_of[key]: action for key, action in roles.items()}
-    all_needed: dict[str, set[tuple[str, ...]]] = {scope: set() for scope in actions}
-    for key, (_, paths) in needed.items():
-        all_needed[scope_of[key]] |= paths
-    missing: dict[tuple[str, str], list[str]] = {}
-    encrypted: set[tuple[str, str]] = set()  # those of ``missing`` that are from Ansible Vault
-    for plan in plans:
-        scopes = {scope: _inside(action, _defined(plan)) for scope, action in actions.items()}
-        if not any(any(_undefined(scopes[scope], paths)) for scope, paths in all_needed.items()):
-            continue  # fast path for most targets of a fleet
-        running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
-        tasks = {step.key: task for task in running for step in (task, *task.actions)}
-        for key, task in tasks.items():
-            defined, results = scopes[scope_of[key]], task.reads
-            defined = defined | dict.fromkeys(results.values()) if results else defined
-            for name in _undefined(defined, needed[key][1]):
-                has_own_warning = conditional and _lacking_name(name.split("."))
-                if has_own_warning or (conditional and not is_enabled(needed[key][0], task, plan)):
-                    continue
-                missing.setdefault((key, name), []).append(plan.host.name)
-                if _value(defined, tuple(name.split("."))) == ENCRYPTED:
-                    encrypted.add((key, name))
-    target_count = len(plans)
-    uses: dict[str, list[Problem]] = {}
-    for (key, name), hosts in missing.items():
-        if on_all and len(hosts) < target_count:
+
+    # The uses of one variable usually have the same message, and then count as one mistake.
+    by_mistake: dict[str, list[Problem]] = {}
+    for use in _find_undefined_uses(playbook, plans, files, conditional=conditional):
+        step, name = use.step, use.name
+        if on_all and len(use.hosts) < len(plans):
             continue
         if name.partition(".")[0] in playbook.omitted_results:
-            continue
-        for_some = "" if (key, name) in encrypted else _advice_for_some(project, plans, name, hosts)
-        where = f" on {first_few(hosts, 5)}" if for_some or len(hosts) < target_count else ""
-        step = needed[key][0]
-        hint = _spelling_hint(plans, name, _local_names(step)) or _quoting_hint(step.when, name)
-        hint = for_some or hint
-        if any(task.register == name.partition(".")[0] for task in playbook.tasks):
-            hint = ": a registered result is only visible to later tasks of its playbook or action"
-            if key.startswith(HEALTH_PREFIX):
-                hint = ": a health check only sees the results of earlier health checks"
-        hint = _role_hint(playbook, step, name) or hint
-        if unread := _encrypted_files(playbook, project, step, hosts):
-            hint = _vault_hint(unread, hint)
-        if not hint and len(hosts) < target_count:
-            hint = ": add it to vars of those machines in the inventory"
-        if not hint and project and project.hosts_file:  # as after a column got another heading
-            for_each = Places(project).to_set_for(hosts)
-            hint = f": {for_each}, or add it to vars if all machines are to get the same value"
-        hint = hint or f": add it to vars, {Advice.PASS_VARIABLE.format(name=name)}"
-        message = f"vars.{name} is not defined{where}{hint}"
-        if (key, name) in encrypted:
-            message = encrypted_message(f"vars.{name}{where}")
+            continue  # the task that registers this result is invalid, and has its own error
+
+        message = _undefined_message(use, playbook, plans, project)
         path = tuple(name.split("."))
-        file = next((file for file in files.get(key, ()) if path in file.needs), None)
+        file = next((file for file in files.get(step.key, ()) if path in file.needs), None)
         problem = file.problem(message, file.line_of(name)) if file else step.problem(message)
-        if broken := _unread_files(playbook, step, Warn.VARS_FILE_IGNORED):  # one error for all
+
+        mistake = message
+        broken = _unread_files(playbook, step, Warn.VARS_FILE_IGNORED)
+        if broken:  # all variables that an unreadable file may define count as one mistake
             problem.message = f"vars.{name} is not defined, and {broken[0]}"
-            message = broken[0].file
-        uses.setdefault(message, []).append(problem)
-    problems = [each for group in uses.values() for each in (group if each_use else group[:1])]
+            mistake = broken[0].file
+        by_mistake.setdefault(mistake, []).append(problem)
+
+    problems: list[Problem] = []
+    for group in by_mistake.values():
+        problems += group if each_use else group[:1]
     return sorted(problems, key=lambda problem: (problem.line, problem.message))
+
+
+def _find_undefined_uses(
+    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles, *, conditional: bool
+) -> list[_UndefinedUse]:
+    """Return one entry for each step and variable that is undefined on at least one target."""
+    steps = {step.key: step for step in (*playbook.tasks, *actions_of(playbook.tasks))}
+    find_needed = _needed_if_enabled if conditional else _needed
+    needed = {key: find_needed(step, files) for key, step in steps.items()}
+
+    # A step in a role also sees the role's variables. Group the steps by the variables that they
+    # see: the name of a scope is the key of that action, or "" outside roles.
+    scope_of_step: dict[str, str] = {}
+    action_of_scope: dict[str, Action | None] = {}
+    needed_in_scope: dict[str, set[tuple[str, ...]]] = {}
+    for key, step in steps.items():
+        action = _role_action(step)
+        scope = action.key if action else ""
+        scope_of_step[key] = scope
+        action_of_scope[scope] = action
+        needed_in_scope.setdefault(scope, set()).update(needed[key])
+
+    uses: dict[tuple[str, str], _UndefinedUse] = {}
+    for plan in plans:
+        visible = {scope: _inside(each, _defined(plan)) for scope, each in action_of_scope.items()}
+        lacks_any = any(
+            any(_undefined(visible[scope], paths)) for scope, paths in needed_in_scope.items()
+        )
+        if not lacks_any:
+            continue  # fast path for most targets of a fleet
+
+        # An action is checked once, together with the last of its tasks that the tags select.
+        running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
+        task_of_step = {step.key: task for task in running for step in (task, *task.actions)}
+        for key, task in task_of_step.items():
+            defined = visible[scope_of_step[key]]
+            if task.reads:  # the results of earlier tasks
+                defined = defined | dict.fromkeys(task.reads.values())
+            for name in _undefined(defined, needed[key]):
+                path = tuple(name.split("."))
+                if conditional and _lacking_name(path):
+                    continue  # guarded_ansible_vars warns about it
+                if conditional and not is_enabled(steps[key], task, plan):
+                    continue
+                if (key, name) not in uses:
+                    uses[key, name] = _UndefinedUse(steps[key], name)
+                uses[key, name].hosts.append(plan.host.name)
+                if _value(defined, path) == ENCRYPTED:
+                    uses[key, name].is_encrypted = True
+    return list(uses.values())
+
+
+def _undefined_message(
+    use: _UndefinedUse, playbook: Playbook, plans: Sequence[TargetPlan], project: Project | None
+) -> str:
+    """Say which variable is undefined on which targets, and how to fix that."""
+    step, name, hosts = use.step, use.name, use.hosts
+    for_some = "" if use.is_encrypted else _advice_for_some(project, plans, name, hosts)
+    where = f" on {first_few(hosts, 5)}" if for_some or len(hosts) < len(plans) else ""
+    if use.is_encrypted:
+        return encrypted_message(f"vars.{name}{where}")
+
+    # The first hint that applies explains the likely cause.
+    hint = (
+        _role_hint(playbook, step, name)
+        or _result_hint(playbook, step, name)
+        or for_some
+        or _spelling_hint(plans, name, _local_names(step))
+        or _quoting_hint(step.when, name)
+    )
+    # Whatever the hint says, the variable may also be in a file that we cannot decrypt.
+    unread = _encrypted_files(playbook, project, step, hosts)
+    if unread:
+        hint = _vault_hint(unread, hint)
+
+    # Without a likely cause, say where to define the variable.
+    if not hint and len(hosts) < len(plans):
+        hint = ": add it to vars of those machines in the inventory"
+    if not hint and project and project.hosts_file:  # as after a column got another heading
+        for_each = Places(project).to_set_for(hosts)
+        hint = f": {for_each}, or add it to vars if all machines are to get the same value"
+    hint = hint or f": add it to vars, {Advice.PASS_VARIABLE.format(name=name)}"
+    return f"vars.{name} is not defined{where}{hint}"
+
+
+def _result_hint(playbook: Playbook, step: TaskSpec | Action, name: str) -> str:
+    """Explain a name that is undefined because it is a result that the step cannot see."""
+    if not any(task.register == name.partition(".")[0] for task in playbook.tasks):
+        return ""
+    if step.key.startswith(HEALTH_PREFIX):
+        return ": a health check only sees the results of earlier health checks"
+    return ": a registered result is only visible to later tasks of its playbook or action"
 
 
 def _advice_for_some(
     project: Project | None, plans: Sequence[TargetPlan], name: str, hosts: Sequence[str]
 ) -> str:
-    """Advise on a variable that other machines have: -e, vars or another name would change them."""
+    """Say where to set a variable that other machines already have, or return an empty string.
+
+    The usual advice (``-e``, the playbook's ``vars`` or another name) would change those machines.
+    """
     if project is None or not (places := Places(project)).is_set_for_some(name):
         return ""
     usual = {key for plan in plans if name in plan.vars for key in plan.vars}
@@ -159,7 +238,7 @@ def _advice_for_some(
 
 
 def _defined(plan: TargetPlan) -> dict[str, object]:
-    """Return a target's variables, and the names of Ansible that it may have."""
+    """Return a target's variables, and the Ansible variables that preflight provides."""
     return ansible_names.outline(plan.host.names()) | plan.vars
 
 
@@ -229,7 +308,7 @@ def _vault_hint(files: Sequence[str], other_hint: str) -> str:
 def undefined_on_some(
     playbook: Playbook, project: Project, plans: Sequence[TargetPlan], files: TemplateFiles
 ) -> list[NamedWarning]:
-    """Warn before an apply about the variables for whose lack some targets will fail."""
+    """Warn before an apply about undefined variables that will fail some of its targets."""
     problems = undefined_vars(playbook, plans, files=files, each_use=True, project=project)
     return [playbook.as_warning(Warn.UNDEFINED_NAME, problem) for problem in problems]
 
@@ -288,7 +367,8 @@ def undefined_in_conditions(
         return []
     problems: dict[tuple[str, str], NamedWarning] = {}  # an action's condition counts only once
     task_lists = {id(plan.tasks): plan.all_tasks for plan in plans}  # most targets share one
-    for task in {task.key: task for tasks in task_lists.values() for task in tasks}.values():
+    tasks_by_key = {task.key: task for tasks in task_lists.values() for task in tasks}
+    for task in tasks_by_key.values():
         for condition, name in _undefined_operands(task, plans):
             if name.partition(".")[0] in playbook.omitted_results:
                 continue
@@ -305,7 +385,10 @@ def undefined_in_conditions(
 
 
 def _undefined_operands(task: TaskSpec, plans: Sequence[TargetPlan]) -> Iterator[tuple[str, str]]:
-    """Yield each condition with its undefined names, unless they are guarded or reported."""
+    """Yield a condition and a name for each variable in a task's conditions that no target defines.
+
+    A name is left out if a condition tests for it or gives it a default, or if it is an error.
+    """
     tests_params = bool(condition_params(task))
     if not (task.when or task.result_conditions or task.action or tests_params):
         return
@@ -316,6 +399,7 @@ def _undefined_operands(task: TaskSpec, plans: Sequence[TargetPlan]) -> Iterator
 
     for text in conditions:
         for path in sorted(read_paths(text)):
+            # Results are defined at run time, and lacking names have their own warning.
             if not path or path[0] in task.reads.values() or _lacking_name(path):
                 continue
             seen = (_inside(_role_action(task), _defined(plan)) for plan in plans)
@@ -348,6 +432,7 @@ def guarded_ansible_vars(
     registered = {task.register for task in playbook.tasks} | set(every_value({}, playbook.tasks))
 
     def unset(texts: Iterable[Text], needed: _Paths) -> list[str]:
+        """Return the lacking names in ``texts`` that the user has not defined either."""
         from preflight.validation.conditions import variable_paths
 
         suspects = [text for text in texts if _ANSIBLE_NAME.search(text.text)]
@@ -374,6 +459,8 @@ def ansible_vars_in_roles(
     """Warn about Ansible's own variables in the ``defaults`` and ``vars`` that a task reads."""
     role_values = every_value({}, playbook.tasks)
     known = {task.register for task in playbook.tasks} | set(role_values)
+    # Each pair is a role's variable and a lacking name in its value. A pair is reported at the
+    # first task that reads the variable and does not ignore the warning.
     pending = {
         (variable, name)
         for variable, values in role_values.items()
@@ -481,6 +568,7 @@ def _spelling_hint(plans: Sequence[TargetPlan], name: str, local_names: Iterable
 
 
 def _needed(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
+    """Return the paths that a step is certain to read, whatever its conditions turn out to be."""
     outer = step.action if isinstance(step, TaskSpec) else step.outer
     if step.when is False or any(action.when not in (None, True) for action in step.actions):
         return frozenset()
@@ -547,7 +635,11 @@ def _undefined(scope: dict[str, object], needed: Collection[tuple[str, ...]]) ->
 
 
 def _value(tree: object, path: tuple[str, ...]) -> object:
-    """Look up a key path, stopping early at a non-map value or a map method."""
+    """Return the value at a path, or ``_MISSING``.
+
+    The lookup stops at a value that is not a map, such as a template that may render to one. A
+    method of maps, as in ``users.items()``, counts as defined.
+    """
     for step in path:
         if not isinstance(tree, dict):
             return tree
@@ -556,204 +648,3 @@ def _value(tree: object, path: tuple[str, ...]) -> object:
             return None if step in ("items", "keys", "values", "get") else _MISSING
         tree = level[step]
     return tree
-
-
-def misspelt_vars(
-    playbook: Playbook, project: Project, plans: Iterable[TargetPlan], overrides: Sequence[str]
-) -> list[NamedWarning]:
-    """Warn about unused ``-e`` variables whose name resembles a defined one.
-
-    Other unused variables are fine: a script may pass the same ones to several playbooks.
-    """
-    names = {text.partition("=")[0].partition(".")[0] for text in overrides}
-    if not names:
-        return []
-    if any(name.lstrip().startswith("{") for name in names):  # its values may be secret
-        return [Warn.UNUSED_OVERRIDE.saying(f"-e does not read JSON: {OVERRIDE_FORMS}")]
-    if "vars" in names:
-        return [Warn.UNUSED_OVERRIDE.saying("-e vars.NAME=… sets vars.vars.NAME: write -e NAME=…")]
-    defined: dict[str, object] = {"site": ""}  # read by --cluster
-    for plan in plans:
-        defined |= merge_vars(project, plan.host, playbook.vars, ())
-    defined = every_value(defined, playbook.tasks)
-    if project.variables.ansible_hosts:  # these have a warning of their own
-        names = {n for n in names if not (is_connection_variable(n) or is_become_variable(n))}
-    if not (unknown := names - set(defined)):
-        return []
-    texts = TaskTexts(playbook)
-    all_text = "\n".join([*map(texts.of, playbook.tasks), *texts_in(defined)])
-    return [
-        Warn.UNUSED_OVERRIDE.saying(f"var {name!r}: not used by this playbook{hint}")
-        for name in sorted(unknown.difference(re.findall(r"\w+", all_text)))
-        if (hint := did_you_mean(name, defined))
-    ]
-
-
-def overridden_import_vars(
-    playbook: Playbook, plans: Sequence[TargetPlan]
-) -> Iterator[NamedWarning]:
-    """Warn where two imports each set and use a variable, and the later value reaches both."""
-    imports = [file for file in playbook.files[:-1] if file.vars]
-    if len(imports) < 2:
-        return
-    from_importers: dict[Path, set[str]] = {}
-    by_path = {file.path: file for file in playbook.files}
-    for file in reversed(playbook.files):
-        from_importers[file.path] = {
-            name for path in file.importers for name in (*by_path[path].vars, *from_importers[path])
-        }
-    texts, reported = TaskTexts(playbook), set[tuple[Path, str]]()
-    for plan in {id(plan.tasks): plan for plan in plans}.values():
-        words: dict[Path, set[str]] = {}
-        for task in plan.all_tasks:
-            words.setdefault(task.playbook_file, set()).update(re.findall(r"\w+", texts.of(task)))
-        for first, later in combinations([file for file in imports if file.path in words], 2):
-            shared = first.vars.keys() & later.vars.keys() & words[first.path] & words[later.path]
-            for name in sorted(shared - from_importers[first.path]):
-                is_lost = first.vars[name] != later.vars[name] == plan.vars.get(name)
-                if is_lost and (first.path, name) not in reported:
-                    reported.add((first.path, name))
-                    message = f"vars.{name}: the value in {later.path.name} wins here too"
-                    hint = "rename one, or set it in the importing playbook"
-                    yield Warn.HIDDEN_VARIABLE.about(
-                        Problem(f"{message}: {hint}", file=str(first.path))
-                    )
-
-
-def hidden_vars(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], overrides: Sequence[str]
-) -> Iterator[NamedWarning]:
-    """Warn where an input's default wins over a variable of the same name and another value.
-
-    A variable of the playbook itself counts only if nothing else uses it.
-    """
-    from_flags = {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
-    for action in actions_of(playbook.tasks):
-        if any(not _is_own_action(outer) for outer in action.actions):
-            continue  # the call cannot be edited
-        for name, default in action.inputs.defaults.items():
-            if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
-                continue
-            hiding = [plan for plan in plans if _hides(action, name, plan)]
-            may_be_own = rules_of(action.ref).is_later_input(name)
-            if not hiding or (may_be_own and reads_variable(playbook, hiding[0].vars, name)):
-                continue
-            hosts = [plan.host for plan in hiding]
-            if name in from_flags:
-                hidden = f"-e {name}"
-            elif owner := next((h for h in hosts if name in merge_vars(project, h, {}, ())), None):
-                if name in rules_of(action.ref).recipe_variables:
-                    continue
-                hidden = f"the variable {name!r} of {owner.name}"
-            elif _is_unused(name, playbook):
-                hidden = f"the playbook's variable {name!r}"
-            else:
-                continue
-            passing, keep = _passing(name, default), "set it there"
-            if not default and _is_content(playbook, action, name):
-                passing, keep = _passing(name, None), "rename the variable"
-            yield action.warning(
-                Warn.HIDDEN_VARIABLE.saying(
-                    f"the default of the input {name!r} hides {hidden}: to use it, add "
-                    f"{passing} under 'with'; to keep the default, {keep}"
-                )
-            )
-
-
-def _is_content(playbook: Playbook, action: Action, name: str) -> bool:
-    """Return whether an input is one of the ``content_inputs``, or is passed on to one."""
-    for inner in actions_of(playbook.tasks):
-        names = set(rules_of(inner.ref).content_inputs)
-        for level in action_chain(inner if names else None):
-            if level.key == action.key and name in names:
-                return True
-            texts = texts_in([level.inputs.given.get(each) for each in names])
-            names.update(mentioned_names({}, map(Text, texts)) or ())
-    return False
-
-
-def _is_own_action(action: Action) -> bool:
-    return not (action.ref.startswith("preflight/") or is_remote(action.ref))
-
-
-def _hides(action: Action, name: str, plan: TargetPlan) -> bool:
-    """Return whether the action runs with a default that differs from the target's variable."""
-    if plan.vars.get(name) is None:
-        return False
-    value, default = plan.vars[name], action.inputs.defaults[name]
-    with suppress(ValueError):  # -e gives text, which a typed input would convert
-        value, default = action.inputs.coerce(name, value), action.inputs.coerce(name, default)
-    running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
-    return value != default and any(task.key.startswith(f"{action.key}/") for task in running)
-
-
-def _is_unused(name: str, playbook: Playbook) -> bool:
-    texts = [text for task in playbook.tasks for text in texts_of(task)]
-    names = mentioned_names(every_value(playbook.vars, playbook.tasks), texts)
-    return names is not None and name not in names
-
-
-def _passing(name: str, default: object) -> str:
-    """Return the entry of ``with`` that passes a variable on, keeping a simple default."""
-    expression = name if name.isidentifier() else f"vars[{json.dumps(name)}]"
-    if default == [] or (isinstance(default, str | int | float) and not has_template(default)):
-        expression += f" | default({json.dumps(default, ensure_ascii=False)})"
-    quoted = expression.replace("'", "''")
-    return f"{name}: '{{{{ {quoted} }}}}'"
-
-
-def shadowed_vars(
-    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
-) -> Iterator[NamedWarning]:
-    """Warn where a built-in name is read like the variable of that name, which it hides."""
-    fields: dict[str, set[str]] = {}
-    for plan in plans:
-        for name in _MEANINGS.keys() & plan.vars.keys():
-            fields.setdefault(name, set()).update(as_dict(plan.vars[name]))
-    if not fields:
-        return
-    from preflight.validation.conditions import lookups
-
-    for task in playbook.tasks:
-        texts = list(texts_of(task))
-        texts += [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
-        paths = {path for text in texts for path in lookups(text)}
-        for name in sorted(fields):
-            if any(path[0] == name and fields[name].issuperset(path[1:2]) for path in paths):
-                yield task.warning(
-                    Warn.HIDDEN_VARIABLE.saying(
-                        f"{name} is {_MEANINGS[name]}: write vars.{name} for your variable"
-                    )
-                )
-
-
-def unknown_groups(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan]
-) -> Iterator[NamedWarning]:
-    """Warn about tests for a group that does not exist.
-
-    An action may serve several inventories, so there the name must also resemble that of a group.
-    """
-    is_own = any("group_names" in plan.vars for plan in plans)
-    for task in playbook.tasks:
-        for text in (text for text in texts_of(task) if _GROUPS.search(text.text)):
-            from preflight.validation.conditions import tested_groups
-
-            tested = tested_groups(text, with_group_names=not is_own)
-            for name in (name for name in tested if name not in project.groups):
-                hint = did_you_mean(name, sorted(project.groups))
-                if not hint and name != "all" and task.action is None:
-                    hint = ": correct the name, or add it to the inventory's groups"
-                if hint:
-                    message = f"the inventory has no group {name!r}{hint}"
-                    yield task.warning(Warn.UNKNOWN_GROUP.saying(message))
-
-
-def misused_versions(playbook: Playbook) -> Iterator[NamedWarning]:
-    """Warn about ``version`` tests that would fail, or compare with the wrong version."""
-    for task in playbook.tasks:
-        for text in (text for text in texts_of(task) if "version(" in text.text):
-            from preflight.validation.conditions import version_mistakes
-
-            for message in version_mistakes(text):
-                yield task.warning(Warn.WRONG_VERSION_TEST.saying(message))

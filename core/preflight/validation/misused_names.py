@@ -1,0 +1,267 @@
+"""Warn about names that are valid, but that do not have the value that their author expects.
+
+``engine/preparation.py`` calls these checks before any target is contacted. They find a misspelt
+``-e``, a variable that another definition hides, and a test for an unknown group or a wrong
+version. Undefined variables are the job of ``variables.py``.
+
+``conditions.py`` is imported inside the functions, because it loads Jinja, which is slow.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import combinations
+from pathlib import Path
+
+from preflight.builtin_actions import rules_of
+from preflight.errors import Problem
+from preflight.parsing.nested import as_dict, texts_in
+from preflight.parsing.suggest import did_you_mean
+from preflight.plan.planner import TargetPlan
+from preflight.project.actions.remote import is_remote
+from preflight.project.inventory.ansible_connection import is_connection_variable
+from preflight.project.inventory.hosts import Host
+from preflight.project.inventory.loader import Project, merge_vars
+from preflight.project.playbook.model import (
+    Action,
+    Playbook,
+    action_chain,
+    actions_of,
+)
+from preflight.project.playbook.roles import every_value
+from preflight.project.playbook.task_texts import TaskTexts
+from preflight.project.playbook.used_vars import Text, mentioned_names, reads_variable, texts_of
+from preflight.project.variables import OVERRIDE_FORMS
+from preflight.templating.template import has_template
+from preflight.validation.ansible_become import is_become_variable
+from preflight.validation.template_files import TemplateFiles
+from preflight.warnings import NamedWarning, Warn
+
+_MEANINGS = {
+    "env": "the target's environment",
+    "facts": "what the target reports",
+    "target": "the inventory entry",
+}
+_GROUPS = re.compile(r"target\W+groups|group_names")
+
+
+def misspelt_vars(
+    playbook: Playbook, project: Project, plans: Iterable[TargetPlan], overrides: Sequence[str]
+) -> list[NamedWarning]:
+    """Warn about unused ``-e`` variables whose name resembles a defined one.
+
+    Other unused variables are fine: a script may pass the same ones to several playbooks.
+    """
+    names = {text.partition("=")[0].partition(".")[0] for text in overrides}
+    if not names:
+        return []
+    if any(name.lstrip().startswith("{") for name in names):  # its values may be secret
+        return [Warn.UNUSED_OVERRIDE.saying(f"-e does not read JSON: {OVERRIDE_FORMS}")]
+    if "vars" in names:
+        return [Warn.UNUSED_OVERRIDE.saying("-e vars.NAME=… sets vars.vars.NAME: write -e NAME=…")]
+    defined: dict[str, object] = {"site": ""}  # read by --cluster
+    for plan in plans:
+        defined |= merge_vars(project, plan.host, playbook.vars, ())
+    defined = every_value(defined, playbook.tasks)
+    if project.variables.ansible_hosts:  # these have a warning of their own
+        names = {n for n in names if not (is_connection_variable(n) or is_become_variable(n))}
+    if not (unknown := names - set(defined)):
+        return []
+    texts = TaskTexts(playbook)
+    all_text = "\n".join([*map(texts.of, playbook.tasks), *texts_in(defined)])
+    return [
+        Warn.UNUSED_OVERRIDE.saying(f"var {name!r}: not used by this playbook{hint}")
+        for name in sorted(unknown.difference(re.findall(r"\w+", all_text)))
+        if (hint := did_you_mean(name, defined))
+    ]
+
+
+def overridden_import_vars(
+    playbook: Playbook, plans: Sequence[TargetPlan]
+) -> Iterator[NamedWarning]:
+    """Warn where two imports each set and use a variable, and the later value reaches both."""
+    imports = [file for file in playbook.files[:-1] if file.vars]
+    if len(imports) < 2:
+        return
+
+    # A variable that an importing playbook sets overrides both imports, so it is no conflict.
+    from_importers: dict[Path, set[str]] = {}
+    by_path = {file.path: file for file in playbook.files}
+    for file in reversed(playbook.files):
+        from_importers[file.path] = {
+            name for path in file.importers for name in (*by_path[path].vars, *from_importers[path])
+        }
+
+    texts, reported = TaskTexts(playbook), set[tuple[Path, str]]()
+    for plan in {id(plan.tasks): plan for plan in plans}.values():
+        # A file counts as using a variable if the name is a word in one of its tasks.
+        words: dict[Path, set[str]] = {}
+        for task in plan.all_tasks:
+            words.setdefault(task.playbook_file, set()).update(re.findall(r"\w+", texts.of(task)))
+        for first, later in combinations([file for file in imports if file.path in words], 2):
+            shared = first.vars.keys() & later.vars.keys() & words[first.path] & words[later.path]
+            for name in sorted(shared - from_importers[first.path]):
+                is_lost = first.vars[name] != later.vars[name] == plan.vars.get(name)
+                if is_lost and (first.path, name) not in reported:
+                    reported.add((first.path, name))
+                    message = f"vars.{name}: the value in {later.path.name} wins here too"
+                    hint = "rename one, or set it in the importing playbook"
+                    yield Warn.HIDDEN_VARIABLE.about(
+                        Problem(f"{message}: {hint}", file=str(first.path))
+                    )
+
+
+def hidden_vars(
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], overrides: Sequence[str]
+) -> Iterator[NamedWarning]:
+    """Warn where an input's default wins over a variable of the same name and another value.
+
+    A variable of the playbook itself counts only if nothing else uses it.
+    """
+    from_flags = {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
+    for action in actions_of(playbook.tasks):
+        if any(not _is_own_action(outer) for outer in action.actions):
+            continue  # the call cannot be edited
+        for name, default in action.inputs.defaults.items():
+            if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
+                continue
+            hiding = [plan for plan in plans if _hides(action, name, plan)]
+            if not hiding:
+                continue
+            # The project may have had this variable, for its own tasks, before the input existed.
+            rules = rules_of(action.ref)
+            if rules.is_later_input(name) and reads_variable(playbook, hiding[0].vars, name):
+                continue
+
+            if name in from_flags:
+                hidden = f"-e {name}"
+            elif owner := _host_with_variable(project, hiding, name):
+                if name in rules.recipe_variables:
+                    continue  # another playbook may still read the variable
+                hidden = f"the variable {name!r} of {owner.name}"
+            elif _is_unused(name, playbook):
+                hidden = f"the playbook's variable {name!r}"
+            else:
+                continue
+
+            passing, keep = _passing(name, default), "set it there"
+            # For such an input an empty value counts as given, so never advise an empty one.
+            if not default and _is_content(playbook, action, name):
+                passing, keep = _passing(name, None), "rename the variable"
+            yield action.warning(
+                Warn.HIDDEN_VARIABLE.saying(
+                    f"the default of the input {name!r} hides {hidden}: to use it, add "
+                    f"{passing} under 'with'; to keep the default, {keep}"
+                )
+            )
+
+
+def _host_with_variable(project: Project, plans: Sequence[TargetPlan], name: str) -> Host | None:
+    """Return the first host that gets a variable from the project or its inventory."""
+    for plan in plans:
+        if name in merge_vars(project, plan.host, {}, ()):
+            return plan.host
+    return None
+
+
+def _is_content(playbook: Playbook, action: Action, name: str) -> bool:
+    """Return whether an input is one of the ``content_inputs``, or is passed on to one."""
+    for inner in actions_of(playbook.tasks):
+        names = set(rules_of(inner.ref).content_inputs)
+        for level in action_chain(inner if names else None):
+            if level.key == action.key and name in names:
+                return True
+            texts = texts_in([level.inputs.given.get(each) for each in names])
+            names.update(mentioned_names({}, map(Text, texts)) or ())
+    return False
+
+
+def _is_own_action(action: Action) -> bool:
+    """Return whether the user can edit an action: it is neither built in nor fetched."""
+    return not (action.ref.startswith("preflight/") or is_remote(action.ref))
+
+
+def _hides(action: Action, name: str, plan: TargetPlan) -> bool:
+    """Return whether the action runs with a default that differs from the target's variable."""
+    if plan.vars.get(name) is None:
+        return False
+    value, default = plan.vars[name], action.inputs.defaults[name]
+    with suppress(ValueError):  # -e gives text, which a typed input would convert
+        value, default = action.inputs.coerce(name, value), action.inputs.coerce(name, default)
+    running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
+    return value != default and any(task.key.startswith(f"{action.key}/") for task in running)
+
+
+def _is_unused(name: str, playbook: Playbook) -> bool:
+    texts = [text for task in playbook.tasks for text in texts_of(task)]
+    names = mentioned_names(every_value(playbook.vars, playbook.tasks), texts)
+    return names is not None and name not in names
+
+
+def _passing(name: str, default: object) -> str:
+    """Return the entry of ``with`` that passes a variable on, keeping a simple default."""
+    expression = name if name.isidentifier() else f"vars[{json.dumps(name)}]"
+    if default == [] or (isinstance(default, str | int | float) and not has_template(default)):
+        expression += f" | default({json.dumps(default, ensure_ascii=False)})"
+    quoted = expression.replace("'", "''")
+    return f"{name}: '{{{{ {quoted} }}}}'"
+
+
+def shadowed_vars(
+    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+) -> Iterator[NamedWarning]:
+    """Warn where a task seems to mean the user's own ``env``, ``facts`` or ``target`` variable."""
+    fields: dict[str, set[str]] = {}
+    for plan in plans:
+        for name in _MEANINGS.keys() & plan.vars.keys():
+            fields.setdefault(name, set()).update(as_dict(plan.vars[name]))
+    if not fields:
+        return
+    from preflight.validation.conditions import lookups
+
+    for task in playbook.tasks:
+        texts = list(texts_of(task))
+        texts += [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
+        paths = {path for text in texts for path in lookups(text)}
+        for name in sorted(fields):
+            if any(path[0] == name and fields[name].issuperset(path[1:2]) for path in paths):
+                yield task.warning(
+                    Warn.HIDDEN_VARIABLE.saying(
+                        f"{name} is {_MEANINGS[name]}: write vars.{name} for your variable"
+                    )
+                )
+
+
+def unknown_groups(
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan]
+) -> Iterator[NamedWarning]:
+    """Warn about tests for a group that does not exist.
+
+    An action may serve several inventories, so there the name must also resemble that of a group.
+    """
+    is_own = any("group_names" in plan.vars for plan in plans)
+    for task in playbook.tasks:
+        for text in (text for text in texts_of(task) if _GROUPS.search(text.text)):
+            from preflight.validation.conditions import tested_groups
+
+            tested = tested_groups(text, with_group_names=not is_own)
+            for name in (name for name in tested if name not in project.groups):
+                hint = did_you_mean(name, sorted(project.groups))
+                if not hint and name != "all" and task.action is None:
+                    hint = ": correct the name, or add it to the inventory's groups"
+                if hint:
+                    message = f"the inventory has no group {name!r}{hint}"
+                    yield task.warning(Warn.UNKNOWN_GROUP.saying(message))
+
+
+def misused_versions(playbook: Playbook) -> Iterator[NamedWarning]:
+    """Warn about ``version`` tests that would fail, or compare with the wrong version."""
+    for task in playbook.tasks:
+        for text in (text for text in texts_of(task) if "version(" in text.text):
+            from preflight.validation.conditions import version_mistakes
+
+            for message in version_mistakes(text):
+                yield task.warning(Warn.WRONG_VERSION_TEST.saying(message))
