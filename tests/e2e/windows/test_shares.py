@@ -6,7 +6,7 @@ import yaml
 from preflight.errors import TargetError
 from preflight.interfaces.target import Become
 from preflight.project.playbook.ansible_windows import SHARE_LOGIN
-from preflight.project.playbook.raw import merge_become
+from preflight.project.playbook.expansion import merge_become
 from tests.support.site import Site, sh
 from tests.support.windows.scripts import ECHO, script
 from tests.support.windows.targets import connect, write_project

@@ -11,10 +11,10 @@ from msgspec.structs import replace
 
 from preflight.builtin_actions import rules_of
 from preflight.errors import ConfigError, Problem
+from preflight.parsing.nested import as_dict
 from preflight.project.playbook.action_file import ActionFile
 from preflight.project.playbook.model import Action, Role, TaskSpec
 from preflight.project.playbook.other_roles import OtherRoles
-from preflight.project.playbook.raw import merge_become
 from preflight.project.playbook.steps import Step
 from preflight.templating.inputs import Inputs
 
@@ -148,3 +148,23 @@ def _inherit_become(become: object, arguments: dict[str, object]) -> _Become:
             arguments[f"become.{name}"] = value
             inherited[name] = f"{{{{ vars['become.{name}'] }}}}"
     return inherited
+
+
+def merge_become(base: dict[str, object] | None, override: object) -> dict[str, object] | None:
+    """Merge a ``become`` value into the inherited settings; ``None`` means disabled.
+
+    ``false`` or ``enabled: false`` disables it and drops the inherited settings, and ``true``
+    enables it. A missing value or an empty map changes nothing.
+    """
+    if isinstance(override, bool):
+        return (base or {}) if override else None
+    if not (fields := as_dict(override)):
+        return base
+    if fields.get("enabled") is False:
+        return None
+    merged = {**(base or {}), **fields}
+    if "user" in fields and "share" not in fields:
+        merged.pop("share", None)  # it belongs to the inherited user
+    if merged.get("enabled") is True:
+        del merged["enabled"]
+    return merged

@@ -18,10 +18,11 @@ from preflight.parsing.suggest import did_you_mean, nearest
 from preflight.project.playbook.action_file import ActionFile
 from preflight.project.playbook.ansible import foreign_keys, has_plays
 from preflight.project.playbook.config_namesakes import with_config_files
-from preflight.project.playbook.expansion import MAX_TASKS, Expansion
+from preflight.project.playbook.expansion import MAX_TASKS, Expansion, merge_become
 from preflight.project.playbook.graph import TaskIndex, toposort
 from preflight.project.playbook.health import health_error, with_health_defaults
 from preflight.project.playbook.inlined_scripts import read_action_source
+from preflight.project.playbook.key_errors import file_violations
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
     Builtins,
@@ -29,13 +30,7 @@ from preflight.project.playbook.model import (
     PlaybookFile,
     TaskSpec,
 )
-from preflight.project.playbook.raw import (
-    RawAction,
-    RawPlaybook,
-    file_violations,
-    merge_become,
-    split_names,
-)
+from preflight.project.playbook.raw import RawAction, RawPlaybook, split_names
 from preflight.project.playbook.role_files import RoleFiles, is_in_roles
 from preflight.project.playbook.steps import Step, StepReader
 from preflight.project.playbook.task_keys import key_text, task_keys

@@ -14,18 +14,14 @@ from preflight.errors import Problem
 from preflight.parsing.nested import KeyPath, as_dict, as_list, as_str, texts_with_paths
 from preflight.parsing.source import Source
 from preflight.project.playbook.ansible import module_hint
-from preflight.project.playbook.model import Builtins, TaskSpec, is_builtin_action
-from preflight.project.playbook.raw import (
-    TASK_KEYS,
-    BecomeFields,
-    Conditions,
-    RawTask,
+from preflight.project.playbook.key_errors import (
     as_unknown_module,
     is_mistyped_module,
     param_violations,
-    split_names,
     task_violations,
 )
+from preflight.project.playbook.model import Builtins, TaskSpec, is_builtin_action
+from preflight.project.playbook.raw import TASK_KEYS, BecomeFields, Conditions, RawTask, split_names
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import parse_duration
 from preflight.templating.template import check_template

@@ -4,7 +4,7 @@ import pytest
 
 from preflight.engine.preparation import prepare
 from preflight.modules import BUILTINS
-from preflight.project.playbook.raw import param_violations
+from preflight.project.playbook.key_errors import param_violations
 from preflight.request import Request
 
 TASKS = "tasks: [{file: {dest: /a, content: x}}]"
