@@ -2,6 +2,11 @@
 
 Machines with the same mistake share one message. Nothing here stops a run: there, a bad value
 fails its own machine.
+
+``engine/preparation.py`` calls :func:`bad_inputs` and :func:`mistake_warnings`. A *call* is one use
+of an action on one machine. A *fault* is a value that the action refuses, because it has the wrong
+type or breaks one of the action's own rules. A fault is an error if it is certain to fail the
+machine, and otherwise a warning.
 """
 
 from __future__ import annotations
@@ -77,13 +82,18 @@ def bad_inputs(project: Project, plans: Sequence[TargetPlan], files: TemplateFil
 
 
 class _Checker:
-    """Remembers, by action, what saves work on the next machine."""
+    """Finds the faults of calls.
+
+    ``_readers`` remembers which task was found to read an input, to try that task first on the next
+    machine.
+    """
 
     def __init__(self, files: TemplateFiles) -> None:
         self._files = files
         self._readers: dict[tuple[str, str], list[TaskSpec]] = {}
 
     def faults(self, call: Call) -> Iterator[_Fault]:
+        """Yield the inputs of the wrong type, and then those that break the action's rules."""
         if not call.tasks or call.runs is False:
             return
         inputs = call.action.inputs
@@ -107,10 +117,12 @@ class _Checker:
         return False
 
     def _errors(self, call: Call, task: TaskSpec) -> Iterator[str]:
+        """Yield the errors that rendering a task is certain to raise, for each of its items."""
         renderer = call.renderer
         items = renderer.for_each(task)
         for scope in renderer.item_scopes(task, items.value):
-            outcomes = [runs := renderer.runs(task, scope)]
+            runs = renderer.runs(task, scope)
+            outcomes = [runs]
             if runs.is_known and runs.value:
                 outcomes.append(items)
                 if items.is_known:
@@ -121,11 +133,12 @@ class _Checker:
 
 
 def _counts(call: Call, task: TaskSpec) -> bool:
+    """Return whether the call is known to run, and an error in this task would fail the machine."""
     return bool(call.runs) and not (task.tolerates_failure or task.on_change)
 
 
 def _declared_faults(call: Call, known: dict[str, object]) -> Iterator[_Fault]:
-    """Yield those of the action's own problems that the ``known`` inputs decide."""
+    """Yield the breaches of a built-in action's rules that depend only on ``known`` inputs."""
     stand_ins = {name: each.default for name, each in call.action.inputs.known.items()}
     for inputs, message in rules_of(call.ref).problems(call, stand_ins | known):
         if all(name in known for name in inputs):

@@ -1,4 +1,9 @@
-"""Warn about the values from Ansible Vault that no stronger place overrides."""
+"""Warn about variables whose value is still encrypted with Ansible Vault.
+
+preflight cannot decrypt such a value, so the user must override it. There is no warning once a
+definition of higher precedence does that for every target. ``engine/preparation.py`` calls
+:func:`encrypted_variables`.
+"""
 
 from __future__ import annotations
 
@@ -31,6 +36,7 @@ def encrypted_variables(
 
 
 def _in_inventory(project: Project, plans: Sequence[TargetPlan]) -> list[Problem]:
+    """Report each encrypted value once for each layer, such as a file, that defines it."""
     names = [name for name in sorted(project.variables.encrypted) if not _has_own_warning(name)]
     if not names:
         return []
@@ -42,6 +48,7 @@ def _in_inventory(project: Project, plans: Sequence[TargetPlan]) -> list[Problem
             for path in encrypted_paths(values):
                 if (layer.name, path) in found or _is_overridden(path, project, plan):
                     continue
+                # The last layer that defines the variable wins.
                 definitions = (value_at(other.values, path) for other in reversed(layers))
                 strongest = next(value for value in definitions if value is not None)
                 if is_encrypted(strongest):
@@ -62,6 +69,7 @@ def _is_overridden(path: tuple[str, ...], project: Project, plan: TargetPlan) ->
 
 
 def _in_roles(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[Problem]:
+    """Report the encrypted values of roles. A target's variable overrides only a default."""
     for source in playbook.role_sources:
         has_defaults = source in playbook.default_sources
         advice = VAULT_ADVICE if has_defaults else f"move it to defaults/, {VAULT_ADVICE}"

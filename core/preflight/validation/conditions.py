@@ -1,6 +1,11 @@
-"""Warn about conditions that are always true, and find what templates look up and compare.
+"""Inspect the syntax trees of conditions and templates, for the other validation checks.
 
-Imported on first use, because it needs Jinja.
+Some functions yield the text of a warning, such as :func:`always_true`. The others return what a
+template reads or tests, such as :func:`read_paths`. ``results`` always maps the name of each
+registered result that a task sees to the module that produces it. A template with a syntax error
+counts as empty here, because that error is reported elsewhere.
+
+Callers import this module on first use, because it needs Jinja, which is slow to import.
 """
 
 from __future__ import annotations
@@ -43,7 +48,7 @@ _REBOOT_HINT = "write reboot: {condition: if_needed} without this test"
 def always_true(
     condition: str, names: tuple[str, ...], results: Mapping[str, str]
 ) -> Iterator[str]:
-    """Yield the warnings, given the loop variables and the module behind each visible result."""
+    """Warn about each constant operand of a condition. ``names`` are the loop variables."""
     for node in _operands(condition, names):
         match node:
             case nodes.Const(value=str(text)) if text.strip().lower() not in _BOOLEAN_WORDS:
@@ -67,7 +72,8 @@ def always_true(
 def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[str]:
     """Warn about fields that a built-in module never returns, such as those of Ansible.
 
-    A param may provide for a missing field, as with ``default``. A condition that does is constant.
+    In a param, a field with a fallback such as ``default`` is fine. In a condition it still gets a
+    warning, because the condition then always has the same value.
     """
     if not results:
         return
@@ -76,6 +82,7 @@ def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[str]:
         module = results.get(name, "")
         if declared := _path_result(name, results):
             known = (*declared.flags, *declared.details)
+            # Skip the level under which Ansible nests these fields, as in result.stat.exists.
             fields = fields[1:] if fields[:1] == [declared.alias] else fields
             if fields and fields[0] not in (*known, *_RESULT_NAMES):
                 hint = did_you_mean(fields[0], known) or f": see preflight help {module}"
@@ -93,11 +100,13 @@ def _operands(condition: str, names: tuple[str, ...]) -> tuple[nodes.Node, ...]:
 
 
 def _path_result(name: str, results: Mapping[str, str]) -> PathResult | None:
+    """Return the declared fields of a result whose module describes a path, if it does."""
     builtin = BUILTINS.get(results.get(name, ""))
     return builtin.path_result if builtin else None
 
 
 def _whole_result(path: tuple[str, ...], results: Mapping[str, str]) -> Iterator[str]:
+    """Warn about a condition that tests a whole result, instead of one of its fields."""
     match path:
         case ("vars", name, *fields) if declared := _path_result(name, results):
             if fields in ([], [declared.alias]):

@@ -12,6 +12,9 @@ Two cases are taken as intended:
   a change of module on the way, which is a clean-up.
 
 Only the variables that all targets share are used, and only the first 1,000 items of a loop.
+
+``engine/preparation.py`` calls :func:`find_conflicts`. A conflict is an error if both claims are
+destructive, and otherwise a warning.
 """
 
 from __future__ import annotations
@@ -58,6 +61,7 @@ class _Conflict(NamedTuple):
 def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Conflicts:
     """Compare the claims of the tasks, and report at most one conflict for each."""
     conflicts = Conflicts([], [])
+    # Targets with the same tasks share one list object, and are compared only once.
     groups: dict[int, list[TargetPlan]] = {}
     for plan in plans:
         groups.setdefault(id(plan.tasks), []).append(plan)
@@ -85,6 +89,7 @@ def _conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Iterato
             continue
         found: list[_Conflict] = []
         for claim in _claims(task, builtin, renderer):
+            # Claims are compared only between tasks with the same `become`.
             aspects = latest.setdefault(repr((_identity(claim), task.become)), {})
             earlier = aspects.get(claim.aspect)
             if earlier and _contradicts(claim, earlier.claim, same_block=earlier.block == block):
@@ -102,6 +107,7 @@ def _rival_apps(plans: Sequence[TargetPlan]) -> Iterator[_Conflict]:
     """
     tasks = [task for _, task in _tasks_in_blocks(plans[0]) if _writes_app_settings(task)]
     ours = [task for task in tasks if _app_conflict(task)]
+    # A conflict needs both an app of a built-in action and an app of the user.
     if not 0 < len(ours) < len(tasks):
         return
     renderer = OfflineRenderer.shared_by(plans)
@@ -117,6 +123,7 @@ def _rival_apps(plans: Sequence[TargetPlan]) -> Iterator[_Conflict]:
 
 
 def _app_conflict(task: TaskSpec) -> str:
+    """Return the error with which the task's built-in action defends its app's name, if any."""
     return rules_of(action.ref).app_conflict if (action := task.builtin_action) else ""
 
 
@@ -153,6 +160,10 @@ def _identity(claim: Claim) -> tuple[object, ...]:
 
 
 def _contradicts(claim: Claim, earlier: Claim, *, same_block: bool) -> bool:
+    """Return whether a claim undoes an earlier claim on the same aspect.
+
+    A *partial* claim names some members of a set, such as a user's groups, and not the whole set.
+    """
     if claim.aspect == EXISTENCE:
         is_created_then_removed = bool(earlier.value) and not claim.value
         return is_created_then_removed and same_block

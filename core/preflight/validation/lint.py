@@ -1,4 +1,9 @@
-"""Warn about valid but probably unintended playbooks and inventories."""
+"""Warn about valid but probably unintended playbooks and inventories.
+
+``engine/preparation.py`` calls :func:`lint_playbook`. The checks here are independent of each
+other, and read the text as it was written, without rendering it for a target. A *step* is a task,
+or one use of an action.
+"""
 
 from __future__ import annotations
 
@@ -51,6 +56,7 @@ def lint_playbook(
     yield from _never_tags(playbook)
     modules = {task.key: task.module for task in playbook.tasks}
     for step in (*playbook.tasks, *actions_of(playbook.tasks)):
+        # dict.fromkeys drops a step's repeated warnings, and keeps their order.
         yield from map(step.warning, dict.fromkeys(_expression_warnings(step, modules)))
         yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
         module = step.module if isinstance(step, TaskSpec) else ""
@@ -153,6 +159,7 @@ def _login_environment(task: TaskSpec) -> Iterator[NamedWarning]:
 
 
 def _argument_texts(step: TaskSpec | Action) -> list[str]:
+    """Return the strings in a task's params and loop, or in the inputs given to an action."""
     is_task = isinstance(step, TaskSpec)
     return texts_in([step.params, step.for_each] if is_task else step.inputs.given)
 

@@ -1,4 +1,16 @@
-"""Validate task params, source files, platform support and SSH keys before connecting."""
+"""Validate task params, source files, platform support and SSH keys before connecting.
+
+``engine/validation.py`` and ``engine/preparation.py`` call these checks. They render templates
+with the variables that all targets share, so a value that needs a fact is not checked.
+
+A *source* is a file or folder on the controller that a task reads. An *installer* is an optional
+source, which a target that already has the product does not need. A task is *selected* if the tags
+leave it in for at least one target. It *always runs* if it is selected, and neither it nor an
+action around it has a condition.
+
+A mistake is an error only if it is certain to fail the task. :func:`source_warnings` and
+:func:`conditional_param_problems` report the less certain mistakes, which become warnings.
+"""
 
 from __future__ import annotations
 
@@ -62,6 +74,51 @@ def known_param_problems(
     """
     selected = _not_skipped(plans)
     plugins = discovery.names
+    problems = _plugin_config_problems(playbook, discovery, schemas)
+    needs_sources = {task.key for task in _source_readers(playbook, plugins, plans)}
+    renderer = OfflineRenderer.shared_by(plans)
+    for written in playbook.tasks:
+        is_selected = written.key in selected
+        runs = _always_runs(written, selected)
+        earlier_problems = len(problems)
+
+        # From here on, `task` has its known values filled in if it is certain to run.
+        task = written
+        try:
+            if runs or (is_selected and is_certain_to_run(written, renderer)):
+                task = prerender(written, renderer)
+        except PreflightError as exc:
+            problems.append(written.problem(exc.message))
+        if is_selected:
+            problems += _share_problems(task, renderer)
+
+        if not is_builtin(task.module, plugins):
+            if runs:
+                problems += _plugin_problems(task, discovery)
+            errors = schemas.violations(task.module, "params_schema", task.params)
+            problems += [task.problem(f"{task.module}: {message}") for message in errors]
+            continue
+
+        if has_template(written.params):  # the loader has validated literal params
+            problems += _param_problems(task)
+            # Of a loop, report only the first item with a mistake.
+            if is_selected and len(problems) == earlier_problems:
+                problems += islice(_later_item_problems(written, renderer), 1)
+
+        if task.key in needs_sources and (runs or conditional_sources):
+            reader = task if runs else _certain_reader(written, renderer)
+            if reader is not None:
+                problems += _missing_sources(reader, playbook.path, installers=False)
+            found = _item_source_problems(written, playbook.path, plans, renderer, runs=runs)
+            problems += islice((each for each, is_error in found if is_error), _MAX_MISSING)
+    return problems
+
+
+def _plugin_config_problems(
+    playbook: Playbook, discovery: Discovery, schemas: CachedSchemas
+) -> list[Problem]:
+    """Validate the playbook's ``plugins``. A plugin that is used without an entry has no config."""
+    plugins = discovery.names
     path = str(playbook.path)
     problems: list[Problem] = []
     unset: dict[str, dict[str, object]] = {
@@ -73,35 +130,6 @@ def known_param_problems(
             problems.append(Problem(f"plugins: unknown plugin {name!r}{hint}", file=path))
         errors = schemas.violations(name, "config_schema", config)
         problems += [Problem(f"plugins.{name}.config: {message}", file=path) for message in errors]
-    needs_sources = {task.key for task in _source_readers(playbook, plugins, plans)}
-    renderer = OfflineRenderer.shared_by(plans)
-    for task in playbook.tasks:
-        runs = _always_runs(task, selected)
-        validated = not has_template(task.params)  # by the loader
-        written, earlier_problems = task, len(problems)
-        try:
-            if runs or (task.key in selected and is_certain_to_run(task, renderer)):
-                task = prerender(task, renderer)
-        except PreflightError as exc:
-            problems.append(task.problem(exc.message))
-        if task.key in selected:
-            problems += _share_problems(task, renderer)
-        if is_builtin(task.module, plugins):
-            if not validated:
-                problems += _param_problems(task)
-                if task.key in selected and len(problems) == earlier_problems:
-                    problems += islice(_later_item_problems(written, renderer), 1)
-            if task.key in needs_sources and (runs or conditional_sources):
-                reader = task if runs else _certain_reader(written, renderer)
-                if reader is not None:
-                    problems += _missing_sources(reader, playbook.path, installers=False)
-                found = _item_source_problems(written, playbook.path, plans, renderer, runs=runs)
-                problems += islice((each for each, is_error in found if is_error), _MAX_MISSING)
-            continue
-        if runs:
-            problems += _plugin_problems(task, discovery)
-        errors = schemas.violations(task.module, "params_schema", task.params)
-        problems += [task.problem(f"{task.module}: {message}") for message in errors]
     return problems
 
 
@@ -126,6 +154,7 @@ def source_warnings(
     for task in _source_readers(playbook, discovery.names, plans):
         reader, runs = None, _always_runs(task, selected)
         found = _item_source_problems(task, playbook.path, plans, renderer, runs=runs)
+        # Leave out what known_param_problems reports as an error.
         yield from islice(
             (each for each, is_error in found if not (is_error and runs)), _MAX_MISSING
         )
@@ -193,7 +222,11 @@ def _copies_a_template(task: TaskSpec, playbook: Path) -> bool:
 def _source_readers(
     playbook: Playbook, plugins: Collection[str], plans: Sequence[TargetPlan]
 ) -> Iterator[TaskSpec]:
-    """Yield the selected built-in tasks, up to one that may create files on the controller."""
+    """Yield the selected built-in tasks whose sources must exist before the run.
+
+    If the controller is itself a target, a task may create the sources of later tasks. The search
+    therefore stops after the first task that may create files.
+    """
     has_local_target = _has_local_target(plans)
     selected = _not_skipped(plans)
     for task in playbook.tasks:
@@ -212,6 +245,7 @@ def invalid_params(playbook: Playbook, plugins: Collection[str]) -> Iterator[Pro
 
 
 def _plugin_problems(task: TaskSpec, discovery: Discovery) -> Iterator[Problem]:
+    """Report a plugin that is unusable, or that does not support the task's ``become``."""
     plugin = discovery.get(task.module)
     if plugin is None:
         return
@@ -265,7 +299,7 @@ def _incompatibility(
 
 
 def _validate_on(module: ValidatesOnRuntime, runtime: str, task: TaskSpec) -> None:
-    """Raise if the params are valid, but not on this platform. Others are reported elsewhere."""
+    """Raise if the params fail only on this platform. Other mistakes are reported elsewhere."""
     try:
         if not has_template(task.params):
             module.validate(task.params, runtime)
@@ -285,6 +319,7 @@ def _runtime(host: Host) -> str:
 
 
 def _not_skipped(plans: Sequence[TargetPlan]) -> set[str]:
+    """Return the keys of the tasks that the tags select for at least one target."""
     return {
         task.key for plan in plans for task in plan.all_tasks if task.key not in plan.skipped_by_tag
     }
@@ -303,9 +338,13 @@ def is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
 def _decided(task: TaskSpec, renderer: OfflineRenderer) -> bool | None:
     """Return whether a task's first item runs, or ``None`` if the variables do not decide that."""
     items = renderer.for_each(task)
-    first = next(renderer.item_scopes(task, items.value), None) if items.is_known else None
-    runs = None if first is None else renderer.runs(task, first)
-    return bool(runs.value) if runs is not None and runs.is_known else None
+    if not items.is_known:
+        return None
+    first = next(renderer.item_scopes(task, items.value), None)
+    if first is None:
+        return None
+    runs = renderer.runs(task, first)
+    return bool(runs.value) if runs.is_known else None
 
 
 def conditional_param_problems(
@@ -374,11 +413,9 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
     """Return why ``source`` cannot be used, or an empty string."""
     path = resolve_source(source, folders).absolute()
     builtin = BUILTINS[task.module]
-    in_actions = (
-        ""
-        if os.path.exists(path)
-        else missing_source_hint(param, source, folders, builtin.templates)
-    )
+    in_actions = ""
+    if not os.path.exists(path):
+        in_actions = missing_source_hint(param, source, folders, builtin.templates)
     is_file = os.path.isfile(path)  # also False if permission is denied
     if builtin.list_folder is not None and os.path.isdir(path):
         return ""
@@ -400,7 +437,7 @@ def _source_error(task: TaskSpec, param: str, source: str, folders: Sequence[Pat
 
 
 def _clone_hint(path: Path) -> str:
-    """Say why a fresh clone lacks a source, and how it can do without."""
+    """Explain a source that is missing because Git ignores it, as in a fresh clone."""
     hint = f"; Git ignores it, so copy or build it first{Advice.SKIP_BY_TAG}"
     return hint if would_ignore(path) else ""
 
@@ -429,6 +466,7 @@ def _certain_reader(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec | Non
 
 
 def _missing_sources(task: TaskSpec, playbook: Path, *, installers: bool) -> Iterator[Problem]:
+    """Report each source of a rendered task that is missing or cannot be used."""
     builtin = BUILTINS[task.module]
     sources = [(name, text) for name in builtin.sources for text in texts_in(task.params.get(name))]
     if installers:
@@ -457,6 +495,7 @@ def _target_path_hint(module: str, param: str, source: str, *, in_action: bool) 
 
 
 def _share_problems(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[Problem]:
+    """Report an invalid ``share`` under ``become``, unless the task is known to be skipped."""
     become = as_dict(task.become)
     if "share" not in become or "enabled" in become:
         return
