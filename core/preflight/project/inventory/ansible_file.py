@@ -1,4 +1,11 @@
-"""Read the hosts, groups and variables of an Ansible inventory in INI or YAML format."""
+"""Read the hosts, groups and variables of an Ansible inventory in INI or YAML format.
+
+``assembly.py`` calls :func:`read_ansible_inventory` for the project's ``hosts_file``. Both formats
+fill the same :class:`AnsibleInventory`, which holds the file's contents as they are written.
+``ansible_connection.py`` later turns variables such as ``ansible_host`` into a login.
+
+Every value is stored with a ``Locate``, so that a later error can point to its line.
+"""
 
 from __future__ import annotations
 
@@ -92,8 +99,9 @@ class AnsibleInventory:
     def add_hosts(self, pattern: str, group: str, variables: Layer, locate: Locate) -> None:
         """Add the hosts of a pattern such as ``pc[01:20]:2222`` to a group."""
         match = _WITH_PORT.fullmatch(pattern)
+        without_port = (match["inner"] or match["plain"]) if match else pattern
         try:
-            names = _expand(match["inner"] or match["plain"] if match else pattern)
+            names = _expand(without_port)
         except ValueError as exc:
             self.problems.append(locate(f"{pattern!r} {exc}"))
             return
@@ -140,7 +148,7 @@ def read_ansible_inventory(path: Path) -> AnsibleInventory | None:
 def _expand(pattern: str) -> list[str]:
     """Return the names that a pattern stands for. Raises ``ValueError``."""
     ranges = [_range(*match.groups("1")) for match in _RANGE.finditer(pattern)]
-    literals = _RANGE.split(pattern)[::4]
+    literals = _RANGE.split(pattern)[::4]  # split also returns the three groups of each range
     if not _HOST_NAME.fullmatch("0".join(literals)):
         raise ValueError("is not a host name, an address, or a range such as pc[01:20]")
     if prod(len(values) for values, _ in ranges) > MAX_HOSTS:
@@ -171,9 +179,12 @@ def _range(first: str, last: str, step: str) -> tuple[Sequence[object], int]:
 
 
 def _read_ini(file: str, text: str, inventory: AnsibleInventory) -> None:
+    """Read an INI file line by line. The latest section header decides what a line means."""
     if conflict := unfinished_merge(file, text):
         raise ConfigError([conflict])
     group, kind = "ungrouped", "hosts"
+    # A group may be mentioned before its section, so undefined groups are reported at the end. A
+    # section [name:vars] only mentions a group, and does not define it.
     defined = set(inventory.groups)
     mentioned: dict[str, Locate] = {}
     for number, raw in enumerate(text.splitlines(), 1):
@@ -185,7 +196,8 @@ def _read_ini(file: str, text: str, inventory: AnsibleInventory) -> None:
                 group, kind = section["group"], section["kind"] or "hosts"
                 inventory.add_group(group)
                 mentioned.setdefault(group, locate)
-                defined.update([group] if kind != "vars" else [])
+                if kind != "vars":
+                    defined.add(group)
                 if kind not in ("hosts", "vars", "children"):
                     raise ValueError(f"unknown section type {kind!r}: write vars or children")
             elif line.startswith("[") and line.endswith("]"):
@@ -193,15 +205,7 @@ def _read_ini(file: str, text: str, inventory: AnsibleInventory) -> None:
             elif kind == "hosts":
                 _read_host_line(line, group, inventory, locate)
             elif kind == "vars":
-                name, value = _assignment(line, strip=True)
-                inventory.set_group_variable(group, name, value, locate)
-                if line.endswith(str(value)) and re.search(r"\s[#;]", str(value)):
-                    hint = "move the comment to its own line, or put the value in quotes"
-                    inventory.warnings.append(
-                        Warn.MISREAD_VALUE.about(
-                            locate(f"the value of {name} has a comment: {hint}")
-                        )
-                    )
+                _read_variable_line(line, group, inventory, locate)
             elif kind == "children":
                 if not (child := _CHILD.fullmatch(line)):
                     raise ValueError("expected the name of one group")
@@ -231,6 +235,17 @@ def _read_host_line(line: str, group: str, inventory: AnsibleInventory, locate: 
         message = f"the # in the value of {name} starts a comment: put the value in quotes"
         inventory.warnings.append(Warn.MISREAD_VALUE.about(locate(message)))
     inventory.add_hosts(pattern, group, variables, locate)
+
+
+def _read_variable_line(line: str, group: str, inventory: AnsibleInventory, locate: Locate) -> None:
+    name, value = _assignment(line, strip=True)
+    inventory.set_group_variable(group, name, value, locate)
+    # A comment after a value without quotes has become part of that value.
+    if line.endswith(str(value)) and re.search(r"\s[#;]", str(value)):
+        hint = "move the comment to its own line, or put the value in quotes"
+        inventory.warnings.append(
+            Warn.MISREAD_VALUE.about(locate(f"the value of {name} has a comment: {hint}"))
+        )
 
 
 def _assignment(text: str, *, strip: bool) -> tuple[str, object]:
@@ -275,10 +290,12 @@ def _read_yaml(source: Source, inventory: AnsibleInventory) -> None:
 
 
 def _read_group(source: Source, path: KeyPath, body: object, inventory: AnsibleInventory) -> None:
+    """Read a group of a YAML inventory, and the groups under its ``children``."""
     group = str(path[-1])
     inventory.add_group(group)
 
     def entries(parent: KeyPath, value: object) -> Iterator[tuple[str, object, Locate]]:
+        """Yield each key of a map with its value and location, and report any other type."""
         if not isinstance(value, dict | None):
             message = "must be a map: write each name with a colon, and without a dash"
             inventory.problems.append(source.problem(message, parent))
@@ -290,10 +307,9 @@ def _read_group(source: Source, path: KeyPath, body: object, inventory: AnsibleI
             hint = "a group has only 'hosts', 'children' and 'vars'"
             inventory.problems.append(locate_key(f"unknown key {key!r}: {hint}"))
             continue
-        is_one_name = isinstance(section, str) and key != "vars"
-        for name, value, locate in entries(
-            (*path, key), {section: None} if is_one_name else section
-        ):
+        is_one_name = isinstance(section, str) and key != "vars"  # as in "hosts: lobby"
+        members = {section: None} if is_one_name else section
+        for name, value, locate in entries((*path, key), members):
             if key == "vars":
                 inventory.set_group_variable(group, name, value, locate)
             elif key == "children":

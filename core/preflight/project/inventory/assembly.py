@@ -1,4 +1,11 @@
-"""Assemble and validate an inventory from ``preflight.yml``, ``hosts_file`` and ``vars_dir``."""
+"""Assemble and validate an inventory from ``preflight.yml``, ``hosts_file`` and ``vars_dir``.
+
+``loader.py`` calls :func:`read_inventory`. Hosts come from the list in ``preflight.yml``, and from
+a ``hosts_file`` that is either a spreadsheet or an Ansible inventory. Each becomes an *entry*: the
+host as it is written, with a function that locates its errors. All entries are then validated
+alike, and the problems of all files are raised together. ``layers.py`` describes the precedence of
+the variables.
+"""
 
 from __future__ import annotations
 
@@ -94,6 +101,8 @@ def read_inventory(folder: Path, source: Source, raw: RawInventory) -> Inventory
 
 
 class _Assembly:
+    """Collects the problems and warnings while one inventory is read."""
+
     def __init__(self, folder: Path, source: Source, raw: RawInventory) -> None:
         self._folder = folder
         self._source = source
@@ -113,30 +122,36 @@ class _Assembly:
         self._groups = dict.fromkeys([*raw.groups, *imported])
 
     def inventory(self) -> Inventory:
+        # An Ansible host gets its login from variables, so its entry is built after those are read.
         entries = list(self._listed_entries())
         tree = self._group_tree()
         ansible_names = list(self._ansible.hosts) if self._ansible else []
         variables = self._variables([*(entry.host.name for entry in entries), *ansible_names])
         if self._ansible is not None and not self._problems:
             entries += self._ansible_entries(self._ansible, tree, variables)
+
         self._problems += _host_problems(entries, self._groups)
+        # Placeholders count only while the inventory has no other host.
         entries = [entry for entry in entries if not entry.host.placeholder] or entries
         hosts, jump_violations = make_hosts([entry.host for entry in entries])
         for index, item in jump_violations:
             self._problems.append(entries[index].problem(item._replace(path=("jump", *item.path))))
         if self._problems:
             raise ConfigError(_distinct(self._problems))
+
+        # Add the groups that contain a host's groups. Ansible's hosts already have them.
         for index, host in enumerate(hosts):
             if host.name not in variables.ansible_hosts:
                 groups = tree.expand(host.groups)
                 hosts[index] = host if groups is host.groups else replace(host, groups=groups)
+
         self._warnings += _ambiguous_names(entries, hosts, self._groups)
         for entry in entries:
             fields = msgspec.structs.asdict(entry.host).items()
             written = {name: value for name, value in fields if value and name != "vars"}
-            self._warnings += map(
-                Warn.TEMPLATE_NOT_RENDERED.about, map(entry.problem, literal_templates(written))
-            )
+            for violation in literal_templates(written):
+                self._warnings.append(Warn.TEMPLATE_NOT_RENDERED.about(entry.problem(violation)))
+
         ansible_sources = self._ansible.sources if self._ansible else []
         return Inventory(
             hosts=hosts,
@@ -187,6 +202,7 @@ class _Assembly:
             raise ConfigError([children[names[0]][names[1]](message)]) from None
 
     def _variables(self, host_names: Sequence[str]) -> InventoryVariables:
+        """Read the variable files, and collect the layers of all groups and hosts."""
         files, ansible = self._files, self._ansible
         folders = self._variable_folders()
         group_names = dict.fromkeys(["all", *self._groups])
@@ -195,6 +211,7 @@ class _Assembly:
         host_files = [files.read(path / FOLDERS[1], names) for path in folders]
         self._problems += files.problems
         self._warnings += files.warnings
+
         groups: dict[str, list[Layer]] = {}
         foreign: list[Layer] = []  # those that may have been written for Ansible
         if ansible is not None:
@@ -205,6 +222,8 @@ class _Assembly:
             for layers in table.values():
                 foreign += layers
         self._warnings += lost_variables(foreign, connects=ansible is not None)
+
+        # The layers from preflight.yml come after those of an Ansible inventory, and so win.
         everywhere = [*groups.pop("all", ()), self._own_layer("inventory", self._raw.vars, ())]
         for name, group in self._raw.groups.items():
             layer = self._own_layer(f"group {name}", group.vars if group else {}, ("groups", name))
@@ -237,6 +256,8 @@ class _Assembly:
             message = f"{folder} has no group_vars or host_vars: name the folder that contains them"
             if not os.path.isdir(folder) or folder.name in FOLDERS:
                 self._problems.append(self._locate("vars_dir")(message))
+
+        # Ansible reads these folders by itself, but preflight only reads those in vars_dir.
         read = set(map(os.path.realpath, folders))
         beside_hosts = [self._hosts_file.parent] if self._ansible and self._hosts_file else []
         locate = self._locate("hosts_file") if self._hosts_file else self._locate()
@@ -252,8 +273,9 @@ class _Assembly:
     def _ansible_entries(
         self, ansible: AnsibleInventory, tree: GroupTree, variables: InventoryVariables
     ) -> Iterator[_Entry]:
+        """Yield the hosts of an Ansible inventory, and warn about those that we cannot reach."""
         self._warnings += ansible.warnings
-        left_out: dict[str, tuple[Problem, list[str]]] = {}
+        left_out: dict[str, tuple[Problem, list[str]]] = {}  # each cause, with its hosts
         for name, host in ansible.hosts.items():
             if len(self._problems) >= _MAX_PROBLEMS:
                 break
@@ -329,7 +351,7 @@ def _host_violations(host: HostEntry, groups: Collection[str]) -> Iterator[Viola
 def _ambiguous_names(
     entries: Sequence[_Entry], hosts: Sequence[Host], groups: Collection[str]
 ) -> Iterator[NamedWarning]:
-    """Warn about each host whose name selects other hosts, as that of a group."""
+    """Warn about each host whose name is also that of a group with other members."""
     for entry, host in zip(entries, hosts, strict=True):
         if host.name == "all" or host.name in groups:
             members = [other.name for other in hosts if host.name in ("all", *other.groups)]
@@ -367,6 +389,7 @@ class GroupTree:
         )
 
     def _lineage(self, group: str) -> list[str]:
+        """Return a group and all groups that contain it, the outermost first."""
         if group not in self._lineages:
             found, pending = {group: None}, [group]
             while pending:

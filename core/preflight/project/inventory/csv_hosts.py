@@ -1,4 +1,13 @@
-"""Load hosts from a spreadsheet that was saved as CSV, one host per row."""
+"""Load hosts from a spreadsheet that was saved as CSV, one host per row.
+
+``assembly.py`` builds a :class:`HostTable` from the project's ``hosts_file``. The file is read as
+people keep it in a spreadsheet program:
+
+- The header is the first row with a cell "name". The rows above it are titles, and are skipped.
+- A column named like a field of a host sets that field. Every other column is a variable.
+- A totals row is skipped with a warning, unless it could be a machine.
+- A column in which every cell reads as a boolean, such as "yes" or "no", becomes booleans.
+"""
 
 from __future__ import annotations
 
@@ -133,13 +142,14 @@ class HostTable:
                 raise self._error(f"{error} is a formula error: correct the cell", line)
             if cells[0].startswith("```"):
                 raise self._error(paste_error_hint(cells[0]), line)
+
             names = [_column_name(cell) for cell in cells]
             if not header and "name" in names:
                 header = names
-                ((column, uses),) = Counter(filter(None, header)).most_common(1)
+                column, uses = Counter(filter(None, header)).most_common(1)[0]
                 if uses > 1:
                     raise self._error(f"duplicate column {column!r}: rename one", line)
-            elif header and names != header:
+            elif header and names != header:  # neither a title nor a repeated header
                 if any(cells[len(header) :]):
                     message = f"the row has more cells than the header ({len(header)})"
                     message += ": if a cell contains the separator, put it in double quotes"
@@ -169,21 +179,23 @@ class HostTable:
 
     def _check_columns(self) -> None:
         """Translate columns that hold only booleans, and warn about misleading text in others."""
-        columns: dict[str, list[_Row]] = {}
+        columns: dict[str, list[_Row]] = {}  # the rows that have a value in each column
         for row in self._rows:
             for column in row.cells:
                 if column not in _FIELDS or column in _BOOLEAN_FIELDS:
                     columns.setdefault(column, []).append(row)
         for column, rows in columns.items():
+            # In a spreadsheet, a column such as ansible_host is only a variable.
             field = field_of(column.lower(), "ssh")
             if field in _FIELDS and (unset := [row for row in rows if field not in row.cells]):
                 message = f"{column} has no effect on the login: name the column {field!r}"
                 self._warn(Warn.ANSIBLE_SETTING_LOST.saying(message), unset[0].line)
+
             cells = [row.cells[column] for row in rows]
             if all(parse_boolean(cell) is not None for cell in cells):
                 for row, cell in zip(rows, cells, strict=True):
                     row.cells[column] = "true" if parse_boolean(cell) else "false"
-            elif cell := next(filter(_misread_hint, cells), ""):
+            elif cell := next(filter(_misread_hint, cells), ""):  # one warning for each column
                 message = f"{column}: {cell!r} is text, {_misread_hint(cell)}"
                 self._warn(Warn.MISREAD_VALUE.saying(message), rows[cells.index(cell)].line)
 
@@ -220,7 +232,7 @@ def _column_name(cell: str) -> str:
 
 
 def _login_field(column: str) -> str:
-    """Return the host field that a heading reads like, or an empty string."""
+    """Return the host field that a heading such as "IP" seems to mean, or an empty string."""
     word = re.sub(r"[\W_]", "", column.lower())
     return next((field for field, names in _LOGIN_HEADINGS.items() if names.fullmatch(word)), "")
 
@@ -235,6 +247,7 @@ def _totals_label(row: _Row) -> str:
     name = row.cells.get("name", "")
     if name and _has_connection(row):
         return ""
+    # If the name is empty or a count, the label may be in any column.
     candidates = row.cells.values() if _NUMBER.fullmatch(name) else [name]
     return next(filter(_TOTALS_LABEL.fullmatch, candidates), "")
 
@@ -248,6 +261,7 @@ def _misread_hint(cell: str) -> str:
 
 
 def _host_fields(cells: dict[str, str]) -> dict[str, object]:
+    """Convert a row's cells to the fields of a :class:`HostEntry`."""
     fields: dict[str, object] = {name: cell for name, cell in cells.items() if name in _FIELDS}
     for name in _LIST_FIELDS:
         if name in fields:

@@ -1,4 +1,11 @@
-"""The host model, and the resolution of SSH jump hosts."""
+"""The host model, and the resolution of SSH jump hosts.
+
+A :class:`HostEntry` is a host as the inventory writes it. ``assembly.py`` calls :func:`make_hosts`
+to turn the entries into the :class:`Host` objects that the rest of the engine uses.
+
+A *route* is the list of jump hosts that lead to a host, and a *hop* is one of them. A *direct* host
+is a host without its route.
+"""
 
 from __future__ import annotations
 
@@ -166,8 +173,10 @@ def make_hosts(entries: list[HostEntry]) -> tuple[list[Host], list[tuple[int, Vi
     problems: list[tuple[int, Violation]] = []
     for index, entry in enumerate(entries):
         if entry.jump is not None:
-            routes[entry.name], errors = _parse_route(entry.jump)
-            errors += [] if errors else _transport_violations(entry, routes[entry.name], direct)
+            route, errors = _parse_route(entry.jump)
+            routes[entry.name] = route
+            if not errors:
+                errors = _transport_violations(entry, route, direct)
             problems += [(index, violation) for violation in errors]
     for index, entry in enumerate(entries):
         if entry.name in routes and _has_cycle(entry.name, routes):
@@ -180,12 +189,13 @@ def make_hosts(entries: list[HostEntry]) -> tuple[list[Host], list[tuple[int, Vi
 
 
 def _parse_route(value: object) -> tuple[list[_NamedHop | Jump], list[Violation]]:
+    """Return the hops in a value of ``jump``, and the violations of the invalid ones."""
     hops: list[_NamedHop | Jump] = []
     errors: list[Violation] = []
     parts = cast("list[object]", value) if isinstance(value, list) else [value]
     for index, part in enumerate(parts):
         path = (index,) if isinstance(value, list) else ()
-        if part == "none":
+        if part == "none":  # forces a direct connection
             continue
         if isinstance(part, str):
             for text in part.split(","):
@@ -226,6 +236,7 @@ def _transport_violations(
 
 
 def _has_cycle(name: str, routes: _Routes) -> bool:
+    """Return whether a host is on its own route. Only a first hop brings a route of its own."""
     seen: set[str] = set()
     first = name
     while first not in seen and routes.get(first):
@@ -250,6 +261,7 @@ def _resolve_route(
         elif hop.name not in direct:
             hops.append(Jump(address=hop.name, port=hop.port, username=hop.username))
         else:
+            # Only the first hop keeps its own route. A later hop is reached from the one before.
             jump_host = (
                 direct[hop.name] if hops else _resolve_route(hop.name, routes, direct, resolved)
             )

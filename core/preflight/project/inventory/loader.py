@@ -1,4 +1,10 @@
-"""Load ``preflight.yml``, select targets and merge their variables."""
+"""Load ``preflight.yml``, select targets and merge their variables.
+
+Commands start with :func:`find_project`. :func:`select` turns the values of ``-t`` into hosts, and
+the planner calls :func:`merge_vars` for each of them. ``assembly.py`` reads the inventory itself.
+
+A project needs no ``preflight.yml``. Without an inventory, its only target is the controller.
+"""
 
 from __future__ import annotations
 
@@ -254,7 +260,10 @@ def parse_selection(project: Project, names: Sequence[str]) -> Selection:
 
 
 def _named_hosts(project: Project, names: Sequence[str], *, allow_empty: bool) -> dict[str, Host]:
-    """Return the hosts of all ``names``. A misspelt exclusion is an error too: it spares nobody."""
+    """Return the hosts of all ``names``, or raise :class:`ConfigError` if a name matches nothing.
+
+    That holds for exclusions too, since a misspelt one would leave its machine selected.
+    """
     found: dict[str, Host] = {}
     problems: list[Problem] = []
     for name in names:
@@ -269,6 +278,7 @@ def _named_hosts(project: Project, names: Sequence[str], *, allow_empty: bool) -
 
 
 def _matching_hosts(project: Project, name: str) -> list[Host]:
+    """Return the hosts of one name, trying it as a group, as a host, and then as a pattern."""
     if name == "all":
         return project.hosts
     if name in project.groups:
@@ -332,7 +342,11 @@ def layers_of(project: Project, host: Host) -> list[tuple[str, Mapping[str, obje
 def _stand_ins(
     project: Project, layers: Iterable[tuple[str, Mapping[str, object]]]
 ) -> dict[str, object]:
-    """Return the project's values for those from Ansible Vault. Only we read ``preflight.yml``."""
+    """Return the project's ``vars`` that replace values from Ansible Vault.
+
+    The project's ``vars`` normally have the lowest precedence, but here they win. Ansible does not
+    read ``preflight.yml``, so a replacement there does not affect Ansible's runs.
+    """
     merged: dict[str, object] = {}
     for _, layer in layers:
         merge_into(merged, layer)

@@ -1,4 +1,12 @@
-"""Layers of inventory variables, and the files in ``group_vars`` and ``host_vars``."""
+"""Layers of inventory variables, and the files in ``group_vars`` and ``host_vars``.
+
+A *layer* holds the variables from one place, such as a file or a group. ``layers.py`` puts the
+layers in their order of precedence. ``assembly.py`` uses :class:`VariableFiles` for each folder in
+``vars_dir``, and ``role_files.py`` for the variables of roles.
+
+As in Ansible, a group or host has one entry in such a folder: a file with its name and a known
+suffix, or a folder of files.
+"""
 
 from __future__ import annotations
 
@@ -56,7 +64,8 @@ class VariableFiles:
         self.warnings: list[NamedWarning] = []
 
     def read(self, folder: Path, names: Collection[str]) -> dict[str, list[Layer]]:
-        """Return the layers of each of ``names``, and warn about their files that are not read."""
+        """Return the layers of each group or host in ``names``, and warn about ignored files."""
+        # Entries are removed from this ordered set as their group or host is found.
         unused = dict.fromkeys(self._list(folder)) if os.path.lexists(folder) else {}
         if not unused:
             return {}
@@ -76,6 +85,8 @@ class VariableFiles:
                 )
             for entry in (entry for entry in found if entry == name or entry not in names):
                 del unused[entry]
+
+        # Warn about the remaining entries that were probably meant for one of the names.
         by_lowercase = {name.lower(): name for name in names} if unused else {}
         for entry in unused:  # one with quite another name may belong to another inventory
             if (owner := entry.partition(".")[0]) in names or (owner := Path(entry).stem) in names:
@@ -102,6 +113,7 @@ class VariableFiles:
         return [name for name in names if not (name.startswith(".") or name.endswith("~"))]
 
     def _files(self, path: Path, ancestors: Sequence[str]) -> Iterator[Path]:
+        """Yield a file, or the files below a folder. ``ancestors`` stops a loop of symlinks."""
         if not os.path.isdir(path):
             yield path
         elif (real := os.path.realpath(path)) not in ancestors:
