@@ -1,4 +1,16 @@
-"""Load a playbook with its imports and actions, collecting the problems of all files."""
+"""Load a playbook with its imports and actions, collecting the problems of all files.
+
+``engine/preparation.py`` calls :func:`read_playbook`, which works in four stages:
+
+1. Read each playbook file into steps (``steps.py``), with the imports before their importer.
+2. Give the steps their keys, load the actions that they use, and sort them by their dependencies.
+3. Replace each use of an action with its tasks (``expansion.py``).
+4. Link each task to the registered results that it reads (``used_vars.py``).
+
+A mistake is recorded in ``problems``, and loading continues without the invalid part. Errors that
+would only follow from it are left out: those about the inputs of a *broken* action, and about
+unknown task names in a *partial* playbook, which is one with an unreadable import.
+"""
 
 from __future__ import annotations
 
@@ -116,12 +128,15 @@ class _Loader:
             if hints:
                 message += "; to convert it, see 'preflight help ansible'"
             raise ConfigError([source.problem(message), *hints])
+
+        # Tasks and health checks are sorted separately, and the health checks come last.
         loaded = self._load_file(source)
         steps = self._sort_steps([step for step in loaded if step.path[0] == "tasks"])
         checks = [step for step in loaded if step.path[0] == "health"]
         steps += self._sort_steps(checks, HEALTH_PREFIX)
         if isinstance(source.data, str | int | float):  # already reported
             raise ConfigError(self.problems)
+
         tasks: list[TaskSpec] = []
         expansion = Expansion(steps, self._actions, self.problems)
         has_become = False
@@ -176,18 +191,18 @@ class _Loader:
         if len(as_list(as_dict(source.data).get("tasks"))) > MAX_TASKS:
             raise ConfigError([source.problem(f"has more than {MAX_TASKS} tasks: split it")])
         real_path = os.path.realpath(source.file)
+        # The entries that this file and its imports add to _become start here.
         become_start = len(self._become)
         self._import_stack[real_path] = source.file
         reader = StepReader(source, self._builtins)
         reader.report((), file_violations(source.data, RawPlaybook, self._builtins))
         document = as_dict(source.data)
-        steps = [
-            step
-            for index, name in enumerate(as_list(document.get("import")))
-            if isinstance(name, str)
-            for step in self._import(source, index, name)
-        ]
+        steps: list[Step] = []
+        for index, name in enumerate(as_list(document.get("import"))):
+            if isinstance(name, str):
+                steps += self._import(source, index, name)
         del self._import_stack[real_path]
+
         defaults = as_dict(document.get("defaults"))
         for path, become in (
             (("defaults", "become"), defaults.get("become")),
@@ -208,7 +223,10 @@ class _Loader:
         self._rollout = _read_rollout(reader, document).over(self._rollout)
         steps += reader.steps(document.get("tasks"))
         steps += reader.steps(document.get("health"), "health")
-        if targets and self._import_stack:  # its settings are not meant for the other targets
+
+        # The settings of an import with its own targets are not meant for the other targets. Move
+        # its `become` from the whole playbook to its own steps.
+        if targets and self._import_stack:
             own, self._become = self._become[become_start:], self._become[:become_start]
             steps = [step._replace(file_become=(*own, *step.file_become)) for step in steps]
             for name, entry in as_dict(document.get("plugins")).items():
@@ -319,6 +337,7 @@ class _Loader:
             self._check_inputs(step, self._actions[ref])
 
     def _action(self, source: Source) -> ActionFile:
+        """Read the file of the action on top of ``_action_stack``."""
         reader = StepReader(source, self._builtins)
         errors = file_violations(source.data, RawAction, self._builtins)
         reader.report((), errors)
@@ -360,6 +379,7 @@ class _Loader:
         """Validate a step's ``with``, which may also set the variables of a role."""
         variables = sorted(action.role.names) if action.role else []
         inputs = {**dict.fromkeys(variables, Input()), **action.inputs}
+        # A required input that is misspelt gets one error, and does not count as missing too.
         misspelt = {nearest(name, inputs) for name in step.arguments if name not in inputs}
         for name, value in step.arguments.items():
             if name not in inputs:
@@ -387,6 +407,7 @@ def _read_targets(reader: StepReader, document: Mapping[str, object]) -> list[st
 
 
 def _read_rollout(reader: StepReader, document: Mapping[str, object]) -> RolloutOptions:
+    """Return a file's ``rollout``, with each invalid option reported and unset."""
     try:
         options = msgspec.convert(document.get("rollout", {}), RolloutOptions)
     except msgspec.ValidationError:  # already reported

@@ -1,4 +1,13 @@
-"""The playbook model: independent of targets, with templates not yet rendered."""
+"""The playbook model: independent of targets, with templates not yet rendered.
+
+``loader.py`` builds a :class:`Playbook`, which is a flat list of :class:`TaskSpec`. Each task
+points to the :class:`Action` that it came from. Bundles store both structs, which is why some
+fields are ``UNSET`` by default: they are then left out.
+
+This module also decides where a task's *sources* are, the files that it reads on the controller:
+:meth:`TaskSpec.folders` lists the folders to search, :func:`folders_for` removes those in which one
+name would match by accident, and :func:`resolve_source` takes the first match.
+"""
 
 from __future__ import annotations
 
@@ -327,9 +336,13 @@ def playbook_folders(playbook: Path) -> Sequence[Path]:
 def _source_folders(
     files: tuple[Path, ...], in_roles: tuple[bool, ...], names: tuple[str, ...], playbook: Path
 ) -> tuple[Path, ...]:
-    """Order the folders of ``files``: those of the actions, innermost first, then a playbook."""
-    first: list[Path] = []
-    last: list[Path] = []
+    """Return the folders to search, in the order that :meth:`TaskSpec.folders` describes.
+
+    ``files`` are the files of the task's actions, innermost first, and then its playbook file.
+    ``in_roles`` has one flag for each action. ``names`` are the subfolders to search, best first.
+    """
+    first: list[Path] = []  # before the project's root
+    last: list[Path] = []  # after it
     for file, is_role in zip(files, in_roles, strict=False):
         if not file.name:
             continue
@@ -339,6 +352,7 @@ def _source_folders(
         else:
             first.append(file.parent)
             last += [] if is_builtin_action(file.parent) else subfolders
+    # The playbook file that holds the call may be an import, so the main playbook follows it.
     for folder in [*(file.parent for file in files[-1:] if file.name), playbook.parent]:
         first += [folder / names[0], folder] if any(in_roles) else [folder]
     return tuple(dict.fromkeys([*first, project_of(playbook.parent), *last]))
@@ -365,12 +379,16 @@ def folders_for(name: str, folders: Sequence[Path]) -> Sequence[Path]:
     is_guarded = folders.hosts_file or folders.config_files or roles
     if not is_guarded or bundled_name(name) or ".." in Path(name).parts:
         return folders
+
+    # A role has a template of this name: search only the actions' own folders.
     if any(packed.exists(role / "templates" / name) for role in roles):
         own = {action / each for action in folders.actions for each in ("", *ROLE_FOLDERS)}
         return [folder for folder in folders if folder in own or is_builtin_action(folder)]
+    # An action has a file of this name: skip the folders where the name is our configuration.
     if folders.config_files and folders.has_namesake(name):
         config_files = folders.config_files
         return [each for each in folders if os.path.abspath(each / name) not in config_files]
+    # Where a bare name would be the inventory, search the subfolder next to it instead.
     if "/" in (name.removeprefix("./") if roles else name):
         return folders
     return [

@@ -1,4 +1,14 @@
-"""Parse and validate the task list of a single playbook or action file."""
+"""Parse and validate the task list of a single playbook or action file.
+
+``loader.py`` uses one :class:`StepReader` for each file. A *step* is one entry of the list: a task
+with a module, or one use of an action. ``expansion.py`` later replaces the latter with its tasks.
+
+The reader never stops at a mistake. It records a problem and carries on with a default, so that
+one run reports all mistakes. It also avoids a second error that only follows from the first.
+
+A module is written *inline*, as in ``file: {dest: …}``, or with the keys ``module`` and ``params``.
+``base`` is the path of a step in its file, such as ``("tasks", 3)``.
+"""
 
 from __future__ import annotations
 
@@ -102,6 +112,8 @@ class StepReader:
         }
 
     def _step(self, base: KeyPath, raw: dict[str, object]) -> Step:
+        """Validate one entry of a task list, and return it as a step even if it is invalid."""
+        # Separate an inline module from the task's own keys.
         inline = self._module_keys(raw)
         fields = {key: value for key, value in raw.items() if key not in inline}
         file = Path(self._source.file)
@@ -112,6 +124,9 @@ class StepReader:
         if base[0] == "health" and builtin is not None and builtin.is_command:
             fields.setdefault("read_only", True)
         param_names = builtin.params.__struct_fields__ if builtin is not None else ()
+
+        # Validate the task's own keys. An unknown key that was meant as the module must not also
+        # give the error that the task has no module.
         errors = task_violations(fields, self._builtins, params=param_names, params_key=params_key)
         mistyped = any(is_mistyped_module(error, self._builtins) for error in errors)
         has_module = mistyped or inline or "module" in raw or "uses" in raw
@@ -119,26 +134,32 @@ class StepReader:
             errors, mistyped = reworded, True
         self.report(base, errors)
         module = "" if mistyped and not inline else self._module(base, raw, inline)
+
+        # Validate the params, unless their mistake has been reported with the task's keys: they are
+        # not indented under the module, or `params` is not a map.
         params, params_path = raw.get(params_key, {}), (*base, params_key)
         unindented = params is None and not fields.keys().isdisjoint(set(param_names) - TASK_KEYS)
         already_reported = unindented or not (inline or _is_map(params))
         if builtin is not None and not already_reported:
             self.report(params_path, param_violations(params, builtin, params_key=params_key))
+
+        # Validate the templates. `item` is allowed in a loop, and in a task with an unknown key.
         parsed = RawTask() if errors else convert(fields, RawTask)
         looping = fields.get("for_each") is not None or any(error.key for error in errors)
         names = (parsed.loop_var, "index") if looping else ()
         self.check_templates(params_path, params, names)
-        self.check_templates(
-            (*base, "with"), fields.get("with"), names
-        )  # a loop is rejected elsewhere
+        # An action cannot have a loop, but _module reports that.
+        self.check_templates((*base, "with"), fields.get("with"), names)
         self._check_field_templates(base, fields, names)
         expressions = builtin.expressions if builtin is not None else ()
         for name in expressions:
-            if (value := as_dict(params).get(name)) is not None:
+            value = as_dict(params).get(name)
+            if value is not None:
                 templates = self._expression_templates((*params_path, name), value, names)
                 params = as_dict(params) | {name: templates}
         if _TEMPLATE in param_names:
             params = self._inline_template(as_dict(params))
+
         uses = as_str(fields.get("uses")).replace("\\", "/")  # accept Windows separators
         spec = TaskSpec(
             key="",
@@ -189,6 +210,7 @@ class StepReader:
         return keys
 
     def _module(self, base: KeyPath, raw: dict[str, object], inline: list[str]) -> str:
+        """Return a task's module, and report the first conflict among the keys that choose one."""
         message, path = "", base
         if "uses" in raw:
             other = next((name for name in (*inline, "module", "params") if name in raw), "")
@@ -239,6 +261,7 @@ class StepReader:
                 self.add_error(path, f"these conditions cannot be combined: {hint}")
 
     def _check_result_keys(self, base: KeyPath, fields: dict[str, object], spec: TaskSpec) -> None:
+        """Validate ``changed_when``, ``failed_when``, ``read_only`` and the result's name."""
         builtin = self._builtins.get(spec.module)
         for key in (key for key in _COMMAND_KEYS if key in fields):
             value, message = fields[key], ""
@@ -269,6 +292,8 @@ class StepReader:
                 self.add_error(text_path, "is empty: write an expression")
             elif not text.lstrip().startswith("{{") or not check_template(text, names=names):
                 self.add_error(text_path, check_template(text, condition=True, names=names))
+
+        # [a, b] becomes {a: "{{ a }}", b: "{{ (b) if (a) else true }}"}.
         templates: dict[str, object] = {}
         earlier: list[str] = []
         entries = [value] if isinstance(value, str | bool) else as_list(value)
@@ -290,6 +315,7 @@ class StepReader:
         literals = re.split(r"\{\{.*?\}\}", text)
         is_inline = "\n" in text or (len(literals) > 1 and "secret(" in text)
         if not is_inline and len(literals) > 1 and _NOT_A_PATH.search("".join(literals)):
+            # The text does not look like a path, but a file that matches it still wins.
             name = "*".join(map(glob.escape, literals))
             is_inline = not glob.glob(name, root_dir=Path(self._source.file).parent)
         if not is_inline or "content" in params:

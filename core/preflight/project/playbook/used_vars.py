@@ -1,4 +1,12 @@
-"""Find the variables that tasks use, to trim bundles and to link registered results."""
+"""Find the variables that tasks use, to trim bundles and to link registered results.
+
+Nothing is rendered here: the functions read the syntax of templates. A *chain* is the lookup of a
+variable, such as ``("wifi", "ssid")`` for ``wifi.ssid``. The empty chain means that a template may
+read any variable. A variable's value may be a template itself, so chains are followed through it.
+
+The result of :func:`task_vars` goes into stored digests. Its content and its order must therefore
+stay the same from one release to the next.
+"""
 
 from __future__ import annotations
 
@@ -57,7 +65,7 @@ def used_vars(variables: Mapping[str, object], texts: Iterable[Text]) -> dict[st
 
 
 def reading_vars(texts: Iterable[Text]) -> list[Text]:
-    """Return those ``texts`` that make a difference to :func:`task_vars`, on any target."""
+    """Return the ``texts`` that read a variable. :func:`task_vars` can do without the others."""
     texts = list(texts)
     try:
         return [text for text in texts if list(_chains(text))]
@@ -85,7 +93,8 @@ def task_vars(
             if action and name in visible.from_roles:
                 name, reads_role = f"{name} of {action.ref}", True
             merge_into(used, {name: value})
-    return used if reads_role else used_vars(variables, texts)  # whose order is in stored digests
+    # Without a role's variable, keep the order of used_vars, on which stored digests depend.
+    return used if reads_role else used_vars(variables, texts)
 
 
 def mentioned_names(variables: Mapping[str, object], texts: Iterable[Text]) -> set[str] | None:
@@ -127,6 +136,7 @@ def link_results(playbook: Playbook) -> Playbook:
     for task in playbook.tasks:
         # Health checks also run alone, so they cannot see the results of the tasks.
         top_level = HEALTH_PREFIX if task.is_health else ""
+        # A task sees the results of its own action, of those around it, and of the playbook.
         levels = [*(action.key for action in task.actions), top_level]
         visible = {key: name for level in levels for name, key in registered.get(level, {}).items()}
         if visible:
