@@ -2,6 +2,11 @@
 
 What a run needs to compare commits is read once, at its start, so that a worker can do without the
 repository. If Git is missing or refuses to answer, the project counts as outside Git.
+
+A run uses its :class:`Checkout` to tell whether an apply would undo a change that came from another
+checkout. ``engine/note_settings.py`` calls :func:`read_checkout`. Email addresses are kept only as
+short digests. An *authorship* is the digest of a commit's author and author date. It identifies the
+commit even after a rebase has changed its hash.
 """
 
 from __future__ import annotations
@@ -58,18 +63,19 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
         return committed_at > self.shared_at or commit in self.incoming
 
     def has_missed(self, branch: str, authorship: str) -> bool:
-        """Return whether a commit is not in the history, even in a rebased form.
+        """Return whether a commit is missing from the history, even in a rebased form.
 
-        That of somebody's feature branch does not count, since it may have been squashed into it.
+        A commit of another feature branch never counts, since it may have been squashed.
         """
         if branch not in ("", self.branch, self.default_branch):
             return False
         return bool(authorship and self.authorships) and authorship not in self.authorships
 
     def lacks_edits(self, editor: str, applied_at: int) -> bool:
-        """Edits have no hash, so their author's next commit is taken to have them.
+        """Return whether this checkout may be missing the uncommitted edits that someone applied.
 
-        Anybody's pushed commit has to do if the author is unknown, or the history is cut off.
+        Edits have no hash, so their author's next commit is assumed to contain them. If the author
+        is unknown or the history is incomplete, any later commit that has been pushed counts.
         """
         if editor and self.authorships:
             return applied_at > self.last_commits.get(editor, 0)
@@ -88,6 +94,8 @@ def read_checkout(
     if place is None:
         return Checkout()
     is_shallow, folder, head = place.split("\n")[:3]
+
+    # Read the history of HEAD, newest first.
     form = ("--no-show-signature", "--format=%ct %H %P%x00%at %ae")
     log = _git(project, "log", *form, f"-{_MAX_COMMITS}", "HEAD", "--")
     if not log:
@@ -101,18 +109,26 @@ def read_checkout(
         last_commits[address] = max(last_commits.get(address, 0), int(start.split()[0]))
     committed_at, commit = int(history[0][0]), history[0][1]
     is_whole = is_shallow == "false" and len(history) < _MAX_COMMITS
+
+    # Find the newest commit that a remote has too.
     times = {each: int(at) for at, each, *_ in history}  # the newest first
     unpushed = _commits(project, "HEAD", "--not", "--remotes")
     pushed_at = next((at for each, at in times.items() if each not in unpushed), committed_at)
     shared_at = min(pushed_at, committed_at)  # a wrong clock may have dated an ancestor later
+
+    # A commit that HEAD has been at counts as included, since an amend or a rebase may have
+    # replaced it.
     incoming = _commits(project, "HEAD..@{upstream}")
     if incoming or shared_at < committed_at:
         times |= {each: at for each, at in _checked_out(project).items() if at <= committed_at}
+
     branch = head.removeprefix("refs/heads/") if head != "HEAD" else ""
     default_branch = _default_branch(project)
     # A shallow clone cannot tell which commits are ancestors of its HEAD.
     is_beside_default = is_shallow == "false" and default_branch not in ("", branch)
     unmerged = _commits(project, f"HEAD..{_ORIGIN}{default_branch}") if is_beside_default else ()
+
+    # If Git does not answer in time, edits is None, which counts as having edits.
     edits = _edits(project, folder, playbook)
     first_edit = next((path for path in edits or () if is_read(project / path)), "")
     return Checkout(

@@ -2,6 +2,13 @@
 
 msgspec runs first because it takes microseconds. It stops at the first error, so jsonschema
 produces the full list when the data is invalid.
+
+The loaders of playbooks and inventories call :func:`violations`, and so does the validation of
+params. It works in three steps: ``_schema_errors`` lists jsonschema's errors, ``_explain`` drops
+those that we tolerate and rewords the others, and the ``_hint`` functions add the likely fix.
+
+:func:`omit_empty` and :func:`omit_none` let a blank variable stand for an omitted param, where the
+param's type has no use for the blank value.
 """
 
 from __future__ import annotations
@@ -83,12 +90,12 @@ def convert(data: object, kind: type[T]) -> T:
 
 
 def omit_empty(data: object, kind: type) -> object:
-    """Return params without the optional texts that are ``''`` and cannot be, at any depth."""
+    """Drop each optional param that is ``''`` although its type forbids that, at any depth."""
     return _omit(data, _type_info(kind), "", _empty_means_unset)
 
 
 def omit_none(data: object, kind: type) -> object:
-    """Return params without the optional ones that are ``None`` and cannot be, at any depth."""
+    """Drop each optional param that is ``None`` although its type forbids that, at any depth."""
     return _omit(data, _type_info(kind), None, _none_means_unset)
 
 
@@ -98,23 +105,26 @@ _type_info = cache(inspect.type_info)
 def _omit(
     data: object, info: inspect.Type, blank: object, means_unset: Callable[[inspect.Field], bool]
 ) -> object:
+    """Copy ``data`` without the fields that equal ``blank`` and for which that means unset."""
     for option in _options(info):
         if isinstance(option, inspect.ListType) and isinstance(data, list):
             items = cast("list[object]", data)
             return [_omit(item, option.item_type, blank, means_unset) for item in items]
         if isinstance(option, inspect.StructType) and isinstance(data, dict):
             fields = {field.encode_name: field for field in option.fields}
-            return {
-                name: _omit(value, fields[name].type, blank, means_unset)
-                if name in fields
-                else value
-                for name, value in cast("dict[str, object]", data).items()
-                if not (value == blank and name in fields and means_unset(fields[name]))
-            }
+            kept: dict[str, object] = {}
+            for name, value in cast("dict[str, object]", data).items():
+                field = fields.get(name)
+                if field is None:  # validation reports the unknown key
+                    kept[name] = value
+                elif not (value == blank and means_unset(field)):
+                    kept[name] = _omit(value, field.type, blank, means_unset)
+            return kept
     return data
 
 
 def _options(info: inspect.Type) -> list[inspect.Type]:
+    """Return the members of a union, or the type itself, without their annotations."""
     if isinstance(info, inspect.Metadata):
         return _options(info.type)
     if isinstance(info, inspect.UnionType):
@@ -123,6 +133,7 @@ def _options(info: inspect.Type) -> list[inspect.Type]:
 
 
 def _empty_means_unset(field: inspect.Field) -> bool:
+    """Return whether a field is optional, and takes fixed words or a non-empty string."""
     if field.required or field.encode_name in SAFEGUARDS:
         return False
     return any(
@@ -185,6 +196,8 @@ def _may_become_valid(data: Mapping[str, object], kind: type) -> bool:
     optional = emptied.keys() - as_dict(omit_empty(emptied, kind)).keys()
     required = {field.encode_name for field in msgspec.structs.fields(kind) if field.required}
     may_be_none = {name for name in data if is_lone_template(data[name])} - required
+    # Each choice is a set of params that rendering might unset. Instead of every subset, try these
+    # three, then each param alone, and all params but one.
     choices = [(), optional, may_be_none]
     choices += [each for name in may_be_none for each in ({name}, may_be_none - {name})]
     return any(
@@ -237,25 +250,28 @@ def schema_of(kind: type) -> dict[str, object]:
 def _explain(
     error: ValidationError, extra_keys: tuple[str, ...], templates: bool
 ) -> Iterator[Violation]:
+    """Reword one error of jsonschema. Yield nothing if we accept the value after all."""
     path = tuple(error.absolute_path)
     schema = cast("dict[str, object]", error.schema)
     instance = cast("object", error.instance)
-    takes_text = error.validator != "type" or error.validator_value not in (
-        "array",
-        "object",
-        "null",
-    )
-    if templates and (
-        is_lone_template(instance)
-        or (isinstance(instance, str) and takes_text and has_template(instance))
-    ):
-        return  # only the rendered value can be checked
+    if templates:
+        # Only the rendered value can be checked. A lone template may render to any type, but a
+        # template within other text always gives a string.
+        if is_lone_template(instance):
+            return
+        non_text_types = ("array", "object", "null")
+        rejects_text = error.validator == "type" and error.validator_value in non_text_types
+        if isinstance(instance, str) and not rejects_text and has_template(instance):
+            return
+
+    # A number or boolean in quotes is accepted.
     if error.validator in ("type", "anyOf") and isinstance(instance, str):
         parsed = _parse_quoted(instance, schema)
         if parsed is not None:
             instance = parsed
             if not _schema_errors(parsed, schema):
                 return
+
     match error.validator:
         case "additionalProperties" if schema.get("additionalProperties") is False:
             known = _keys_of(schema)
@@ -268,6 +284,7 @@ def _explain(
             name = str(error.message).split("'")[1]
             known = _keys_of(schema)
             unknown = [key for key in as_dict(instance) if key not in known]
+            # A misspelt key already has its error, so it does not count as missing too.
             if name not in [nearest(key, [*known, *extra_keys]) for key in unknown]:
                 yield Violation(path, f"the key {name!r} is missing")
         case "enum":
@@ -297,6 +314,7 @@ def _split_mode_hint(key: object) -> str:
 
 
 def _typo_hint(value: object, schema: dict[str, object]) -> str:
+    """Suggest a fix for a missing unit, a shell variable, lost backslashes or curly quotes."""
     if schema.get("pattern") == DURATION_PATTERN and str(value).isdigit():
         return f"; write {value}s"
     if not isinstance(value, str):
@@ -354,11 +372,15 @@ def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:
 def _wrong_type(
     path: KeyPath, schema: dict[str, object], instance: object, templates: bool
 ) -> Violation:
+    """Say which types a value may have, what it is instead, and how to correct it."""
     key = path[-1] if path else ""
+    # In Ansible, remote_src is a boolean.
     if key == "remote_src" and isinstance(instance, bool):
         fix = "move the path from src to here; for a URL, use 'download' first"
         fix = fix if instance else "remove it"
         return Violation(path, f"must be a path on the target, not yes or no; {fix}")
+
+    # A branch is the schema of one allowed type. Null is mentioned only if nothing else is allowed.
     branches = cast("list[dict[str, object]]", schema.get("anyOf", [schema]))
     branches = [option for option in branches if option.get("type") != "null"] or branches
     kinds = [str(branch.get("type", "")) for branch in branches]
@@ -367,6 +389,8 @@ def _wrong_type(
     if kinds == ["string"] and is_number and not _schema_errors(str(instance), schema):
         # The value is not shown, as it may be secret.
         return Violation(path, "must be a string, got a number; put it in quotes")
+
+    # Describe what is expected. A union's own description replaces those of its branches.
     is_collection = type(instance) in (list, dict)
     if kinds == ["string"] and is_collection:
         descriptions = [_TYPES["string"]]  # the expected format would only distract
@@ -374,10 +398,13 @@ def _wrong_type(
     if "number" in kinds and "integer" in kinds:
         descriptions.remove(_TYPES["integer"])  # "a number" covers it
     expected = str(description or " or ".join(option for option in descriptions if option))
+
+    # An example or a description already shows how to write a list, so it needs no hint.
     lists = (branch for branch in branches if branch.get("type") == "array")
     is_explained = any(map(_example, branches)) or any("description" in each for each in lists)
     hint = _type_hint(kinds, instance, templates, key, is_explained=is_explained)
     hint = hint or _typo_hint(instance, branches[0])
+
     is_free_text = kinds[0] == "string" and not {"description", "enum"} & branches[0].keys()
     takes_text = not description and (is_free_text or kinds == ["string"])
     message = f"must be {expected}, got {_describe_value(instance)}{hint}"
