@@ -1,4 +1,12 @@
-"""Determine from a run's record which tasks a retry can skip."""
+"""Determine from a run's record which tasks a retry can skip.
+
+``request.py`` calls these functions to build a :class:`Retry`. Most of them read the
+``events`` of one run and return one field of it. If that run was itself a retry, ``earlier`` is the
+:class:`Retry` that it started from. Its values are carried over, and it is never modified.
+
+A task's *basis* holds digests of what the task depended on, such as its variables and sources. A
+*reading* holds digests of what a task found on the target.
+"""
 
 from __future__ import annotations
 
@@ -118,6 +126,7 @@ def task_statuses(events: Iterable[Event], earlier: Retry | None) -> dict[str, d
             with_failures.add((event.target, event.task))
         elif isinstance(event, TaskFinished) and is_done(event.status, event.reason):
             status: str = event.status
+            # The items that an earlier run changed still count as changes of this loop.
             if earlier and event.task in earlier.changed_items.get(event.target, {}):
                 status = {"ok": "changed", "ignored": "partly_changed"}.get(status, status)
             if status == "changed" and (event.target, event.task) in with_failures:
@@ -131,6 +140,8 @@ def unfinished_tasks(
 ) -> dict[str, dict[str, list[int]]]:
     """Map targets to the tasks whose apply began but never succeeded, with their finished items."""
     unfinished = deepcopy(earlier.unfinished) if earlier else {}
+    # The finished items of every task. An unfinished task shares its list with this map, so it also
+    # gets the items that finish later.
     items: dict[tuple[str, str], list[int]] = {}
     for event in events:
         tasks = unfinished.setdefault(event.target, {})
@@ -177,9 +188,9 @@ def planned_tasks(events: Iterable[Event]) -> list[str]:
 def completed_targets(
     events: Iterable[Event], done: Mapping[str, Sequence[str]], earlier: Retry | None
 ) -> dict[str, bool]:
-    """Map the targets of a run, and of those it retried, to whether nothing is left to do.
+    """Map the targets of a run, and of the runs that it retried, to whether nothing is left to do.
 
-    That takes all their tasks, and no doubt about their health.
+    A target is complete if all its tasks are done, and its health checks, if any, left no doubt.
     """
     has_tasks_done: dict[str, bool] = {}
     targets = dict.fromkeys(earlier.done, True) | earlier.targets if earlier else {}

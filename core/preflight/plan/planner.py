@@ -1,4 +1,14 @@
-"""Build one plan per target without contacting any of them."""
+"""Build one plan per target without contacting any of them.
+
+A *plan* holds a target's tasks and its merged variables. Templates are not rendered yet.
+``engine/preparation.py`` calls :func:`plan`, and validation and the run then work from the plans.
+
+Targets with the same tasks share one list object. Other modules rely on that: they use
+``id(plan.tasks)`` to do their work once for a whole fleet.
+
+Whether a run needs facts is decided by searching the text of the templates, so a plan may ask for
+facts that no task reads.
+"""
 
 from __future__ import annotations
 
@@ -96,7 +106,8 @@ def plan(
     """Return a plan of ``playbook`` for each host, and problems for malformed overrides.
 
     ``known`` classifies a module as ``builtin`` or ``plugin``, or returns ``None``. ``tags``
-    narrows the health checks only without the tasks: whatever a run changes, all of them judge it.
+    selects among the health checks only in a run without tasks. A run that may change a machine
+    evaluates all of them, except those in ``skip_tags``.
     """
     kinds = {task.module: known(task.module) for task in playbook.tasks}
     problems: list[Problem] = []
@@ -112,12 +123,16 @@ def plan(
         """Return the part of a plan that all hosts with these tasks share."""
         checks = [task for task in tasks if task.is_health and _is_selected(task, (), skip_tags)]
         tasks = [task for task in tasks if (with_health if task.is_health else with_tasks)]
+        health_tags = () if with_tasks else tags
         skipped = frozenset(
             task.key
             for task in tasks
-            if not _is_selected(task, () if task.is_health and with_tasks else tags, skip_tags)
+            if not _is_selected(task, health_tags if task.is_health else tags, skip_tags)
         )
         running = [task for task in tasks if task.key not in skipped]
+        needs_facts = _tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)
+        if not needs_facts:
+            needs_facts = any(map(_file_depends_on_facts, _file_owners(running, tasks, builtins)))
         return TargetPlan(
             host=host,
             vars={},
@@ -126,8 +141,7 @@ def plan(
             health_of_apply=checks if with_tasks else [],
             skipped_by_tag=skipped,
             modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
-            needs_facts=_tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)
-            or any(map(_file_depends_on_facts, _file_owners(running, tasks, builtins))),
+            needs_facts=needs_facts,
             own_facts=project.facts,
             has_become=playbook.has_become,
         )
@@ -135,15 +149,19 @@ def plan(
     targets, joiner = PlaybookTargets(playbook, project), TextJoiner()
     roles = (action.role for action in actions_of(playbook.tasks) if action.role)
     role_defaults = {name for role in roles for name in role.defaults}
+    # Both are keyed by the id of a list of tasks.
     by_tasks: dict[int, TargetPlan] = {}
     ansible_texts: dict[int, str] = {}
     plans: list[TargetPlan] = []
     for host in hosts:
         tasks, variables = targets.share(host)
-        if (common := by_tasks.get(id(tasks))) is None:
+        common = by_tasks.get(id(tasks))
+        if common is None:
             common = by_tasks[id(tasks)] = common_plan(host, tasks)
             ansible_texts[id(tasks)] = _texts_with_ansible_names(common, playbook.plugins, builtins)
         scope = merge_vars(project, host, variables, valid, role_defaults)
+
+        # A host's variables may be templates that read facts too.
         templates = [text for text in map(joiner.of, scope.values()) if "{{" in text]
         needs_facts = common.needs_facts or any(map(_mentions_facts, templates))
         texts = (ansible_texts[id(tasks)], *templates)
@@ -207,7 +225,10 @@ def _texts_and_conditions(
 def _file_owners(
     running: Sequence[TaskSpec], tasks: Sequence[TaskSpec], builtins: Mapping[str, PlannedModule]
 ) -> list[TaskSpec]:
-    """Return the tasks whose files a folder's copy spares. It renders even the skipped ones."""
+    """Return the tasks whose files a copy of a folder must leave alone, if such a copy runs.
+
+    The copy renders these tasks even if the tags skip them, so their templates may need facts too.
+    """
     modules = (builtins[task.module] for task in running if task.module in builtins)
     if not any(module.spares_owned_files for module in modules):
         return []

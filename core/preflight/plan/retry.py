@@ -1,4 +1,16 @@
-"""Reduce a run's plans to the tasks that a retry has to run."""
+"""Reduce a run's plans to the tasks that a retry has to run.
+
+``engine/preparation.py`` plans the whole playbook as for an apply, and then calls, in this order:
+
+1. :func:`plan_retry`, which removes the completed tasks and the targets with nothing left to do.
+2. :func:`keep_run_targets`, which removes the targets that the earlier run did not have.
+3. :func:`renamed_tasks`, which only warns.
+4. :func:`with_watched_targets`, which adds health checks for the earlier waves of a rollout.
+
+A *path* is a value of ``--only``: ``target``, ``target/key``, or ``""`` for everything. Tasks are
+matched with the earlier run by their keys. ``completed_tasks.py`` reads that run's record, and
+``run/target/resumption.py`` decides whether it is safe to skip the completed tasks.
+"""
 
 from __future__ import annotations
 
@@ -32,43 +44,55 @@ def plan_retry(plans: Sequence[TargetPlan], retry: Retry) -> list[TargetPlan]:
     problems += [Problem(message) for message in _ambiguous_keys(plans, retry)]
     if problems:
         raise ConfigError(problems)
+
     narrowed: list[TargetPlan] = []
     for plan in plans:
         name = plan.host.name
-        excluded = {*retry.done.get(name, ()), *plan.skipped_by_tag}
-        statuses = retry.statuses.get(name, {})
-        # Output is not stored, so these run again if a remaining task reads their result.
-        repeatable = {
-            task.key
-            for task in plan.tasks
-            if task.read_only and not task.on_change and statuses.get(task.key) in ("ok", "ignored")
-        }
-        selected: set[str] = set()
-        for task in reversed(plan.tasks):  # dependencies precede their dependents
-            requested = any(covers(path, f"{name}/{task.key}") for path in retry.paths)
-            if task.key not in excluded and (requested or task.key in selected):
-                selected |= {task.key, *task.depends_on}
-                excluded -= repeatable.intersection(task.reads)
-        keys = _with_always_tasks(plan, selected - excluded)
+        keys = _with_always_tasks(plan, _remaining_keys(plan, retry))
         tasks = [task for task in plan.tasks if task.key in keys]
+
+        # A target without remaining tasks stays only if its health is still in doubt.
         is_requested = any(covers(path, name) for path in retry.paths)
         is_in_doubt = name in retry.unproven or not retry.targets.get(name)
-        if tasks or (plan.health and is_requested and is_in_doubt):
-            # Completed tasks matter only if further tasks or a proof will rest on them.
-            is_continued = bool(tasks) or name in retry.unproven
-            narrowed.append(
-                msgspec.structs.replace(
-                    plan,
-                    tasks=tasks,
-                    unfinished=retry.unfinished.get(name, {}),
-                    earlier_statuses=statuses,
-                    completed=list(_completed_tasks(plan, keys, retry)) if is_continued else [],
-                    left_out_by_retry=frozenset(task.key for task in plan.tasks) - keys,
-                    earlier_readings=retry.readings.get(name, {}),
-                    changed_items=retry.changed_items.get(name, {}),
-                )
+        if not tasks and not (plan.health and is_requested and is_in_doubt):
+            continue
+
+        # The completed tasks matter only if more tasks run, or the target has yet to pass its wave.
+        is_continued = bool(tasks) or name in retry.unproven
+        narrowed.append(
+            msgspec.structs.replace(
+                plan,
+                tasks=tasks,
+                unfinished=retry.unfinished.get(name, {}),
+                earlier_statuses=retry.statuses.get(name, {}),
+                completed=list(_completed_tasks(plan, keys, retry)) if is_continued else [],
+                left_out_by_retry=frozenset(task.key for task in plan.tasks) - keys,
+                earlier_readings=retry.readings.get(name, {}),
+                changed_items=retry.changed_items.get(name, {}),
             )
+        )
     return narrowed
+
+
+def _remaining_keys(plan: TargetPlan, retry: Retry) -> set[str]:
+    """Return the keys of a target's requested unfinished tasks, and of the tasks that they need."""
+    name = plan.host.name
+    excluded = {*retry.done.get(name, ()), *plan.skipped_by_tag}
+    statuses = retry.statuses.get(name, {})
+    # Output is not stored, so these run again if a remaining task reads their result.
+    repeatable = {
+        task.key
+        for task in plan.tasks
+        if task.read_only and not task.on_change and statuses.get(task.key) in ("ok", "ignored")
+    }
+    # Dependencies precede their dependents, so one backward pass also finds the indirect ones.
+    selected: set[str] = set()
+    for task in reversed(plan.tasks):
+        requested = any(covers(path, f"{name}/{task.key}") for path in retry.paths)
+        if task.key not in excluded and (requested or task.key in selected):
+            selected |= {task.key, *task.depends_on}
+            excluded -= repeatable.intersection(task.reads)
+    return selected - excluded
 
 
 def _completed_tasks(
@@ -110,21 +134,27 @@ def keep_run_targets(
     """
     if not retry.targets:
         return list(remaining), []
-    named = {path.partition("/")[0] for path in retry.paths}
+    named = {path.partition("/")[0] for path in retry.paths}  # "" stands for all targets
     known = named | retry.targets.keys()
     plans = [plan for plan in remaining if plan.host.name in known]
     warnings: list[NamedWarning] = []
-    if new := [plan.host.name for plan in remaining if plan.host.name not in known]:
+
+    new = [plan.host.name for plan in remaining if plan.host.name not in known]
+    if new:
         message = f"left out, as not part of run {retry.run_id}: use apply"
         warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{first_few(new, _MAX_LISTED)}: {message}"))
-    unfinished = (name for name, is_complete in retry.targets.items() if not is_complete)
-    if lost := [name for name in unfinished if name not in selected and named & {"", name}]:
+
+    unfinished = [name for name, is_complete in retry.targets.items() if not is_complete]
+    requested = [name for name in unfinished if "" in named or name in named]
+    lost = [name for name in requested if name not in selected]
+    if lost:
         message = (
             f"unfinished in run {retry.run_id}, but no longer among the playbook's targets: "
             "restore the inventory and targets, or use apply"
         )
         warnings.append(Warn.TARGET_LEFT_OUT.saying(f"{first_few(lost, _MAX_LISTED)}: {message}"))
-        if not plans or (new and set(lost).intersection(retry.unproven)):
+        may_be_renamed = new and set(lost).intersection(retry.unproven)
+        if not plans or may_be_renamed:
             raise ConfigError(warnings)
     return plans, warnings
 
@@ -172,16 +202,17 @@ def _all_tasks(plans: Sequence[TargetPlan]) -> list[TaskSpec]:
 
 
 def _ambiguous_keys(plans: Sequence[TargetPlan], retry: Retry) -> Iterator[str]:
-    """Yield an error for each name shared by more or fewer tasks than before: keys have shifted.
+    """Yield an error for each name that more or fewer tasks share than in the earlier run.
 
-    Tasks that share a name, or have none, are identified by their position. If one of them was
-    added or removed, the retry refuses to guess which is which.
+    Tasks that share a name, or have none, are numbered by their position. Adding or removing one
+    shifts the numbers in their keys, and the retry refuses to guess which task is which.
     """
     tasks = _all_tasks(plans) if retry.planned else []
     named = [(step.key, step.name) for step in (*tasks, *actions_of(tasks))]
     slugs = {(*key.rpartition("/")[:2], slug(name)) for key, name in named}
 
     def unnumbered(key: str) -> str:
+        """Remove the number from each part of a key, unless it is part of the step's name."""
         parent, slash, leaf = key.rpartition("/")
         prefix = unnumbered(parent) if parent else ""
         is_literal = (parent, slash, leaf) in slugs
@@ -216,6 +247,7 @@ def _resolve_path(plans: Sequence[TargetPlan], path: str) -> list[str]:
 
 
 def _path_error(plans: Sequence[TargetPlan], path: str) -> str:
+    """Return the error for a path that matches no target or task, or an empty string."""
     target, _, key = path.partition("/")
     plan = next((plan for plan in plans if plan.host.name == target), None)
     if not path:
