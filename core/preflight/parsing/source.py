@@ -1,6 +1,10 @@
 """Parse YAML conservatively: anything but an obvious number, boolean or null stays a string.
 
 Source positions are kept, so that every problem has a line and a column.
+
+The loaders call :func:`read_source` or :func:`parse_source`. PyYAML only builds the tree of nodes.
+A :class:`Builder` turns that tree into plain values, and the resulting :class:`Source` keeps both,
+to look up the position of a value later. Files written for Ansible use a subclass of the builder.
 """
 
 from __future__ import annotations
@@ -321,6 +325,7 @@ class Builder:
         if not merges:
             return
         explicit = [pair for pair in node.value if not _is_merge(pair[0])]
+        # A key is merged only if no explicit key and no earlier map has it.
         taken = {str(key.value) for key, _ in explicit}
         merged: list[tuple[yaml.Node, yaml.Node]] = []
         for key, _ in merges[1:]:
@@ -333,7 +338,7 @@ class Builder:
             elif id(mapping) in self._ancestors:
                 self._report("an alias refers to a value that contains it", mapping, path)
             elif self._count_values(len(mapping.value), mapping, path):
-                self._merge(mapping, path)
+                self._merge(mapping, path)  # the merged map may have a << of its own
                 merged += [pair for pair in mapping.value if str(pair[0].value) not in taken]
                 taken.update(str(key.value) for key, _ in mapping.value)
         node.value = [*merged, *explicit]

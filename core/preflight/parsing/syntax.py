@@ -1,4 +1,13 @@
-"""Turn YAML parser errors into messages that explain the fix."""
+"""Turn YAML parser errors into messages that explain the fix.
+
+``source.py`` calls these functions when parsing fails. The parser reports where it gave up, which
+is often after the mistake. :func:`syntax_problem` therefore recognizes the usual mistakes from the
+parser's message and the nearby lines, and the first match wins. If nothing matches, the parser's
+own message is shown.
+
+A parser's *mark* counts lines and columns from 0, and a problem counts them from 1. *Flow* is
+YAML's word for a list or map in brackets.
+"""
 
 from __future__ import annotations
 
@@ -45,6 +54,7 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
     if unfinished := unfinished_merge(file, text):
         return unfinished
     message = " ".join(part for part in (exc.context, exc.problem) if part)
+    # `mark` is where the parser gave up, and `start` is where the unfinished construct begins.
     mark, start = exc.problem_mark or exc.context_mark, exc.context_mark
     if mark is None:
         return Problem(f"invalid YAML: {message}", file=file)
@@ -53,6 +63,7 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
     for number in range(mark.line, max(-1, mark.line - 3), -1):  # the cause may be a few lines up
         if number < len(lines) and (cause := paste_error_hint(lines[number])):
             return Problem(f"invalid YAML: {cause}", file=file, line=number + 1, column=1)
+
     if start is not None and "quoted scalar" in message and "end of stream" in message:
         mark, message = start, "the quote that begins here is never closed"
     elif start is not None and "could not find expected ':'" in message:
@@ -63,6 +74,7 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
     elif "parsing a flow" in message and line.startswith("{{", mark.column):
         message = 'a value that contains a template must be in quotes, "… {{ … }}"'
     elif start is not None and "parsing a flow" in message and not _BARE_TEMPLATE.search(line):
+        # An unquoted value such as #ff0000 starts a comment, which hides the rest of its line.
         for number in range(start.line, mark.line):
             if match := _COMMENT.search(lines[number]):
                 message = f"invalid YAML: {COMMENT_HINT}"
@@ -73,6 +85,7 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
     elif "expected key" in message and line[: mark.column].rstrip()[-1:] in ("'", '"'):
         message = "text follows the closing quote: wrap the whole value in the other kind of quotes"
     elif "mapping values" in message and _FIRST_KEY.fullmatch(line, 0, mark.column):
+        # The line above was read as the start of a string, perhaps because its key is malformed.
         above = lines[mark.line - 1] if mark.line else ""
         for pattern, hint in _MALFORMED_KEYS:
             if match := pattern.match(above):

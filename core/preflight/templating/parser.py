@@ -1,6 +1,17 @@
 """Parse templates and reject unsupported constructs, such as includes and recursive loops.
 
-Imported on first use. The run-time restrictions are in :mod:`.dialect`.
+A *value* is a template in YAML, which has only ``{{ }}``. A template *file* may also have blocks.
+``names`` are the loop variables in scope. A *bare* name is a variable written without ``vars.``;
+in the tree of a value, it is rewritten to ``vars.name``.
+
+There are three ways to a tree, and the first that works is used:
+
+1. ``_parse_lookups`` builds it directly for a value that has only plain lookups.
+2. ``_parse_checked`` lets Jinja parse the text, and then checks and adjusts the tree.
+3. After a syntax error, placeholders in Preflight 1.0's syntax are translated and parsed again.
+
+This module is imported on first use, because Jinja is slow to import. The run-time
+restrictions are in :mod:`.dialect`.
 """
 
 from __future__ import annotations
@@ -140,6 +151,10 @@ def _parse_checked(
     names: tuple[str, ...],
     header: dict[str, Any] | None = None,
 ) -> nodes.Template:
+    """Parse ``source`` with Jinja, and raise ``TemplateSyntaxError`` for what we do not support.
+
+    ``original`` is the text before any translation, for hints. ``header`` holds a file's options.
+    """
     options = dict(header or {})
     # Jinja normalizes line endings to one kind, so choose that of the first line.
     if (line_end := _LINE_END.search(source)) and line_end[0] != "\n" and not dialect.like_ansible:
@@ -215,6 +230,7 @@ def _parse_lookups(source: str, names: tuple[str, ...]) -> nodes.Template | None
             if piece:
                 output.append(nodes.TemplateData(piece, lineno=1, environment=VALUES))
             continue
+        # A lookup such as a.b.c. A bare name gets `vars.` in front, as _QualifyVars would do.
         root, *steps = piece.split(".")
         if root not in ROOTS and root not in names:
             if root in _RESERVED:
@@ -279,6 +295,7 @@ def _bare_vars(used: Iterable[str], names: tuple[str, ...]) -> list[str]:
 
 
 def _check_names(bare: Iterable[str], source: str, names: tuple[str, ...]) -> None:
+    """Reject the bare names that cannot be variables here, such as ``item`` outside a loop."""
     for name in bare:
         if name == "item" and names:
             hint = f"loop_var renames it to {names[0]}"
@@ -313,6 +330,7 @@ def _check_calls(dialect: Dialect, tree: nodes.Template, names: tuple[str, ...])
 
 
 def _check_filters(dialect: Dialect, tree: nodes.Template) -> None:
+    """Reject unknown filters and tests, and strip ``ansible.builtin.`` from their names."""
     for node in tree.find_all((nodes.Filter, nodes.Test)):
         known = dialect.filters if isinstance(node, nodes.Filter) else dialect.tests
         name = node.name = str(node.name).removeprefix("ansible.builtin.")
