@@ -1,4 +1,12 @@
-"""Find and decrypt the secrets that a plan uses, before any target is contacted."""
+"""Find and decrypt the secrets that a plan uses, before any target is contacted.
+
+``engine/lifecycle.py`` calls :func:`decrypt_plan_secrets` before the first event, so that every
+event can be masked. Bundles and validation use the same search, :func:`used_names`.
+
+A template may compute a secret's name, so searching its text is not enough. The search has two
+stages: a quick look at the text finds the tasks that *may* use a secret, and only those are then
+rendered offline, with a placeholder for each secret's value.
+"""
 
 from __future__ import annotations
 
@@ -44,13 +52,14 @@ def secret_files(plans: Iterable[TargetPlan], vault: Vault, playbook: Playbook) 
     Raises :class:`ConfigError` if a host or a mandatory task names an unknown secret.
     """
     names = used_names(plans, vault.names, playbook)
-    missing = [
-        task.problem(vault.not_found_message(name))
-        if task
-        else Problem(vault.not_found_message(name))
-        for name, task in names.items()
-        if name not in vault.names and (task is None or is_mandatory(task))
-    ]
+    missing: list[Problem] = []
+    for name, task in names.items():
+        if name in vault.names:
+            continue
+        if task is None:  # a host names it
+            missing.append(Problem(vault.not_found_message(name)))
+        elif is_mandatory(task):
+            missing.append(task.problem(vault.not_found_message(name)))
     if missing:
         raise ConfigError(missing)
     return {name: vault.path(name) for name in names if name in vault.entries}
@@ -69,18 +78,22 @@ def used_names(
     scanners = [UsageScanner(plan, entries, texts, joiner) for plan in plans]
     for scanner in scanners:
         users.update(dict.fromkeys(names_in_host(scanner.plan.host)))
-    candidates: dict[tuple[object, ...], list[TaskSpec]] = {}  # mostly the same for all targets
+
+    # The tasks that may use a secret are mostly the same for all targets, so they are cached.
+    candidates: dict[tuple[object, ...], list[TaskSpec]] = {}
     for scanner in scanners:
         key = (id(scanner.plan.tasks), scanner.secret_vars, scanner.has_computed_variable)
         if key not in candidates:
             tasks = scanner.plan.all_tasks
             candidates[key] = [task for task in tasks if scanner.may_use_secret(task)]
         for task in candidates[key]:
-            if task.key not in scanner.plan.skipped_by_tag:
-                for name in scanner.of(task):
-                    other = users.setdefault(name, task)
-                    if other is not None and not is_mandatory(other):
-                        users[name] = task
+            if task.key in scanner.plan.skipped_by_tag:
+                continue
+            for name in scanner.of(task):
+                # Keep a host or a mandatory task: those make a missing secret an error.
+                other = users.setdefault(name, task)
+                if other is not None and not is_mandatory(other):
+                    users[name] = task
     return users
 
 
