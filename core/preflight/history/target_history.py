@@ -1,4 +1,4 @@
-"""Summarize a project's run records by target: results, evidence and due restarts.
+"""Summarize a project's run records by target: results, evidence, health and pending reboots.
 
 The summary is cached, so each event is read once and its findings outlive the record. A missing or
 damaged cache is rebuilt from the remaining records.
@@ -13,6 +13,11 @@ the second file, as releases up to 0.13 expect.
 
 Both files are in ``.preflight/targets/``, and the second is ``confirmed.json``. Releases up to 0.13
 ignore it, so in a shared checkout they may show an earlier time and reason for the same verdict.
+
+The engine calls :func:`summarize_runs` at the end of each run, before it prunes old records, and
+``status/targets.py`` calls it for each status. A ``_Reader`` yields the new events of one record,
+and ``_Summary`` merges them into each :class:`TargetHistory`. The *ledger* in a history holds what
+runs have found for each task (``evidence.py``).
 """
 
 from __future__ import annotations
@@ -211,11 +216,66 @@ def summary_path(project: Path) -> Path:
 def summarize_runs(
     project: Path, runs: Sequence[PastRun], *, retries: int = 2
 ) -> dict[str, TargetHistory]:
-    """Return each target's history, given the project's runs, newest first."""
+    """Return each target's history, given the project's runs, newest first.
+
+    This also updates the cache. If another process has written the cache meanwhile, the reading
+    starts again, up to ``retries`` times. A cache that cannot be written is no error.
+    """
     path = summary_path(project)
     confirmed_path = path.with_name(_CONFIRMED_NAME)
     stored = _read_cache(path)
     cache, checksum = _decode_cache(*stored)
+
+    # Merge the events that the cache does not have yet.
+    sizes, readers = _unread_records(project, runs, cache)
+    before = _without_confirmations(cache) if readers else b""
+    summary = _Summary(cache.targets)
+    for group in _concurrent(list(readers.values())):
+        for reader, event in heapq.merge(*group, key=lambda pair: pair[1].ts):
+            summary.add(reader, event)
+    for key, reader in readers.items():
+        sizes[key] = reader.record.offset
+
+    # Another process may have read a run that is newer than ``runs``. Keep its size too.
+    for key, size in cache.record_sizes.items():
+        run_id = key.partition(" ")[0]
+        if key not in sizes and os.path.isdir(path.parents[1] / "runs" / run_id):
+            sizes[key] = size
+    if sizes == cache.record_sizes:
+        return cache.targets
+
+    with suppress(OSError, UnicodeEncodeError):
+        summary.encode_ledgers()
+        ensure_private_directory(path.parent)
+        is_unchanged = not readers or _without_confirmations(cache) == before
+        only_confirms = cache.has_facts and is_unchanged
+        if only_confirms:
+            verdicts = {name: (it.health, it.last_healthy) for name, it in cache.targets.items()}
+            encoded = msgspec.json.encode(_Confirmed(checksum, sizes, verdicts))
+        else:
+            encoded = msgspec.json.encode(_Cache(sizes, cache.targets, has_facts=True))
+
+        # Do not overwrite what another process has stored meanwhile. A refresh may have added its
+        # verdict, and removed the record that had it.
+        with file_lock(path.parent):
+            if not retries or _read_cache(path) == stored:
+                if only_confirms:
+                    atomic_write(confirmed_path, encoded)
+                else:
+                    atomic_write(path, encoded)
+                    confirmed_path.unlink(missing_ok=True)
+                return cache.targets
+        return summarize_runs(project, runs, retries=retries - 1)
+    return cache.targets
+
+
+def _unread_records(
+    project: Path, runs: Sequence[PastRun], cache: _Cache
+) -> tuple[dict[str, int], dict[str, _Reader]]:
+    """Return how many bytes of each record were read, and a reader for each record that has more.
+
+    Both dictionaries have the keys of ``_Cache.record_sizes``, and the oldest run first.
+    """
     sizes: dict[str, int] = {}
     readers: dict[str, _Reader] = {}
     for run in reversed(runs):
@@ -225,44 +285,19 @@ def summarize_runs(
         sizes[key] = offset = cache.record_sizes.get(key, 0)
         with suppress(OSError):
             size = run.record.stat().st_size
-            if size > offset and run.is_script:
+            if size > offset and run.is_script:  # a one-off command is not part of the history
                 sizes[key] = size
             elif size > offset:
                 readers[key] = _Reader(project, run, run.started, offset)
-    before = _without_confirmations(cache) if readers else b""
-    summary = _Summary(cache.targets)
-    for group in _concurrent(list(readers.values())):
-        for reader, event in heapq.merge(*group, key=lambda pair: pair[1].ts):
-            summary.add(reader, event)
-    sizes |= {key: reader.record.offset for key, reader in readers.items()}
-    # Another process may have read a run that is newer than ``runs``.
-    for key, size in cache.record_sizes.items():
-        if key not in sizes and os.path.isdir(path.parents[1] / "runs" / key.partition(" ")[0]):
-            sizes[key] = size
-    if sizes != cache.record_sizes:
-        with suppress(OSError, UnicodeEncodeError):
-            summary.encode_ledgers()
-            ensure_private_directory(path.parent)
-            confirmed = _Confirmed(checksum, sizes, {})
-            is_unchanged = not readers or _without_confirmations(cache) == before
-            only_confirms = cache.has_facts and is_unchanged
-            for name, history in cache.targets.items():
-                confirmed.verdicts[name] = history.health, history.last_healthy
-            whole = _Cache(sizes, cache.targets, has_facts=True)
-            encoded = msgspec.json.encode(confirmed if only_confirms else whole)
-            # A refresh may have added its verdict meanwhile, and removed the record that had it.
-            with file_lock(path.parent):
-                if not retries or _read_cache(path) == stored:
-                    atomic_write(confirmed_path if only_confirms else path, encoded)
-                    if not only_confirms:
-                        confirmed_path.unlink(missing_ok=True)
-                    return cache.targets
-            return summarize_runs(project, runs, retries=retries - 1)
-    return cache.targets
+    return sizes, readers
 
 
 def _without_confirmations(cache: _Cache) -> bytes:
-    """Encode all that a confirmation leaves as it is. A reason may hold a time or a measurement."""
+    """Encode the cache without the fields that change when a health check repeats its verdict.
+
+    Equal results before and after a reading show that the reading has only confirmed verdicts. The
+    reason is left out too, because it may contain a time or a measurement.
+    """
     lasting: dict[str, TargetHistory] = {}
     for name, history in cache.targets.items():
         verdicts = {
@@ -350,11 +385,17 @@ class _Reader:
 
 
 def _concurrent(readers: Sequence[_Reader]) -> list[list[_Reader]]:
-    """Group the runs that overlap. Only within a group does the clock order the events."""
+    """Group the runs that overlap in time. ``readers`` are in the order in which the runs began.
+
+    Timestamps order the events only within a group. The groups keep the order of the runs, which
+    stays correct when the controller's clock is changed.
+    """
     groups: list[list[_Reader]] = []
     start = end = ""
     for reader in readers:
-        # Of two runs that begin together, the second to be listed may have the earlier time.
+        # A run that ended before the group began is no part of it: the group's clock was fast, and
+        # its events would hide the later run. The run's start cannot decide this, because of two
+        # runs that begin together, the second to be listed may have the earlier time.
         if not (reader.started.ts < end and start <= reader.ended_at):
             groups.append([])
             start, end = reader.started.ts, reader.ended_at
@@ -385,6 +426,7 @@ class _Summary:
         self._ledgers: dict[str, Ledger] = {}
 
     def add(self, reader: _Reader, event: Event) -> None:
+        """Merge one event into the history of each target that it concerns."""
         run = reader.run
         if run.plugin_digests and isinstance(event, TaskStarted | TaskFinished) and event.basis:
             digest = run.plugin_digests.get(event.module, "")
@@ -435,6 +477,7 @@ class _Summary:
         return self._ledgers[target]
 
     def _set_health(self, run: Run, event: HealthChecked) -> None:
+        """Store a playbook's health verdict, if the event shows the target's real health."""
         history = self._history(event.target)
         health = history.health
         if event.phase == "before":
@@ -499,15 +542,15 @@ class _Summary:
                 history.applied_with[run.playbook] = sorted(groups.union(earlier))
 
     def _finish_task(self, run: Run, task: TaskFinished) -> None:
+        """Add a task's outcome to the target's ledger, and to the run's result on the target."""
         self._ledger(task.target).finish_task(run, task)
         if task.status in ("changed", "failed"):
             result = self._result(task, run)
             changed, message = result.changed, result.message
             if task.status == "changed":
                 changed += 1
-                if actions := [
-                    key for key in result.changed_steps if task.task.startswith(f"{key}/")
-                ]:
+                actions = [key for key in result.changed_steps if task.task.startswith(f"{key}/")]
+                if actions:
                     result.changed_steps[min(actions, key=len)] += 1  # the outermost
             elif not message:
                 message = _first_line(f"{task.name}: {summarize_error(task)}")
@@ -517,16 +560,26 @@ class _Summary:
             result = self._result(task, run)
             if result.reason != Reason.NOT_AS_REVIEWED:
                 self._set_result(task.target, run, replace(result, reason=task.reason))
+        self._update_pending_reboot(run, task)
+
+    def _update_pending_reboot(self, run: Run, task: TaskFinished) -> None:
+        """Set or clear the target's pending reboot. Most tasks say nothing about a reboot."""
         history = self._targets[task.target]
-        if in_loop := history.loops_to_restart.get(task.task) == run.run_id:
+        item_needs_reboot = history.loops_to_restart.get(task.task) == run.run_id
+        if item_needs_reboot:
             del history.loops_to_restart[task.task]
-        due = in_loop or task.reason == Reason.REBOOT_REQUIRED or task.needs_restart
-        if due is not None:
+        if item_needs_reboot or task.reason == Reason.REBOOT_REQUIRED or task.needs_restart:
             history.restart_at = task.ts
-            history.restart_cause = (task.name or task.task) if due else ""
+            history.restart_cause = task.name or task.task
+        elif task.needs_restart is not None:  # the task has found that no reboot is pending
+            history.restart_at = task.ts
+            history.restart_cause = ""
 
     def _set_halts(self, reader: _Reader, event: TargetFinished) -> None:
-        """Store a run's notices. Only one that got through all tasks shows that a halt is over."""
+        """Store the halt notices that a run has reported for a target.
+
+        Only a run that got through all its tasks shows that an earlier halt is over.
+        """
         playbook, halts = reader.run.playbook, self._history(event.target).halts
         attempt = self._ledger(event.target).attempts.get(playbook)
         is_plain = reader.started.rollout is None

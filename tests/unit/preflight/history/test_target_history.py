@@ -5,6 +5,7 @@ import pytest
 from preflight.events import (
     Basis,
     Counts,
+    HealthChecked,
     ItemFinished,
     RunStarted,
     TargetFinished,
@@ -117,6 +118,13 @@ def test_a_run_from_the_future_does_not_hide_later_ones_in_a_rebuilt_history(tmp
     target_history.summary_path(tmp_path).unlink()  # so that one reading gets both runs
     results = status(tmp_path).history.results
     assert [(result.run_id, result.changed) for result in results] == [("1", 1), ("0", 0)]
+
+
+def test_the_verdict_of_a_deleted_playbook_no_longer_counts(tmp_path):
+    unhealthy = HealthChecked(target="a", phase="after", verdict="unhealthy")
+    assert record(tmp_path, "check", OK, extra=[unhealthy]).verdict == "unhealthy"
+    (tmp_path / "site.yml").unlink()
+    assert status(tmp_path).verdict is None
 
 
 def test_a_restart_is_due_until_a_task_finds_otherwise(tmp_path):
