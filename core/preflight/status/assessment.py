@@ -133,6 +133,8 @@ async def assess(
         assessment = replace(
             assessor.result(), superseded_health=superseded, folder=str(project.folder)
         )
+
+        # Allow for applies from other checkouts, of which this checkout has no records.
         change = sighting.last_change
         if change and not is_own(change.run_id):
             assessment = _after_colleagues_apply(assessment, change, checkout)
@@ -153,7 +155,8 @@ def _after_colleagues_apply(
 ) -> Assessment:
     """Say "applied elsewhere" in place of "edited" if a colleague has applied this very commit.
 
-    After a pull, the tasks differ from our own evidence, although the target already has them.
+    After a pull, the tasks differ from this checkout's evidence, although the target already has
+    them. The commit proves that only if neither checkout has uncommitted edits.
     """
     kept = [
         each
@@ -169,7 +172,10 @@ def _after_colleagues_apply(
 
 
 def _with_newer_commit(assessment: Assessment, newer: NewerCommit) -> Assessment:
-    """Drop how the target differs from this checkout: to apply that would undo the newer commit."""
+    """Report that the target has a newer commit, instead of how it differs from this checkout.
+
+    Applying those differences would undo the newer commit.
+    """
     detail = f"{newer.user or 'somebody'} has applied commit {newer.commit[:_SHORT_HASH]}"
     kept = [
         each
@@ -484,24 +490,34 @@ class _Assessor:
         entries = [each.evidence for each in verdicts.values() if each.evidence is not None]
         oldest = min(entries, key=lambda entry: entry.step, default=None)
         self._playbooks[playbook.name] = oldest.at if oldest else ""
-        # The rest concerns the playbook as a whole: how its latest run went, and its health checks.
-        if attempt is not None and attempt.status == "not_started":
-            is_older = oldest is not None and oldest.step < attempt.step
-            self._was_left_out |= is_older
-            if attempt.is_in_wave and (is_older or oldest is None):
-                self._awaited.append(playbook.name)
-        if attempt is not None and attempt.is_in_wave and attempt.run_id in self._live:
+        if attempt is not None:
+            self._add_latest_run(playbook.name, attempt, oldest)
+        self._add_new_health_check(playbook.name, plan)
+        return verdicts
+
+    def _add_latest_run(self, playbook: str, attempt: Attempt, oldest: Evidence | None) -> None:
+        """Record how the playbook's latest run went. ``oldest`` is its tasks' oldest evidence."""
+        if attempt.status == "not_started":
+            has_older_evidence = oldest is not None and oldest.step < attempt.step
+            self._was_left_out |= has_older_evidence
+            # A rollout had a change for this target, but stopped before the target's wave.
+            if attempt.is_in_wave and (has_older_evidence or oldest is None):
+                self._awaited.append(playbook)
+        if attempt.is_in_wave and attempt.run_id in self._live:
             run_ids = (entry.run_id for entry in self._ledger.evidence.values())
-            self._in_rollout[playbook.name] = attempt.run_id in run_ids
-        if attempt is not None and attempt.status == "refused":
-            refusal = replace(_because(Cause.REFUSED, attempt), playbook=playbook.name)
-            self.add(replace(refusal, detail=_REFUSALS.get(attempt.reason, "cannot run here")))
-        health = self._health.get(playbook.name)
+            has_reached_target = attempt.run_id in run_ids
+            self._in_rollout[playbook] = has_reached_target
+        if attempt.status == "refused":
+            detail = _REFUSALS.get(attempt.reason, "cannot run here")
+            self.add(replace(_because(Cause.REFUSED, attempt), playbook=playbook, detail=detail))
+
+    def _add_new_health_check(self, playbook: str, plan: TargetPlan) -> None:
+        """Record the first health check that was added since the playbook's latest verdict."""
+        health = self._health.get(playbook)
         if health is not None and health.check_keys is not None:
             for check in plan.health:
                 if check.key not in health.check_keys:
-                    self._new_health_checks.setdefault(playbook.name, check.name)
-        return verdicts
+                    self._new_health_checks.setdefault(playbook, check.name)
 
     def _state(self, playbook: LoadedPlaybook) -> PlaybookState:
         path = playbook.prepared.state_paths.of(self._target, playbook.name)
@@ -512,6 +528,7 @@ class _Assessor:
             return PlaybookState(version=VERSION, target=self._target)
 
     async def _judge(self, task: _Task, plan: TargetPlan, *, is_owed: bool) -> _Verdict:
+        """Return the verdict on one task, by the steps in the docstring of this file."""
         spec = task.inputs.spec
         recorded = await self._look_up(task, plan)
         verdict = _excuse_expected(task, recorded)
@@ -535,6 +552,7 @@ class _Assessor:
         playbook, inputs, key = task.playbook, task.inputs, task.inputs.spec.key
         definition = playbook.bases.definition(inputs)
         playbook.share_sources(inputs)
+        # Look for evidence of a task with the same definition, from any playbook.
         outdated: Uncertainty | None = None
         for basis, entry in self._by_definition.get(definition, ()):
             today = await playbook.bases.to_compare(inputs, plan.host, basis)
@@ -543,6 +561,7 @@ class _Assessor:
                 return _recorded_verdict(entry)
             if task.attempt is not None:  # or else only other playbooks have run this task
                 outdated = outdated or _because(_what_changed(basis, today), entry)
+        # No evidence matches. Records without a basis only tell which tasks were pending.
         identity = definition, playbook.locations[key]
         if without_basis := self._ledger.evidence.get(legacy_identity(playbook.name, key)):
             return _Verdict(identity, without_basis, is_pending=True)
@@ -581,7 +600,7 @@ class _Assessor:
         return uncertainty
 
     def _report(self, task: _Task, verdict: _Verdict, scopes: Scopes) -> None:
-        """Add a task to the ignored, pending and uncertain ones. It can be among several."""
+        """Add a task to the lists of ignored, pending and uncertain tasks. It can be in several."""
         is_settled = not verdict.is_pending and verdict.uncertainty is None
         if is_settled and verdict.ignored is None:
             return

@@ -42,6 +42,7 @@ from preflight.run.state.digests import CONTENT_SUFFIX, Digests, read_key
 from preflight.run.state.files import StatePaths, read_state
 from preflight.run.state.model import PlaybookState, TaskState
 from preflight.run.state.old_formats import UNKNOWN
+from preflight.run.state.other_playbooks import OtherState
 from preflight.run.state.removed_tasks import each_once, removed_from_import
 from preflight.run.state.triggers import Handlers
 from preflight.templating.ansible_names import ALL_FACTS
@@ -83,11 +84,11 @@ async def diff_states(
 ) -> dict[str, list[TaskComparison]]:
     """Compare each target's plan with its state. ``facts`` is keyed by target name.
 
-    With ``joins_steps``, a built-in action is one task.
+    With ``joins_steps``, all steps of a built-in action are reported as one task.
     Raises :class:`ConfigError` for a damaged state file.
     """
-    paths, playbook = prepared.state_paths, prepared.playbook
-    digests = Digests(read_key(paths.folder))
+    playbook = prepared.playbook
+    digests = Digests(read_key(prepared.state_paths.folder))
     handlers = Handlers(playbook.tasks, digests)
     other_playbooks = prepared.other_playbooks(digests)
     bases = basis_digests(prepared, digests)
@@ -95,76 +96,100 @@ async def diff_states(
     definitions = cache(partial(task_definitions, prepared, digests))
     secrets = Secrets()
     prepared.vault.mask_with(secrets.add)
+
     comparisons: dict[str, list[TaskComparison]] = {}
     for plan in prepared.plans:
-        # First gather what this playbook's own applies have stored.
         target = plan.host.name
-        stored: dict[str, TaskState] = {}
-        skipped: dict[str, TaskState] = {}
-        due: set[str] = set()
-        due_items: defaultdict[str, set[str]] = defaultdict(set)
-        for path in paths.all_of(target):
-            state = read_state(path, target, digests)
-            if state.playbook in ("", prepared.playbook_name):
-                stored |= state.tasks
-                skipped |= state.skipped
-                due |= owed_tasks(state, handlers)
-                due_items |= owed_items(state, handlers)
-        keys = {task.key for task in plan.tasks}
-        removed = [{key: before for key, before in stored.items() if key not in keys}]
+        stored = _read_own_states(prepared, target, handlers, digests)
+
+        # A task is removed if the state of this playbook, or of one of its imports, still has it.
+        planned = {task.key for task in plan.tasks}
+        removed = [{key: before for key, before in stored.results.items() if key not in planned}]
         imports = other_playbooks.imported_states(target)
-        removed += [removed_from_import(other, tasks, definitions) for other in imports]
+        removed += [removed_from_import(imported, tasks, definitions) for imported in imports]
 
-        # Another playbook may import the same task under another key. Its applies count too.
         for other in other_playbooks.states(target, only_unfinished=False):
-            owed = owed_tasks(other.state, other.handlers)
-            their_items = owed_items(other.state, other.handlers)
-            for theirs, ours in other.same_tasks.items():
-                due_items[ours] |= their_items[theirs]
-                if theirs in owed:
-                    due.add(ours)
-                _keep_latest(stored, ours, other.state.tasks.get(theirs))
-                _keep_latest(skipped, ours, other.state.skipped.get(theirs))
+            _add_shared_tasks(stored, other)
 
-        # Then compare each task that the next apply may run.
         scopes = _scopes(prepared, plan, dict(facts.get(target, {})))
-        rows = comparisons[target] = []
+        rows: list[TaskComparison] = []
         for task in plan.tasks:
-            is_idle_handler = task.on_change and task.key not in due and not due_items[task.key]
+            # Leave out the tasks that the next apply will skip.
+            is_owed, due_items = task.key in stored.owed, stored.due_items[task.key]
+            is_idle_handler = task.on_change and not is_owed and not due_items
             if is_idle_handler or not may_run(task, plan, scopes):
                 continue
             module = module_inputs(task.module, prepared.discovery, playbook.plugins)
             inputs = TaskInputs(task, scopes.of(task), module, playbook.path)
-            if due_indexes(inputs, digests, due_items[task.key]):
-                due.add(task.key)
-            if task.on_change and task.key not in due:
+            if due_indexes(inputs, digests, due_items):
+                is_owed = True
+            if task.on_change and not is_owed:
                 continue  # the items that were due are no longer in its loop
 
             # A condition that reads a result cannot be decided here. If the last apply skipped
             # the task, trust that, or else the task would be listed as new for ever.
-            before = stored.get(task.key)
-            skip = None if task.key in due else skipped.get(task.key)
-            if skip and (before is None or skip.at >= before.at):
+            before, skip = stored.results.get(task.key), stored.skipped.get(task.key)
+            if skip and not is_owed and (before is None or skip.at >= before.at):
                 basis = await bases.of(inputs, plan.host, _templates_of(inputs, skip.basis))
                 if _stays_skipped(inputs, scopes, skip.basis, basis):
                     continue
 
+            # Compare the params first. If they are the same, the basis may still show an edit.
             row = await _compare_params(inputs, before, digests, secrets.mask)
             if row.verdict == "same" and before is not None and before.basis is not None:
                 basis = await bases.of(inputs, plan.host, _templates_of(inputs, before.basis))
-                if parts := _changes_outside_params(inputs, before.basis, basis):
-                    row = row._replace(verdict="changed", params=parts)
+                changed_parts = _changes_outside_params(inputs, before.basis, basis)
+                if changed_parts:
+                    row = row._replace(verdict="changed", params=changed_parts)
+
             # If a failed task has been edited since, the edit says more than "unfinished".
             is_edited_failure = row.verdict == "changed" and before and before.partial
-            is_owed = task.key in due and not is_edited_failure
-            rows.append(row._replace(verdict="unfinished") if is_owed else row)
-        rows += [
-            TaskComparison("removed", key, before.name, before.module, (), before)
-            for key, before in sorted(each_once(removed), key=lambda entry: entry[0])
-        ]
+            if is_owed and not is_edited_failure:
+                row = row._replace(verdict="unfinished")
+            rows.append(row)
+
+        for key, before in sorted(each_once(removed), key=lambda entry: entry[0]):
+            rows.append(TaskComparison("removed", key, before.name, before.module, (), before))
         if joins_steps:
-            comparisons[target] = _join_steps(rows, plan, scopes, secrets.mask)
+            rows = _join_steps(rows, plan, scopes, secrets.mask)
+        comparisons[target] = rows
     return comparisons
+
+
+class _StoredTasks(NamedTuple):
+    """What the state files say about the tasks on one target, by task key."""
+
+    results: dict[str, TaskState]  # from the last apply that ran the task
+    skipped: dict[str, TaskState]  # from the last apply that skipped the task
+    owed: set[str]
+    due_items: defaultdict[str, set[str]]  # the digests of a handler's loop items that are due
+
+
+def _read_own_states(
+    prepared: Prepared, target: str, handlers: Handlers, digests: Digests
+) -> _StoredTasks:
+    """Return what the applies of this playbook itself have stored for a target."""
+    stored = _StoredTasks(results={}, skipped={}, owed=set(), due_items=defaultdict(set))
+    for path in prepared.state_paths.all_of(target):
+        state = read_state(path, target, digests)
+        if state.playbook in ("", prepared.playbook_name):
+            stored.results.update(state.tasks)
+            stored.skipped.update(state.skipped)
+            stored.owed.update(owed_tasks(state, handlers))
+            stored.due_items.update(owed_items(state, handlers))
+    return stored
+
+
+def _add_shared_tasks(stored: _StoredTasks, other: OtherState) -> None:
+    """Count the applies of another playbook that imports the same tasks under other keys."""
+    their_owed = owed_tasks(other.state, other.handlers)
+    their_items = owed_items(other.state, other.handlers)
+    for their_key, our_key in other.same_tasks.items():
+        stored.due_items[our_key] |= their_items[their_key]
+        if their_key in their_owed:
+            stored.owed.add(our_key)
+        _keep_latest(stored.results, our_key, other.state.tasks.get(their_key))
+        _keep_latest(stored.skipped, our_key, other.state.skipped.get(their_key))
 
 
 def _join_steps(

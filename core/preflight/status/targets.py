@@ -5,6 +5,11 @@ count, and its health is unknown.
 
 After a halt, a waiting target is pending until the playbook's next run on it. The rollout does not
 record which tasks differ, so the number of pending tasks may be unknown.
+
+``preflight status``, the home screen and ``watch`` call :func:`fleet_status`. It combines each
+target's *sighting* (the last contact, from ``records/last_seen.py``) with its *history* (the
+summary of the recorded runs, from ``history/target_history.py``). The slower *assessment*, which
+tells what an apply would change, is added later by ``assessment.py``.
 """
 
 from __future__ import annotations
@@ -226,7 +231,11 @@ class TargetStatus(msgspec.Struct, frozen=True):
 
 
 def _is_still_held(halt: HaltNotice, playbook: str, assessment: Assessment) -> bool:
-    """Any edit may end the hold: a notice names only the tasks that this target lacks."""
+    """Return whether a halt's change is still pending on the target, and has not been edited.
+
+    Any edit to the playbook may end the hold, because a notice lists only the tasks that this
+    target has not received.
+    """
     is_edited = any(e.cause in EDITS and e.playbook == playbook for e in assessment.uncertainties)
     if halt.kind != "held" or is_edited:
         return False
@@ -246,49 +255,72 @@ def fleet_status(
     """Return the status of ``hosts``. Runs recorded in another project are ignored."""
     folder = runs_folder(project).resolve()
     runs = [run for run in runs if run.folder.parent == folder]
-    # Before the records are read, or a run that ends in between would seem to have died.
+    # Find the live runs before reading the records, or a run that ends in between would seem to
+    # have died.
     live = {run.run_id for run in runs if not run.finished and is_listening(run.folder)}
-    sightings, histories = read_last_seen(project), summarize_runs(project, runs)
+    sightings = read_last_seen(project)
+    histories = summarize_runs(project, runs)
+
+    # Correct the stored health verdicts with what the records cannot know.
     for history in histories.values():
         _drop_awaited(history, live)
     for target, sighting in sightings.items():
         if sighting.unjudged:
             _add_unjudged(histories.setdefault(target, TargetHistory()), sighting)
-    playbooks = {name for history in histories.values() for name in history.health}
-    for removed in (name for name in playbooks if not os.path.isfile(project / name)):
-        for history in histories.values():
-            history.health.pop(removed, None)
-    active: dict[str, str] = {}
-    run_names: dict[str, str] = {}
-    waits: dict[str, RolloutChanged | None] = {}
+    _drop_deleted_playbooks(project, histories.values())
+
+    # Find the run that is still working on each target. Runs of watch and runs of the health
+    # checks alone do not count.
+    active_ids: dict[str, str] = {}  # by target
+    active_names: dict[str, str] = {}  # by target
+    waits: dict[str, RolloutChanged | None] = {}  # by run ID
     for run in runs:
         if run.started is None or run.finished or run.started.health_only:
             continue
-        if run.run_id in live and not is_pass(run.folder):
-            waits[run.run_id] = waiting_rollout(run)
-            for target in run.started.targets:
-                if not _has_finished(histories.get(target), run.run_id):
-                    active[target], run_names[target] = run.run_id, run.started.playbook
-    applied = _applied_by_group(histories.values())
+        if run.run_id not in live or is_pass(run.folder):
+            continue
+        waits[run.run_id] = waiting_rollout(run)
+        for target in run.started.targets:
+            if not _has_finished(histories.get(target), run.run_id):
+                active_ids[target] = run.run_id
+                active_names[target] = run.started.playbook
+
+    playbooks_by_group = _applied_by_group(histories.values())
     now = timestamp()
-    return [
-        TargetStatus(
+    statuses: list[TargetStatus] = []
+    for host in hosts:
+        applied_to_groups: list[str] = []
+        for group in ("all", *host.groups):
+            applied_to_groups += playbooks_by_group.get(group, ())
+        active_id = active_ids.get(host.name, "")
+        status = TargetStatus(
             host=host,
             sighting=sightings.get(host.name, Sighting()).at(host.endpoint, now),
             history=histories.get(host.name) or TargetHistory(),
-            active_run=active.get(host.name, ""),
-            active_run_name=run_names.get(host.name, ""),
-            active_run_waits=waits.get(active.get(host.name, "")),
-            applied_to_groups=[
-                playbook for group in ("all", *host.groups) for playbook in applied.get(group, ())
-            ],
+            active_run=active_id,
+            active_run_name=active_names.get(host.name, ""),
+            active_run_waits=waits.get(active_id),
+            applied_to_groups=applied_to_groups,
         )
-        for host in hosts
-    ]
+        statuses.append(status)
+    return statuses
+
+
+def _drop_deleted_playbooks(project: Path, histories: Collection[TargetHistory]) -> None:
+    """Remove the health verdicts of the playbooks whose files no longer exist."""
+    playbooks = {name for history in histories for name in history.health}
+    for playbook in playbooks:
+        if not os.path.isfile(project / playbook):
+            for history in histories:
+                history.health.pop(playbook, None)
 
 
 def _drop_awaited(history: TargetHistory, live: Collection[str]) -> None:
-    """Awaiting a first verdict casts no doubt on others, if its run lives and changed nothing."""
+    """Remove the "unknown" placeholder for a playbook whose first verdict is still to come.
+
+    The placeholder would hide the real verdicts of other playbooks. It stays if its run has died or
+    has begun a change, or if the target has no real verdict.
+    """
     if all(health.is_awaited for health in history.health.values()):
         return
     for playbook, health in [*history.health.items()]:
@@ -313,6 +345,7 @@ def _has_finished(history: TargetHistory | None, run_id: str) -> bool:
 
 
 def _applied_by_group(histories: Iterable[TargetHistory]) -> dict[str, list[str]]:
+    """Return the playbooks that were applied to each whole group, including ``all``."""
     pairs = {
         (group, playbook)
         for history in histories
