@@ -1,9 +1,16 @@
-"""Learn the schemas that are not cached, so that a first run refuses what the second would.
+"""Validate the params of plugins whose schemas are not cached yet, before a run changes anything.
 
-A plugin normally starts at its first task, when earlier tasks have already made their changes. Here
-it is started once beforehand, without a target. This must refuse no run that could have succeeded.
-So only tasks that are certain to run are judged, and a failed start is left to the task, since an
-earlier task may repair the plugin.
+A plugin normally starts at its first task, when earlier tasks have already made their changes.
+Later runs have the plugin's schemas in a cache, and refuse bad params at once. So that the first
+run does the same, the command line calls :func:`tasks_without_schema` and
+:func:`refuse_bad_params`, which starts each such plugin once, without a target.
+
+This must never refuse a run that could have succeeded. Therefore:
+
+- only tasks that are certain to run are validated;
+- a plugin that an earlier task may rebuild is left out, since its schemas may change;
+- a failed start is left for the plugin's task to report, since an earlier task may repair the
+  plugin.
 """
 
 from __future__ import annotations
@@ -74,17 +81,22 @@ def _rewritten_plugins(
     for plan in prepared.plans:
         if plan.host.transport != "local":
             continue
-        renderer, waiting = OfflineRenderer(plan.vars), dict(plugins)
+        renderer = OfflineRenderer(plan.vars)
+        not_started = dict(plugins)  # the plugins whose first task is still to come
         for task in plan.tasks:
             if task.key in plan.skipped_by_tag or renderer.is_disabled(task):
                 continue
-            waiting.pop(task.module, None)
-            if is_builtin(task.module, prepared.discovery.names):
-                for name in [n for n, each in waiting.items() if _may_write(task, each, renderer)]:
-                    yield waiting.pop(name).name
+            not_started.pop(task.module, None)
+            if not is_builtin(task.module, prepared.discovery.names):
+                continue
+            for name, plugin in list(not_started.items()):
+                if _may_write(task, plugin, renderer):
+                    del not_started[name]
+                    yield plugin.name
 
 
 def _may_write(task: TaskSpec, plugin: DiscoveredPlugin, renderer: OfflineRenderer) -> bool:
+    """Return whether a task of a built-in module may change one of a plugin's files."""
     builtin = BUILTINS[task.module]
     if builtin.is_command:
         return not task.read_only
@@ -99,6 +111,7 @@ def _may_write(task: TaskSpec, plugin: DiscoveredPlugin, renderer: OfflineRender
     except PreflightError:
         return False
     for change in (change for item in items for change in builtin.effects(item.params).changes):
+        # A path that cannot be rendered yet may be any file.
         if has_template(change.path):
             return True
         path = change.path and os.path.realpath(os.path.expanduser(change.path))

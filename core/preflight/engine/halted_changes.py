@@ -9,6 +9,20 @@ leaves this entry in the note of every waiting machine, where it has two readers
   silent, the entries stand in for it.
 
 The checkout that ran the rollout can derive the same entry from its record.
+
+The terms of this file:
+
+- The *broken* machine is the one that failed with the change. A *waiting* machine was queued for
+  the same change, but the rollout halted first.
+- A machine's *note* is its pending-work file (``notes/storage.py``), and an *entry* is one
+  :class:`Halt` in that file. The *record* is the event log of a run on this controller.
+- The *suspects* of an entry are the tasks that may have caused the failure.
+- An *absent* machine has given this rollout no note: it is *silent* (offline or refused), or it was
+  not selected.
+
+``lifecycle.py`` creates one :class:`HaltedChanges` for each run. A rollout calls ``blame_absent``
+after its first check and ``tell_waiting_targets`` at its end. Checks and plain applies use
+``recorded`` and ``are_edited``.
 """
 
 from __future__ import annotations
@@ -69,27 +83,34 @@ class HaltedChanges:
     ) -> Blame:
         """Return the tasks that a rollout must hold back, by the absent machine that they broke.
 
-        The record is asked about the machines that are ``silent``. Those that have answered have
-        their ``notes`` and ``needs``, and may also name machines that this run has not selected.
+        For the machines that are ``silent``, the answer comes from the records. The machines that
+        have answered provide their ``notes``, and the keys of the tasks that each one ``needs``.
+        Their notes may also mention machines that this run has not selected.
 
-        The suspects decide this, whether or not the digest still matches.
+        Whether an absent machine is *awaited* depends only on the suspects, whether or not the
+        digest still matches.
         """
-        prepared, self._notes = self._prepared, notes
-        self._held = [
-            halt
-            for name, note in notes.items()
-            for halt in note.halts
-            if halt.suspects & needs[name] and not await self._is_edited(name, halt)
-        ]
+        prepared = self._prepared
+        self._notes = notes
+        # An entry holds its change if the machine still needs a suspect, and nothing was edited.
+        self._held = []
+        for name, note in notes.items():
+            for halt in note.halts:
+                if halt.suspects & needs[name] and not await self._is_edited(name, halt):
+                    self._held.append(halt)
+
         hosts = (*(plan.host for plan in prepared.plans), *prepared.unselected_hosts)
         absent = {host.name for host in hosts} - notes.keys()
         halts = [halt for halt in self._held if halt.target in absent]
         noted = {halt.key for note in notes.values() for halt in note.halts}
         for name, run, outcome in last_changes(prepared.project.folder, prepared.playbook, silent):
-            recorded = await self._of_record(run, outcome)
-            # Where the record cannot be compared, the notes know better.
-            recorded = [h for h in recorded if h.digest != _OF_OTHER_RELEASE or h.key not in noted]
-            halts += [halt for halt in recorded if halt.target == name and halt.digest]
+            for halt in await self._of_record(run, outcome):
+                is_unedited = bool(halt.digest)
+                # Where the record cannot be compared, the notes know better.
+                notes_decide = halt.digest == _OF_OTHER_RELEASE and halt.key in noted
+                if halt.target == name and is_unedited and not notes_decide:
+                    halts.append(halt)
+
         awaited = [halt for halt in open_entries(notes) if halt.target in absent]
         return Blame(
             unedited=_suspects_by_target(halts),
@@ -114,13 +135,15 @@ class HaltedChanges:
             return {}
         entries: dict[str, list[Halt]] = {plan.host.name: [] for plan in prepared.plans}
         settled = set[str]()
-        for past in past_applies(folder, prepared.playbook.path):
-            if not (past.started.rollout and past.finished and entries.keys() - settled):
+        for past in past_applies(folder, prepared.playbook.path):  # newest first
+            unsettled = entries.keys() - settled
+            if not (past.started.rollout and past.finished and unsettled):
                 continue
             if past.finished.is_halted:
                 halts = await self._of_record(past.started, follow_rollout(past.events))
-                for name in entries.keys() - settled:
-                    entries[name][:0] = [halt for halt in halts if halt.target not in settled]
+                open_halts = [halt for halt in halts if halt.target not in settled]
+                for name in unsettled:
+                    entries[name] = open_halts + entries[name]
             elif past.finished.status != "cancelled" and not past.is_partial:
                 settled.update(past.started.targets)
         return {name: tuple(halts[-MAX_HALTS:]) for name, halts in entries.items() if halts}
@@ -170,6 +193,8 @@ class HaltedChanges:
                 if not outcome.halt:
                     await asyncio.gather(*map(tell_of_repairs, plans))
                     return
+                # The waiting machines get three kinds of entry: the halts that this run has caused,
+                # those of interrupted soaks that have failed now, and those that were already held.
                 new = await self._halts(run, context.notes.origin, outcome)
                 new = [halt for halt in new if self._has_known_sources(halt.target, outcome)]
                 late = await self._of_interrupted_soaks(context.notes.origin, outcome)
@@ -204,22 +229,28 @@ class HaltedChanges:
         A revert changes only the broken machine. Unless the others are told, they would wait for
         it whenever it is off, even months later.
         """
-        return [
-            halt
-            for halt in open_entries({name: self._notes.get(name, EarlierRollouts())})
-            if (own := self._notes.get(halt.target)) and outcome.has_left_healthy(halt.target)
-            if can_end_halts or not (own.broken_at or own.unproven_at)
-            if halt.suspects.isdisjoint(outcome.applied.get(name, ()))  # else it has gone on
-        ]
+        repaired: list[Halt] = []
+        for halt in open_entries({name: self._notes.get(name, EarlierRollouts())}):
+            note_of_broken = self._notes.get(halt.target)
+            if note_of_broken is None or not outcome.has_left_healthy(halt.target):
+                continue
+            has_open_halt = note_of_broken.broken_at or note_of_broken.unproven_at
+            # A machine on which this run applied a suspect has gone on, and no longer waits.
+            still_waits = halt.suspects.isdisjoint(outcome.applied.get(name, ()))
+            if still_waits and (can_end_halts or not has_open_halt):
+                repaired.append(halt)
+        return repaired
 
     async def _entries_for(
         self, name: str, halts: list[Halt], outcome: RolloutOutcome
     ) -> list[Halt]:
+        """Return those of ``halts`` that the note of the waiting machine ``name`` is missing."""
         known = {halt.key for halt in self._notes.get(name, EarlierRollouts()).halts}
         entries: list[Halt] = []
         for halt in halts:
             suspects = halt.suspects.difference(outcome.applied.get(name, ()))
             if suspects and halt.key not in known:
+                # ``own`` is the digest of the same tasks with this machine's variables.
                 own = halt.digest and await self._digest_to_store(name, halt.tasks)
                 is_old = self._digests.depends_on_release(halt.digest, halt.tasks)
                 if is_old or (own and await self._matches(halt.digest, name, halt.tasks)):
@@ -228,6 +259,7 @@ class HaltedChanges:
         return entries
 
     async def _of_record(self, started: RunStarted, outcome: RolloutOutcome) -> list[Halt]:
+        """Return the halts of a recorded run. Other builds of its plugins count as an edit."""
         run, origin = Run(started.run_id, started.ts), recorded_origin(self._prepared, started)
         halts = await self._halts(run, origin, outcome, started.version)
         if halts and started.plugin_digests != self._digests.native_builds:
@@ -237,7 +269,12 @@ class HaltedChanges:
     async def _halts(
         self, run: Run, origin: Origin | None, outcome: RolloutOutcome, version: str = __version__
     ) -> list[Halt]:
-        """Return a halt for each machine that ``run`` broke. It has no digest if edited since."""
+        """Return a halt for each machine that ``run`` broke.
+
+        The digest of a halt is empty if its tasks were edited since. It is ``_OF_OTHER_RELEASE`` if
+        only the steps of built-in actions differ, because the run had another ``version`` of
+        preflight.
+        """
         handlers = {task.key for task in self._prepared.playbook.tasks if task.on_change}
         halts: list[Halt] = []
         for name, applied in outcome.applied.items():
@@ -279,9 +316,10 @@ class HaltedChanges:
         return None if self._digests.depends_on_release(halt.digest, halt.tasks) else True
 
     async def _differs(self, name: str, halt: Halt) -> bool:
-        """A machine that was to get the broken one's very values goes by its own variables.
+        """Return whether today's playbook would give the machine ``name`` another change.
 
-        To repair only the broken machine, with a variable of its own, then releases no other.
+        If the machine was to get exactly the broken machine's values, only its own variables count.
+        A variable that repairs only the broken machine then releases no other machine.
         """
         if halt.own_digest and not await self._matches(halt.own_digest, name, halt.tasks):
             return True
@@ -297,7 +335,11 @@ class HaltedChanges:
         return await self._digests.to_store(self._plans[name], tasks)
 
     def _has_known_sources(self, name: str, outcome: RolloutOutcome) -> bool:
-        """The digest misses a source whose name needs the machine, and so would miss its fix."""
+        """Return whether all source files of the applied tasks can be found without the machine.
+
+        The digest leaves out a source whose name depends on the machine, so it would not notice a
+        fix to that source.
+        """
         applied = outcome.applied[name]
         for key, inputs in offline_inputs(self._prepared, self._plans[name], applied):
             # A basis lacks the files of a config that were written during its run. It has the
@@ -326,6 +368,7 @@ def _suspects_by_target(halts: list[Halt]) -> dict[str, set[str]]:
 
 
 async def _tell(plan: TargetPlan, context: RunContext, edit: Callable[[Note], Note]) -> bool:
+    """Log in to a machine and ``edit`` its note. Return whether the note was stored."""
     with suppress(PreflightError, TimeoutError):
         note = NoteKeeper(context.notes)
         target = note.attach(context.make_target(plan.host))
