@@ -1,4 +1,13 @@
-"""Compare a task of the rehearsal with its fingerprint, by recording it as the review did."""
+"""Compare a task of the rehearsal with its fingerprint, by recording it as the review did.
+
+A reviewed apply begins with a *rehearsal*, a silent repetition of the reviewed dry run. The
+*fingerprint* that the review saved for a task is called ``expected`` here. If
+:meth:`ComparingReview.compare` raises for any task, the target is refused before anything changes.
+Otherwise ``_allow`` stores what the task may do, and ``enforcing.py`` holds the real task to that.
+
+A task *waits* if earlier tasks can alter what its check finds. It *builds* on earlier tasks if its
+diff assumes their changes to the same file. The package's docstring describes the whole process.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +29,8 @@ _PARTLY_DONE = f"{CHANGED}, and needs only some of the approved changes now"
 
 
 class ComparingReview(RecordingReview):
+    """One task in the rehearsal. ``expected`` is ``None`` if the review did not approve it."""
+
     def __init__(self, context: TargetContext, inputs: TaskInputs, target: TargetReview) -> None:
         self.expected = expected = Fingerprint.parse(context.approval(inputs.spec.key) or "")
         super().__init__(context, inputs, target.pending, expected.format if expected else CURRENT)
@@ -48,6 +59,7 @@ class ComparingReview(RecordingReview):
                     raise
                 if not spec.reads:
                     require_same_inputs(expected, self._bound, self._context)
+        # A task that the review did not have must not need a change.
         elif not was_seen and self._forecast.changing:
             raise difference(findings.changed_names(), UNSEEN, findings.effects)
         elif not was_seen and self._waits_for and not (spec.read_only or spec.tolerates_failure):
@@ -81,12 +93,16 @@ class ComparingReview(RecordingReview):
             await context.state.found_done(context.host.name, key, items)
 
     def _compare_with(self, expected: Fingerprint) -> None:
+        """Raise :class:`ReviewError` unless the task matches its fingerprint, and else allow it."""
         inputs, findings, unchecked = self._inputs, self._findings, expected.unchecked
+        # First compare the inputs on the controller.
         if self._bound is None and not unchecked:
             self._require_checked()
         key = require_same_inputs(expected, self._bound, self._context)
         if self._as_written:
             self._as_written.require_same_config(expected, key)
+
+        # Then compare the findings. Each item that the review could check must be checked now.
         is_checked = findings.unchecked <= unchecked
         if not is_checked:
             self._require_checked()
@@ -95,19 +111,17 @@ class ComparingReview(RecordingReview):
         is_done = findings.was_checked and not (has_work or findings.behind_links)
         is_harmless = (is_done or inputs.module.only_waits) and not inputs.spec.reads
         if not (is_harmless or (is_checked and self._finds_the_expected(expected, key))):
-            names = changed_parts(key, self._input_parts(), expected.input_clues)
-            names = names or changed_parts(key, findings.parts, expected.target_clues)
-            has_fewer_parts = 0 < len(clues_to(key, findings.parts)) < len(expected.target_clues)
-            is_partly_done = has_fewer_parts and not names
-            names = names or findings.declared_paths() or findings.changed_names()
-            if is_partly_done:
-                raise difference(names, _PARTLY_DONE, findings.effects)
-            raise difference(names, CHANGED, findings.effects, or_source=True)
+            raise self._describe_difference(expected, key)
+
+        # A folder from which a later result picks files to delete must have the same names in it.
         if findings.prunable and findings.prunable_digest(key) != expected.prunable:
             if not self._target.is_resumed:
                 names = changed_parts(key, findings.parts, expected.target_clues)
                 raise difference(names or ["the folder that it deletes from"], CHANGED)
             findings.prunable.clear()  # finished tasks may have added to it; the diff still holds
+
+        # The task agrees with the review. Keep its check for the real task only if the module calls
+        # the check reusable, and earlier tasks cannot alter what it found.
         check = self._last_result.check
         is_known = not (expected.waits or expected.builds) and findings.effects.reach == "declared"
         is_lasting = is_known and check and check.needs_change and check.reusable
@@ -115,14 +129,34 @@ class ComparingReview(RecordingReview):
             check = replace(check, state=None)  # its change begins with an inspection
         self._allow(unchecked, check if is_lasting else None)
 
+    def _describe_difference(self, expected: Fingerprint, key: bytes) -> ReviewError:
+        """Return the refusal for findings that differ. The clues tell which inputs or files do."""
+        findings = self._findings
+        names = changed_parts(key, self._input_parts(), expected.input_clues)
+        if not names:
+            names = changed_parts(key, findings.parts, expected.target_clues)
+        if names:
+            return difference(names, CHANGED, findings.effects, or_source=True)
+
+        # No single part is known to differ, so list everything that the task changes.
+        names = findings.declared_paths() or findings.changed_names()
+        has_fewer_parts = 0 < len(clues_to(key, findings.parts)) < len(expected.target_clues)
+        if has_fewer_parts:
+            return difference(names, _PARTLY_DONE, findings.effects)
+        return difference(names, CHANGED, findings.effects, or_source=True)
+
     def _finds_the_expected(self, expected: Fingerprint, key: bytes) -> bool:
-        """In a retry, the tasks that this one has waited for or built on may have run."""
+        """Return whether the findings match the review, or differ only because of finished tasks.
+
+        In a retry, the tasks that this task has waited for or built on may have run already.
+        """
         if self._findings.matches(expected.diff, key, expected.unchecked):
             return True
         follows_others = expected.waits or expected.builds
         return follows_others and self._target.finished_tasks_explain(self._findings)
 
     def _allow(self, unchecked: set[int], check: CheckResult | None = None) -> None:
+        """Store what the rehearsal has found, which is all that the real task may do."""
         items = self._inputs.items.known_args().values()
         self._target.rehearsed[self._inputs.spec.key] = Rehearsed(
             params=set(map(value_digest, items)),
@@ -135,5 +169,6 @@ class ComparingReview(RecordingReview):
         )
 
     def _require_checked(self) -> None:
+        """Raise :class:`ReviewError` if the task's check has failed."""
         if (failure := self._findings.failure) is not None:
             raise not_as_reviewed(f"its check now fails ({failure.message})")

@@ -3,6 +3,14 @@
 That is the diff of each item, and a *stamp* (size and modification time) of each file that is lost
 without appearing in the diff. An item that was not checked has the stamps of its paths instead.
 The contents of a folder that is removed whole are shown, but not hashed: they may keep changing.
+
+``recording.py`` collects a :class:`Findings` for each task of a dry run. A reviewed apply collects
+them again, and compares the digests (``comparing.py`` and ``enforcing.py``). Saved reviews contain
+those digests, so any change to what is hashed makes them stop matching.
+
+To *bind* something is to include it in the digest, so that the apply is refused if it differs. An
+*item* is one item of the task's loop, or the whole task if it has no loop. A *touch* is one
+declared effect, such as writing or deleting a path (``interfaces/effects.py``).
 """
 
 from __future__ import annotations
@@ -102,22 +110,39 @@ class Findings:
         return effects
 
     def _add_change(self, result: ItemResult, *, is_on_files: bool) -> None:
+        """Record an item that needs a change. ``is_on_files`` means that it declares paths."""
         check = result.check or CheckResult(needs_change=True)
-        worded, message = check.as_reviewed or (result.changes, result.message)
-        found = [*map(PlainChange.of, worded)]
-        changes = found if check.essential is None else [*map(PlainChange.of, check.essential)]
-        files, shown = changes if is_on_files else [], {each.path for each in result.changes}
-        cut = [each for each in files if each.after is not None and each.path not in shown]
-        self.parts.update((each.path, value_digest(each)) for each in changes if each.path)
-        self.deleted.update(each.path for each in files if each.after is None)
-        self._hasher.needs_key |= check.redacted not in (None, check.changes)
-        whole = self._hasher.digest(found, message)
+        reviewed_changes, message = check.as_reviewed or (result.changes, result.message)
+        whole_diff = [PlainChange.of(change) for change in reviewed_changes]
+        if check.essential is None:
+            bound_diff = whole_diff
+        else:
+            bound_diff = [PlainChange.of(change) for change in check.essential]
+
+        for change in bound_diff:
+            if change.path:
+                self.parts[change.path] = value_digest(change)
+
+        # The diff that the operator sees may be cut short, so list the written files it omits.
+        shown = {change.path for change in result.changes}
+        omitted: list[str] = []
+        if is_on_files:
+            for change in bound_diff:
+                if change.after is None:
+                    self.deleted.add(change.path)
+                elif change.path not in shown:
+                    prefix = "also changes " if change.before else "also creates "
+                    omitted.append(prefix + change.path)
+
+        has_hidden_values = check.redacted not in (None, check.changes)
+        self._hasher.needs_key |= has_hidden_values
+        whole_digest = self._hasher.digest(whole_diff, message)
         self.changing[result.index] = ChangingItem(
-            digest=whole if check.essential is None else self._hasher.digest(changes),
-            whole_digest=whole,
-            names=[each.path for each in changes if each.path],
+            digest=whole_digest if check.essential is None else self._hasher.digest(bound_diff),
+            whole_digest=whole_digest,
+            names=[change.path for change in bound_diff if change.path],
             shown=shown,
-            omitted=[("also changes " if it.before else "also creates ") + it.path for it in cut],
+            omitted=omitted,
             deleted=next((each.path for each in result.changes if each.after is None), ""),
             replaced=next((each.path for each in result.changes if each.before is not None), ""),
             removes=check.removes,
@@ -175,15 +200,19 @@ class Findings:
             effects = self._inputs.effects(args)
             if effects.reach != "declared":
                 continue
+            # An earlier task may switch a link, so also stamp where the paths will lead then.
             if waits and (index in self.checked or index in unchecked):
                 behind = [follow_links(touch, links) for touch in effects.changes if touch.path]
                 behind = [touch for touch in behind if touch not in effects.touches]
                 self.behind_links += [touch.path for touch in behind]
                 touches += behind
+            # An item that was not checked has no diff for any of its paths.
             if index in unchecked:
                 touches += [touch for touch in effects.changes if touch.path]
             elif waits and effects.reads:  # what it deletes depends on a source that may change
                 touches += [touch for touch in effects.changes if touch.verb == "replaces"]
+
+        # Only the files that may be deleted are shown to the operator.
         deleting = [touch for touch in touches if touch.verb in ("replaces", "deletes")]
         others = [touch for touch in touches if touch.verb not in ("replaces", "deletes")]
         stamps = await self.stamp(deleting, ctx, show=True)
