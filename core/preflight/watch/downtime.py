@@ -1,7 +1,12 @@
-"""Add up how long each machine was up, down and not known, from the history of the passes.
+"""Add up how long each machine was up, down and not known, from the history of ``watch``.
 
-A verdict lasts until the machine's next one. Of that time, only the part counts in which the
-machine was both open and watched. Machines mostly share those times, so they are computed once.
+The downtime report and the status page call :func:`timelines`, and then :meth:`Timeline.during` for
+each period that they show.
+
+A verdict lasts until the machine's next verdict. Only the part of that time counts in which the
+machine was both *open* (within its opening hours) and *watched* (covered by polling cycles). Open
+time in which it was not watched is not known. Most machines share those times, so they are computed
+once.
 """
 
 from __future__ import annotations
@@ -71,8 +76,14 @@ class Timeline(NamedTuple):
     counted: list[Span]
 
     def during(self, period: Span) -> Downtime:
-        up_s, outages, down = 0, list[Outage](), list[tuple[list[Span], str]]()
-        closed_s = 0
+        """Add up the machine's time in ``period``.
+
+        Only an "up" verdict ends an outage. Time that is closed or not known does not count as
+        down, but does not split the outage either.
+        """
+        up_s = closed_s = 0
+        outages: list[Outage] = []
+        down: list[tuple[list[Span], str]] = []  # the current outage: its parts, and their causes
         for span, verdict in self._verdicts_in(period):
             if verdict == UP:
                 up_s += _seconds(_within(self.counted, span))
@@ -81,8 +92,10 @@ class Timeline(NamedTuple):
                     down = []
             elif verdict == CLOSED:
                 closed_s += _seconds(_within(self.counted, span))
-            elif verdict != NOT_KNOWN and (spans := _within(self.counted, span)):
-                down.append((spans, verdict))
+            elif verdict != NOT_KNOWN:  # any other verdict is the cause of an outage
+                spans = _within(self.counted, span)
+                if spans:
+                    down.append((spans, verdict))
         if down:
             is_over = any(at >= period[1] and verdict == UP for at, verdict in self.verdicts)
             outages.append(_outage(down, has_recovered=is_over))
@@ -91,6 +104,7 @@ class Timeline(NamedTuple):
         return Downtime(up_s, down_s, unknown_s, outages)
 
     def _verdicts_in(self, period: Span) -> Iterator[tuple[Span, str]]:
+        """Yield each verdict that held during ``period``, with the span for which it held."""
         start, end = period
         first = max(0, bisect_right(self.verdicts, start, key=itemgetter(0)) - 1)
         entries = self.verdicts[first : bisect_left(self.verdicts, end, key=itemgetter(0))]
@@ -102,33 +116,56 @@ def timelines(
     history: DowntimeHistory, config: WatchConfig, hosts: Iterable[Host], period: Span
 ) -> dict[str, Timeline]:
     """Return timelines that cover ``period``. A machine without a history has today's hours."""
-    opened, counted = dict[bytes, list[Span]](), dict[object, list[Span]]()
+    oldest_kept = min(history.last_pass_at, int(time.time())) - KEPT_DAYS * DAY_S
+    # Machines with the same opening hours, and watched together, share their lists of spans.
+    opened_cache: dict[bytes, list[Span]] = {}
+    counted_cache: dict[object, list[Span]] = {}
     result: dict[str, Timeline] = {}
-    oldest = min(history.last_pass_at, int(time.time())) - KEPT_DAYS * DAY_S
     for host in hosts:
         machine = history.machines.get(host.name, Machine())
-        (_, first), *later = machine.hours or [(0, config.hours_of(host.name, host.groups))]
-        hours = [(0, first), *later]
-        if (hours_key := msgspec.json.encode(hours)) not in opened:
-            opened[hours_key] = _open_spans(hours, period)
+        if machine.hours:
+            # The first stored hours also apply to the time before they were stored.
+            (_, first_hours), *later = machine.hours
+            hours = [(0, first_hours), *later]
+        else:
+            hours = [(0, config.hours_of(host.name, host.groups))]
+        hours_key = msgspec.json.encode(hours)
+        if hours_key not in opened_cache:
+            opened_cache[hours_key] = _open_spans(hours, period)
+        opened = opened_cache[hours_key]
+
         watched = {it.names: it.stretches for it in history.watched if host.name in it.names}
-        if (key := (hours_key, *watched)) not in counted:
-            spans = _watched_spans(chain(*watched.values()))
-            spans = _within(spans, (oldest, period[1]))
-            counted[key] = [part for span in spans for part in _within(opened[hours_key], span)]
-        result[host.name] = Timeline(machine.verdicts, opened[hours_key], counted[key])
+        counted_key = (hours_key, *watched)
+        if counted_key not in counted_cache:
+            watched_spans = _watched_spans(chain(*watched.values()))
+            counted: list[Span] = []
+            for span in _within(watched_spans, (oldest_kept, period[1])):
+                counted += _within(opened, span)
+            counted_cache[counted_key] = counted
+        result[host.name] = Timeline(machine.verdicts, opened, counted_cache[counted_key])
     return result
 
 
 def _open_spans(entries: Sequence[tuple[int, list[Hours]]], period: Span) -> list[Span]:
+    """Return the parts of ``period`` in which a machine was open.
+
+    Each entry has the time from which its opening hours applied. No hours means always open.
+    """
+    period_start, period_end = period
     spans: list[Span] = []
-    for (since, hours), (until, _) in pairwise([*entries, (period[1], list[Hours]())]):
-        start, end = max(since, period[0]), min(until, period[1])
-        points = {start, end}.union(*(each.turning_points(start, end) for each in hours))
+    for (since, hours), (until, _) in pairwise([*entries, (period_end, list[Hours]())]):
+        start, end = max(since, period_start), min(until, period_end)
+        # Between two neighbouring points, the machine is either open or closed all the time.
+        points = {start, end}
+        for each in hours:
+            points.update(each.turning_points(start, end))
         for point, next_point in pairwise(sorted(at for at in points if start <= at <= end)):
-            if not hours or any(each.is_open(point) for each in hours):
-                stays_open = spans and spans[-1][1] == point
-                spans.append((spans.pop()[0] if stays_open else point, next_point))
+            if hours and not any(each.is_open(point) for each in hours):
+                continue
+            if spans and spans[-1][1] == point:  # the machine stays open: extend the last span
+                spans[-1] = spans[-1][0], next_point
+            else:
+                spans.append((point, next_point))
     return spans
 
 
@@ -144,6 +181,7 @@ def _watched_spans(stretches: Iterable[Stretch]) -> list[Span]:
 
 
 def _within(spans: list[Span], limits: Span) -> list[Span]:
+    """Return the parts of ``spans`` that lie within ``limits``."""
     start, end = limits
     if start > end:
         return []
