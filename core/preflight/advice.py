@@ -15,14 +15,14 @@ class Advice(StrEnum):
     """A piece of advice. One that a message can do without includes the punctuation before it."""
 
     ALLOW_LONGER_CLEANUP = "; if it needs more time, raise --cancel-grace"
-    ALLOW_LONGER_SCREENSHOT = ": increase --timeout on a slow link"
+    ALLOW_LONGER_SCREENSHOT = ": increase --timeout on a slow connection"
     ALLOW_LONGER_STEP = "; if the machine is slow, raise --timeout"
     APPLY_IGNORING = "an apply with --ignore-warning {warning}"
     ASK_SUDO_PASSWORD = ", or add --ask-sudo-password"  # not a password
     CHANGE_CONTROLLER = "; to change this computer instead, pass -t {name}"
     CHOOSE_FOLDER = ", or choose another --dir"
     EXEC_AS_USER = ", or exec --become-user NAME"
-    GO_BACK = "go back on purpose with --ignore-warning {warning}"
+    GO_BACK = "roll back on purpose with --ignore-warning {warning}"
     GROUP_IS_SELECTED = ", which -t {name} selects"
     IGNORE_WARNING = "pass --ignore-warning {warning}"
     KEEP_MORE_RUNS = ", and --keep-runs keeps more"

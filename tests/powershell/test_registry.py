@@ -67,7 +67,7 @@ async def test_password_is_not_shown(bench, machine):
 
 @pytest.mark.parametrize("data", ["0x10", ["0x0c", "0x00"]])
 async def test_hexadecimal_data_needs_an_explicit_type(bench, data, machine):
-    with pytest.raises(ModuleError, match="may be text or a number: set type to"):
+    with pytest.raises(ModuleError, match="may be a string or a number: set type to"):
         await bench.check("registry", path=KEY, values=[{"name": "N", "data": data}])
     kind = "dword" if data == "0x10" else "binary"
     await bench.converge("registry", path=KEY, values=[{"name": "N", "data": data, "type": kind}])

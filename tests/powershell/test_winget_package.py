@@ -77,10 +77,10 @@ async def test_versions_ignore_insignificant_zeros(bench, machine, version, diff
 @pytest.mark.parametrize(
     ("faults", "message"),
     [
-        ({"cannot_start": True}, "(?s)could not be started.*sign in at the screen"),
+        ({"cannot_start": True}, "(?s)could not be started.*log in at the screen"),
         ({"exit_codes": {"export": 0xC0000022 - 2**32}}, "cannot start.*0xC0000022.*sign in"),
-        ({"exit_codes": {"export": 1}}, "exit code 1(?!.*sign in)"),
-        ({"broken_source": "winget"}, "0x8A15000F.*sign in at the screen"),
+        ({"exit_codes": {"export": 1}}, "exit code 1(?!.*log in)"),
+        ({"broken_source": "winget"}, "0x8A15000F.*log in at the screen"),
         *(
             ({"exit_codes": {verb: 0x8A15000F - 2**32}}, "0x8A15000F")
             for verb in ("export", "list", "search")

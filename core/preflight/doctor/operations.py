@@ -87,9 +87,9 @@ class Operations:
         shell, elevated = f"PowerShell {result.get('version')}", result.get("elevated")
         self.privileged = elevated is not False  # if unknown, the modules will find out
         if elevated is None:
-            raise LimitationError(f"{shell} could not determine the account's rights")
+            raise LimitationError(f"{shell} could not determine the account's privileges")
         if not elevated:
-            raise LimitationError(f"{shell} runs without administrator rights")
+            raise LimitationError(f"{shell} runs without administrator privileges")
         return f"{shell} runs as an administrator"
 
     async def test_stdin_pause(self) -> str:

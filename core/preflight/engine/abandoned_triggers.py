@@ -39,8 +39,8 @@ def abandoned_triggers(
                     missing = f"playbook {playbook}" if is_known else "that target"
                     yield (
                         Warn.ON_CHANGE_NOT_RUN.saying(
-                            f"on_change tasks are still due on {target} ({', '.join(due)}), but "
-                            f"{missing} was not found: apply it under its old name, or delete "
+                            f"on_change tasks are still pending on {target} ({', '.join(due)}), "
+                            f"but {missing} was not found: apply it under its old name, or delete "
                             f"{path}"
                         )
                     )

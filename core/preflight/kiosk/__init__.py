@@ -22,7 +22,7 @@ RULES = ActionRules(
     recipe_variables=("resolution", "sound_output", "volume"),
     app_conflict="linux-kiosk shows its folder with an app of the same name",
     readable_secret=(
-        "linux-kiosk hides only the login of an address, and every account can read the rest: keep "
+        "linux-kiosk hides only the login of a URL, and every account can read the rest: keep "
         "secrets to the login, or accept that with 'ignore_warnings: [readable_secret]'"
     ),
 )

@@ -74,7 +74,7 @@ def screen_periods(hours: object) -> tuple[list[str], str]:
         "" if each is None else str(each) for each in as_list(hours)
     ]
     if not isinstance(hours, (str, list)):
-        return [], "write a list or text, such as 'tue-sun 09:30-18:00'"
+        return [], "write a list or a string, such as 'tue-sun 09:30-18:00'"
     try:
         return read_hours(written), ""
     except ValueError as error:
@@ -95,7 +95,7 @@ def _content_problems(inputs: Values) -> _Problems:
         yield ("args", *CONTENT), "args needs url, site_folder or media_folder"
     if re.match(r"[A-Za-z]+:/", url) and not re.match(r"(?i)https?://|file:/", url):
         examples = "https://example.org or /srv/kiosk/index.html"
-        yield ("url",), f"url must be a web address or a full path, such as {examples}"
+        yield ("url",), f"url must be a valid URL or a full path, such as {examples}"
     elif (address := parse_address(url)).scheme in ("http", "https") and not address.host:
         fix = "if it has a password, encode that with urlencode, and write a / in it as %2F"
         yield ("url",), f"url needs a valid host and port; {fix}"

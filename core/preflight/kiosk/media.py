@@ -27,13 +27,13 @@ _FORMATS = {
     _EXPORT_PAGES: ".doc .docx .odt .odg .pub .pages .xls .xlsx .ods",
     _EXPORT_SLIDES: ".ppt .pptx .pps .ppsx .odp .key",
     "export as JPEG": ".heic .heif",
-    "only a shortcut: put the file itself there, or a picture of the page": (
+    "only a shortcut: put the file itself there, or a screenshot of the page": (
         ".url .lnk .website .webloc .desktop"
     ),
 }
 _ADVICE = {suffix: advice for advice, suffixes in _FORMATS.items() for suffix in suffixes.split()}
 _VERDICTS = {  # of try_media.sh
-    "unplayable": "damaged, or not a film or picture: copy it again, or export as MP4, JPEG or PNG",
+    "unplayable": "damaged, or not a video or image: copy it again, or export as MP4, JPEG or PNG",
     "bad-pdf": "damaged or locked: copy it again, or export it without a password",
     "long-pdf": "over 100 pages: split it",
     "no-poppler": "a PDF needs the package poppler-utils: install that on the machine",

@@ -26,7 +26,7 @@ _RIVALS = {  # what goes wrong, and the kiosk's input for that job
         "rotate or hide_pointer",
     ),
     "preflight/linux-autologin": (
-        "signs in to an unlocked desktop, which the kiosk is meant to replace",
+        "logs in to an unlocked desktop, which the kiosk is meant to replace",
         "username",
     ),
 }
@@ -82,8 +82,8 @@ def _empty_content(inputs: Sequence[str], machines: str, place: str) -> NamedWar
 
 def _own_file(machines: str, place: str) -> NamedWarning:
     return Warn.KIOSK_URL_IS_FILE.saying(
-        f"{place or 'url'} names a page in your project, but {machines} would take it for a web "
-        "address: replace url with site_folder, and name the folder that holds index.html"
+        f"{place or 'url'} names a page in your project, but {machines} would take it for a URL: "
+        "replace url with site_folder, and name the folder that holds index.html"
     )
 
 

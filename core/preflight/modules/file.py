@@ -802,7 +802,7 @@ BUILTIN = Builtin(
         "state=touch": "remove it: a missing file is created, but an existing one keeps its time",
         "state=file": "Ansible never creates the file, but here a missing one is created empty: "
         "first add a 'stat' task that registers found, then replace this key with "
-        "\"when: found.exists\" beside 'file'",
+        "\"when: found.exists\" next to 'file'",
         "state=hard": OtherModule("for a hard link, run ln with 'shell', and give that 'creates'"),
         "state=directory": OtherModule("use the module 'directory', as in {path: /srv/films}"),
         "state=link": OtherModule(

@@ -201,7 +201,7 @@ class ScreenModule:
             if len(_new_pictures(frames)) > 1 and ctx.pipeline.seconds_left() < next_frame_s:
                 ctx.warn(
                     Warn.SCREEN_CHECK_TOO_SHORT.saying(
-                        "the picture changed, but too seldom to rule out a freeze: "
+                        "the screen changed, but too seldom to rule out a freeze: "
                         "give the screen check a timeout that spans four slides"
                     )
                 )
@@ -289,7 +289,7 @@ def _read_picture(name: str, path: Path) -> _Picture:
         image = decode_image(data)
     except TargetError as exc:
         fix = "save one with 'preflight screenshot'"
-        raise invalid(f"like {name!r} is not a PNG picture of a screen: {fix}") from exc
+        raise invalid(f"like {name!r} is not a PNG screenshot: {fix}") from exc
     return _Picture(name, _size_of(image), layout_of(image), path.resolve().parent)
 
 

@@ -341,9 +341,9 @@ class UserModule(StateModule[UserParams, Account]):
         result = await ctx.exec(script, stdin=_stdin(params))
         title, verb = self.title(params), _verb(params, account)
         if result.exit_code == _IN_USE:
-            problem = f"{title} could not be {verb} while it is signed in or runs a service"
+            problem = f"{title} could not be {verb} while it is logged in or runs a service"
             fix = (
-                "sign it out and stop its services first, and let no earlier task become it; "
+                "log it out and stop its services first, and let no earlier task become it; "
                 "see 'preflight help account in use'"
             )
             raise ModuleError(f"{problem} ({error_summary(result)}): {fix}")
@@ -358,7 +358,7 @@ def bind_user(args: Args) -> UserParams:
         if "only_groups" not in args:
             fix += "; to remove the account from its other groups, as Ansible does without append, "
             fix += "add 'only_groups: true'"
-        raise invalid(f"groups must be a list, got a text: {fix}")
+        raise invalid(f"groups must be a list, got a string: {fix}")
     params = bind(args, UserParams)
     if args.get("groups", []) is None:  # unlike an empty list, it says nothing about the groups
         params = msgspec.structs.replace(params, only_groups=False)

@@ -209,7 +209,7 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     if newer := _newest_lacking(others, checkout) or _missed(colleagues, checkout):
         user = newer.user or "somebody"
         return Warn.NEWER_COMMIT.saying(
-            f"{user} has applied {_playbook_and_commit(newer)}, which this checkout lacks: "
+            f"{user} has applied {_playbook_and_commit(newer)}, which is not in this checkout: "
             f"pull or merge it first ({user} may have to push it), {_GO_BACK}"
         )
     if edited := _latest_with_edits(colleagues, checkout):

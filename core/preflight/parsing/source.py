@@ -309,6 +309,8 @@ class Builder:
                 continue
             if key in lines and not self.last_key_wins:
                 fix = "remove one" if isinstance(value_node, yaml.ScalarNode) else "merge the two"
+                if path and isinstance(path[-1], int):
+                    fix = f"if a new list item starts here, add the missing dash; otherwise {fix}"
                 message = f"the key {key!r} is already defined on line {lines[key]}: {fix}"
                 self._report(message, key_node, (*path, key))
                 continue

@@ -68,7 +68,7 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
         mark, message = start, "the quote that begins here is never closed"
     elif start is not None and "could not find expected ':'" in message:
         mark = start
-        message = "this line lacks a colon, or belongs to the value above: indent it more"
+        message = "this line is missing a colon, or belongs to the value above: indent it more"
     elif "parsing a flow node" in message and not _BARE_TEMPLATE.search(line):
         message = "a value is missing here, or an earlier [ or { is not closed"
     elif "parsing a flow" in message and line.startswith("{{", mark.column):

@@ -246,7 +246,11 @@ def _remedy(error: ValidationError) -> str:
     # This is not converted, because 0644 may be meant as octal.
     if re.fullmatch(r"0\d+", value) and ("integer" in expected or "number" in expected):
         return "; write a decimal number without leading zeros"
-    return "; {{ … | from_yaml }} makes a list of text like [a, b]" if "array" in expected else ""
+    return (
+        "; {{ … | from_yaml }} turns a string like [a, b] into a list"
+        if "array" in expected
+        else ""
+    )
 
 
 def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:

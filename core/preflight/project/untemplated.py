@@ -47,11 +47,15 @@ def literal_templates(fields: object) -> Iterator[Violation]:
         elif path[0] == "facts" or "command" in path:  # docker and others have templates too
             pattern = _OUR_TEMPLATE
         if pattern.search(text) or _OUR_TEMPLATE.search(text):
-            yield Violation(path, f"a template is not rendered here, but used as text: {fix}")
+            yield Violation(
+                path, f"a template is not rendered here, but used as a plain string: {fix}"
+            )
 
 
 def password_hint(password: str | None) -> str:
     """Return what to add to the error of a refused login, if its password looks like a template."""
     if not any(literal_templates({"password": password})):
         return ""
-    return "; the password is a template, which an inventory uses as text: write secret:NAME"
+    return (
+        "; the password is a template, which an inventory uses as a plain string: write secret:NAME"
+    )

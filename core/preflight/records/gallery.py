@@ -156,6 +156,6 @@ class Gallery:
             tone=_TONES[shot.status],
             word="" if shot.status == "ok" else shot.status,  # "ok" would pass for its health
             detail=shot.summary,
-            screen_html="No picture" if shot.error else link,
+            screen_html="No screenshot" if shot.error else link,
             time_html=f"<time>{sheet.escape(shot.taken_at)}</time>",
         )

@@ -78,7 +78,7 @@ class RequirementChecker:
         if account.unelevated and self._needs_elevation(spec, requirements):
             subject = spec.module if spec.become is None else "become"
             hint = 'open the terminal, or apply.cmd, with "Run as administrator"'
-            message = f"{subject} needs administrator rights here: {hint}"
+            message = f"{subject} needs administrator privileges here: {hint}"
             return PreflightError(Reason.REQUIRES_ROOT, message)
         if account.uid < 0:
             return None

@@ -58,8 +58,8 @@ def session_hint(stderr: str, become: Become | None) -> str:
     if not (user := _account(become)):
         return "run it as the desktop's account: become: {user: NAME}" + Advice.EXEC_AS_USER
     if needs_display:
-        return f"no desktop of {user} answers: sign that account in"
-    return f"no session of {user} answers: sign it in, or run loginctl enable-linger {user}"
+        return f"no desktop of {user} answers: log in as {user}"
+    return f"no session of {user} answers: log in as {user}, or run loginctl enable-linger {user}"
 
 
 def _account(become: Become | None) -> str:

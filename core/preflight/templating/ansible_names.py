@@ -184,7 +184,7 @@ _OTHERS = {
         "a target cannot read about other targets: put what they share into group_vars/all"
     ),
     "inventory_dir playbook_dir role_path": (
-        "write a relative path, which is searched beside the action or playbook"
+        "write a relative path, which is looked up next to the action or playbook"
     ),
     "omit": "write `none`: an optional param that is none counts as left out",
 }

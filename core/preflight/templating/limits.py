@@ -98,7 +98,7 @@ def bounded(value: object) -> object:
 def check_parts(count: int, limit: int = MAX_PARTS) -> None:
     """Raise if a text would be split into too many parts."""
     if count > limit:
-        raise TemplateError(f"splits a text into more than {limit:,} parts")
+        raise TemplateError(f"splits a string into more than {limit:,} parts")
 
 
 def check_words(text: str, limit: int = MAX_PARTS) -> str:

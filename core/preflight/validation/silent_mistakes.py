@@ -58,13 +58,13 @@ class _Finder:
                 if number := _NUMBER.fullmatch(value):
                     kind = "float" if number[1] else "int"
                     yield Warn.VALUE_IS_TEXT.saying(
-                        f"{name} is text, so * repeats it: write {name} | {kind}"
+                        f"{name} is a string, so * repeats it: write {name} | {kind}"
                     )
         for path in conditions.joined_vars(text):
             values = (value_at(plan.vars, path) for plan in self._plans)
             if any(isinstance(v, str) and len(v) > 1 and "{{" not in v for v in values):
                 yield Warn.VALUE_IS_TEXT.saying(
-                    f"{'.'.join(path)} is text, so join separates its letters: make it a list"
+                    f"{'.'.join(path)} is a string, so join separates its letters: make it a list"
                 )
 
     def _texts_at(self, path: tuple[str, ...]) -> Iterator[tuple[str, str]]:

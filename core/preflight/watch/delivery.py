@@ -138,14 +138,14 @@ def _request(address: str, body: bytes | None, headers: Mapping[str, str]) -> No
     except requests.Timeout:
         raise DeliveryError(f"no answer within {TIMEOUT_S:g} s", "destination") from None
     except ValueError:
-        raise DeliveryError("the address or a header is not valid") from None
+        raise DeliveryError("the URL or a header is not valid") from None
     except OSError:
         raise DeliveryError("the connection failed") from None
     if ignored := _IGNORED_HEARTBEAT.match(answer):
         raise DeliveryError(f"the service ignored it ({ignored[1].decode()}): check its address")
     problem = f"the server answered with HTTP {status}"
     if 300 <= status < 400:
-        raise DeliveryError(f"{problem}; use the address that it redirects to", "destination")
+        raise DeliveryError(f"{problem}; use the URL that it redirects to", "destination")
     if status in _BAD_MESSAGE:
         if _DISCORD_ADDRESS.search(address):
             problem += "; for Discord, put this address under 'apprise' instead of 'webhook'"
@@ -164,7 +164,7 @@ def _apprise(address: str) -> Any:  # noqa: ANN401  # the library is optional
         client = library.Apprise()
         is_understood = client.add(address)
     if not is_understood:
-        raise DeliveryError("Apprise does not understand the address: see its documentation")
+        raise DeliveryError("Apprise does not understand the URL: see its documentation")
     return client
 
 
@@ -179,7 +179,7 @@ def _notify(address: str, message: Message, project: str) -> None:
         body_format="text",  # so that it is escaped for services that take markup
         notify_type="success" if is_good_news else "failure",
     ):
-        raise DeliveryError("Apprise could not send it: try the address with apprise -vv")
+        raise DeliveryError("Apprise could not send it: try the URL with apprise -vv")
 
 
 def _pipe_with(data: bytes) -> int:

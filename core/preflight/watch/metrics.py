@@ -17,11 +17,11 @@ _GAUGES = {
     "target_open": "Whether the target is within its opening hours.",
     "target_health": "Whether this is the last health verdict.",
     "target_pending_tasks": "The number of tasks that an apply would run.",
-    "target_restart_due": "Whether a restart is due.",
+    "target_restart_due": "Whether a reboot is pending.",
     "target_group": "The groups of the target.",
     "target_seen_timestamp_seconds": "The time of the last successful login.",
     "target_health_timestamp_seconds": "The time of the last health verdict.",
-    "watch_pass_timestamp_seconds": "The time of the watcher's last pass.",
+    "watch_pass_timestamp_seconds": "The time of the watcher's last polling cycle.",
     "watch_undelivered_messages": "The number of messages that wait for a destination.",
 }
 _LABEL_ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})

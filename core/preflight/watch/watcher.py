@@ -362,7 +362,9 @@ class Watcher:
         if error := await deliver(
             self._state.outbox[name], partial(self._setup.send, name), on_sent
         ):
-            report.errors.append(f"the message for {name} is kept for the next pass: {error}")
+            report.errors.append(
+                f"the message for {name} is kept for the next polling cycle: {error}"
+            )
             self._save(report)
 
     def _remove_old_passes(self) -> None:

@@ -32,7 +32,7 @@ def without_advice(error_so_far: str) -> str:
 
 
 def waiting_text(error_so_far: str) -> str:
-    """Say why a task waits. Reviews hash the error itself, so it is reworded only for display."""
+    """Say why a task waits. The error in the record keeps its wording, which readers parse."""
     text = "cannot be checked until earlier changes are applied"
     if not error_so_far:
         return text

@@ -343,7 +343,7 @@ def test_next_bundle_runs_the_pending_handlers_of_the_previous_one(site):
         site.stage("-t", "lobby")
         result = site.run(*argv)
         assert result.returncode == code
-        assert "still due" not in result.stdout + result.stderr
+        assert "still pending" not in result.stdout + result.stderr
     assert (site.out / "restarted").exists()
 
 

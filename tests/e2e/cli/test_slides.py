@@ -101,7 +101,7 @@ def test_each_screen_follows_its_own_zone_and_hours(site):
 
 def test_blank_screen_gets_a_next_step(site):
     (site.folder / "slides/Welcome [otherwise].png").unlink()
-    assert "NO SLIDES. Put pictures" in site.run("slides")
+    assert "NO SLIDES. Put images" in site.run("slides")
     site.write("slides/a [until 2020-01-01].png", "x")
     assert "NOTHING SHOWS at this time.\nTo fill such gaps" in site.run("slides")
     site.write("slides/b.docx", "x")

@@ -21,7 +21,7 @@ PAGE = {"url": "http://127.0.0.1/"}
     ("inputs", "message"),
     [
         ({"username": "a b"}, "username takes only"),
-        ({"url": "htps://127.0.0.1/"}, "url must be a web address"),
+        ({"url": "htps://127.0.0.1/"}, "url must be a valid URL"),
         ({"url": "http://staff:mu#seum@127.0.0.1/"}, "encode that with urlencode"),
         ({**PAGE, "allowed_urls": "example.org"}, "allowed_urls must be a list"),
         ({"allowed_urls": ["example.org"]}, "needs url"),

@@ -78,7 +78,7 @@ def test_yes_and_no_equal_booleans(tmp_path):
 def test_condition_in_a_loop_item_is_not_evaluated(tmp_path):
     site = Site(tmp_path)
     site.playbook({"assert": {"that": "{{ item }}"}, "for_each": ["n == 2"]})
-    assert "is text, which is not evaluated" in site.apply()
+    assert "is a string, which is not evaluated" in site.apply()
 
 
 def test_map_in_an_expression_of_preflight_1(tmp_path):

@@ -176,7 +176,7 @@ def test_due_restart_outlasts_renamed_steps(fleet, releases, checkout):
     if checkout == "other":
         shutil.rmtree(fleet.folder / ".preflight")
     output = fleet.apply_on(releases[1], "-t", "a")
-    assert output.count("is due") == (checkout == "other")
+    assert output.count("is pending") == (checkout == "other")
     fleet.apply_on(releases[1], "-t", "a")
     assert fleet.read("a.restarts") == "v1\n"
 

@@ -70,7 +70,7 @@ def conditions(site):
 
 @contextmanager
 def watching(site, *args, every="200ms"):
-    """Yield a function that waits for the next pass. No check may outlive the watcher."""
+    """Yield a function that waits for the next polling cycle. No check may outlive the watcher."""
     command = ["watch", "--every", every, "--output", "json", *args]
     with RunningCommand(site.folder, command) as watcher:
         yield lambda: statuses(watcher.until('"targets"'))

@@ -95,7 +95,7 @@ def test_handler_skipped_by_tags_stays_due(site: Path) -> None:
     (site / "site.yml").write_text(text, encoding="utf-8")
     tagged = preflight(site, "apply", "site.yml", "--skip-tags", "late")
     assert tagged.code == 0
-    assert "due, but left out by the tags" in tagged.out + tagged.err
+    assert "pending, but left out by the tags" in tagged.out + tagged.err
     assert take_log(site) == ["stop", "start"]
     assert preflight(site, "apply", "site.yml").code == 0
     assert take_log(site) == ["told"]

@@ -104,9 +104,9 @@ def test_trigger_survives_a_rename(site, tasks):
 def test_removed_handler_is_reported_once(site):
     leave_restart_due(site)
     site.playbook(CONF)
-    assert "'restart' was due on here" in site.run("check", "site.yml")
-    assert "'restart' was due on here" in site.apply()
-    assert "was due" not in site.apply()
+    assert "'restart' was pending on here" in site.run("check", "site.yml")
+    assert "'restart' was pending on here" in site.apply()
+    assert "was pending" not in site.apply()
 
 
 def test_renamed_playbook_or_target_is_reported(site):
@@ -114,7 +114,7 @@ def test_renamed_playbook_or_target_is_reported(site):
     (site.folder / "site.yml").rename(site.folder / "new.yml")
     assert "(restart), but playbook site.yml was not found" in site.run("apply", "new.yml")
     site.targets("there")
-    assert "still due on here (restart), but that target" in site.run("apply", "new.yml")
+    assert "still pending on here (restart), but that target" in site.run("apply", "new.yml")
 
 
 @pytest.mark.tier("full", "2")
@@ -294,7 +294,7 @@ def test_due_handler_fails_if_the_loop_that_it_reads_is_skipped(site):
     site.apply("--skip-tags", "late")
     assert "apply both tasks" in site.apply("--skip-tags", "early", code=1)
     loop_over_changed(site, "a")
-    assert "is due from an earlier run" in site.apply()
+    assert "is pending from an earlier run" in site.apply()
     assert site.read("log") == "a"
 
 

@@ -157,7 +157,7 @@ async def test_capture_that_is_ended_on_the_desktop_is_named(server, monkeypatch
 
     monkeypatch.setattr(WindowsTarget, "exec", without_picture)
     async with connect(server) as target:
-        with pytest.raises(TargetError, match="ended without a picture"):
+        with pytest.raises(TargetError, match="ended without an image"):
             await capture(target)
         log_detection(server.machine, SCREENSHOT)
         with pytest.raises(BlockedError, match=f"blocked the capture.*{SCREENSHOT}"):

@@ -212,6 +212,6 @@ def test_warns_about_tasks_that_would_have_no_effect(server, tmp_path, command):
     )
     result = preflight(tmp_path, command, "site.yml")
     assert result.code == 0
-    assert (result.out + result.err).count("fires before anyone signs in") == 1
+    assert (result.out + result.err).count("fires before anyone logs in") == 1
     assert (result.out + result.err).count("without run_as") == 1
     assert (result.out + result.err).count("random local port") == 1

@@ -116,7 +116,7 @@ async def fetch(request: Request, send: Send, *, has_checksum: bool) -> Response
         try:
             url = parse_url(response.header("location"), url)
         except ValueError:
-            return Response(error="it redirects to an address that is not a plain HTTP URL")
+            return Response(error="it redirects to something other than a plain HTTP URL")
         if request.url.startswith("https:") and url.origin.startswith("http:") and not has_checksum:
             return Response(error="it redirects from HTTPS to HTTP: set checksum to accept that")
     return Response(error=f"it redirects more than {_MAX_REDIRECTS} times")

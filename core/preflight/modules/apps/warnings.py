@@ -40,7 +40,7 @@ def build_warnings(
     """
     if installed.is_empty and (unknown := _unknown_in_copy(goal, dest, items, of_others)):
         yield Warn.APP_UNKNOWN_FILES.saying(
-            f"{goal.path} has files that the build lacks, and they stay: {_some(unknown)}; "
+            f"{goal.path} has files that are not in the build, and they stay: {_some(unknown)}; "
             "that is right for content, settings and saves, but not for parts of an older build"
         )
         foreign = [name for name in unknown if dest.entries[name.rstrip("/")].uid != owner]

@@ -108,7 +108,7 @@ async def _capture_windows(target: Target, env: dict[str, str]) -> bytes:
     except binascii.Error as exc:
         raise TargetError("the target sent an invalid image") from exc
     if not image:
-        raise TargetError(result.error_text.strip() or "the capture ended without a picture")
+        raise TargetError(result.error_text.strip() or "the capture ended without an image")
     return image
 
 

@@ -72,8 +72,8 @@ class IgnoredFolder:
         ctx.warn(
             Warn.OTHERS_FILES_DELETED.saying(
                 f"delete removes {named(others)} from {goal.path}, which only another checkout has "
-                f"applied: that is right if {goal.origin} is the output of a build; for films, use "
-                "Git LFS or backup: true"
+                f"applied: that is right if {goal.origin} is the output of a build; for videos, "
+                "use Git LFS or backup: true"
             )
         )
         return frozenset()

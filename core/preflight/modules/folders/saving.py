@@ -105,7 +105,9 @@ class SavedFolder(NamedTuple):
             if fold_name(path, dest).startswith(fold_name(f"{folder}/", dest)):
                 outer, inner = outer[: len(folder)], path[len(folder) :]
         if goal.backup and re.fullmatch(r"|[A-Za-z]:|\\\\[^\\]+\\[^\\]+", outer):
-            raise ModuleError(f"backup has no place beside {dest.root}: use a folder inside it")
+            raise ModuleError(
+                f"backup cannot save files next to {dest.root}: use a folder inside it"
+            )
         root = f"{outer}.saved"
         return cls(root, inner, await folders_of(ctx).scan(root), dest)
 

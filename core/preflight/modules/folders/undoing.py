@@ -52,9 +52,9 @@ def kept_remark(names: Collection[str], folder: str, cause: str) -> NamedWarning
 
 
 def not_noted_warning(folder: str) -> NamedWarning:
-    problem = f"cannot note on the target which files were applied to {folder}"
+    problem = f"cannot record on the target which files were applied to {folder}"
     risk = "another checkout could delete or replace them"
-    fix = "check the free space in the home of the account that logs in"
+    fix = "check the free space in the home folder of the account that logs in"
     return Warn.STATE_NOT_KEPT.saying(f"{problem}, so {risk}: {fix}")
 
 

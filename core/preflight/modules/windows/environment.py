@@ -179,7 +179,9 @@ def _diff(variable: DesiredVariable, state: KeyState) -> Diff:
     expands = False
     if isinstance(text, ListEdit):
         if not isinstance(actual, str | None):
-            raise ModuleError(f"{variable.name} is stored as {kind}, not as text: set its value")
+            raise ModuleError(
+                f"{variable.name} is stored as {kind}, not as a string: set its value"
+            )
         text, expands = text.apply(actual or ""), kind == "ExpandString"
         if not text and not actual:
             return Diff()

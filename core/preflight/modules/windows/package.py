@@ -172,7 +172,7 @@ class PackageModule(InstallerModule[Package, _Products]):
         if product and not package.update:
             return []
         if package.source in state.missing:
-            where = "on the target" if _ON_TARGET.match(package.source) else "beside the playbook"
+            where = "on the target" if _ON_TARGET.match(package.source) else "next to the playbook"
             raise ModuleError(f"the installer {package.source} was not found {where}")
         if not package.update:
             return changed(package.product_id, None, "installed")

@@ -349,12 +349,12 @@ def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     if params.get("ensure") == "absent" or not params.get("execute"):
         return
     if needs_session and params.get("trigger", "startup") == "startup":
-        message = "trigger startup fires before anyone signs in, so a user's task does not run"
+        message = "trigger startup fires before anyone logs in, so a user's task does not run"
         yield Warn.TASK_NEEDS_SIGN_IN.saying(
             f"{message}: set run_as: SYSTEM, or trigger: onlogon with run_as"
         )
     elif not account.strip():
-        message = "without run_as, a new task runs only while the connecting account is signed in"
+        message = "without run_as, a new task runs only while the connecting account is logged in"
         yield Warn.TASK_NEEDS_SIGN_IN.saying(
             f"{message} at the screen: set run_as to SYSTEM, Users or an account"
         )
@@ -384,7 +384,7 @@ class _ScheduledTaskModule(ScriptedModule[DesiredTask, TaskState]):
             Warn.STORED_PASSWORD_LOST.saying(
                 f"changing {_title(params)} discards its stored password, so it runs only "
                 "while its "
-                "account is signed in: for a background job, set run_as: SYSTEM"
+                "account is logged in: for a background job, set run_as: SYSTEM"
             )
         ]
 

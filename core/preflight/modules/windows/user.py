@@ -121,7 +121,7 @@ class _UserModule(ScriptedModule[UserParams, AccountState]):
         problem = f"{state.stray_folder} exists, so the profile of {params.name} gets another name"
         return [
             Warn.PROFILE_FOLDER_TAKEN.saying(
-                f"{problem}: move that folder away before the profile is created"
+                f"{problem}: move that folder elsewhere before the profile is created"
             )
         ]
 

@@ -91,7 +91,7 @@ _EXIT_REASONS = {
     0x8A150014: "package not found",
     0x8A150102: "another installation is running: try again when it has ended",
 }
-_SIGN_IN = 'sign in at the screen as this account and run "winget source update" once'
+_SIGN_IN = 'log in at the screen as this account and run "winget source update" once'
 _Id = Annotated[
     str, Meta(pattern=r'^[^\s"\x00-][^\s"\x00]*$', description="a package ID such as Git.Git")
 ]

@@ -196,7 +196,7 @@ class HostTable:
                 for row, cell in zip(rows, cells, strict=True):
                     row.cells[column] = "true" if parse_boolean(cell) else "false"
             elif cell := next(filter(_misread_hint, cells), ""):  # one warning for each column
-                message = f"{column}: {cell!r} is text, {_misread_hint(cell)}"
+                message = f"{column}: {cell!r} is a string, {_misread_hint(cell)}"
                 self._warn(Warn.MISREAD_VALUE.saying(message), rows[cells.index(cell)].line)
 
     def _warn(self, warning: NamedWarning, line: int) -> None:

@@ -191,7 +191,7 @@ def _misplaced_key_hint(violation: Violation) -> Violation:
         case ("inventory", "groups", _, "groups"):
             return violation._replace(message="unknown key 'groups': list them under 'children'")
         case ("inventory", "group_vars" | "host_vars" as key):
-            message = f"unknown key {key!r}: 'vars_dir: .' reads the folders beside {CONFIG_NAME}"
+            message = f"unknown key {key!r}: 'vars_dir: .' reads the folders next to {CONFIG_NAME}"
             return violation._replace(message=message)
         case ("inventory", "groups", _, key) if key not in ("vars", "children"):
             return violation._replace(message=f"unknown key {key!r}: variables go under 'vars'")

@@ -144,7 +144,9 @@ KEYWORD_HINTS = by_name(
         ),
         "hosts": "write 'targets' above 'tasks'; preflight.yml lists the groups and hosts",
         "loop with_list": "write `for_each: [a, b]`",
-        "loop_control": "write `loop_var: film` beside 'for_each'; 'index' is the item's position",
+        "loop_control": (
+            "write `loop_var: video` next to 'for_each'; 'index' is the item's position"
+        ),
         "no_log": "store the value as a secret, which is masked in all output",
         "post_tasks pre_tasks": "list them in order under 'tasks'",
         "remote_user": "set 'username' in the inventory",
@@ -163,7 +165,8 @@ KEYWORD_HINTS = by_name(
         ),
         "with_fileglob": "list the files in `for_each: [a, b]`, or copy their folder with 'sync'",
         "with_dict": (
-            "write `for_each: '{{ films | dict2items }}'`; item.key and item.value stay as they are"
+            "write `for_each: '{{ videos | dict2items }}'`; "
+            "item.key and item.value stay as they are"
         ),
         "with_subelements": (
             "loop over the outer list if the param takes a list, as 'key' of 'authorized_key' "

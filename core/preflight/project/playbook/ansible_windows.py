@@ -15,7 +15,7 @@ WINDOWS_HINTS = {
     "win_command": "write `shell: {cmd: ipconfig.exe, args: [/flushdns]}`",
     "win_copy": (
         r"write `file: {src: player.ini, dest: 'C:\Exhibit\player.ini'}`, or for a folder "
-        r"`sync: {src: films, dest: 'C:\Exhibit\Films'}`; with remote_src: true, move the path "
+        r"`sync: {src: videos, dest: 'C:\Exhibit\Videos'}`; with remote_src: true, move the path "
         r"there, as in `file: {remote_src: '\\nas\builds\a.ini', dest: 'C:\Exhibit\a.ini'}`; "
         + _SHARE
     ),

@@ -42,7 +42,7 @@ _KEY_HINTS = KEYWORD_HINTS | {
     "become_password": "it is a variable: put it under the machine's 'vars' in preflight.yml",
     "environment": "only commands take variables: set the param 'env' of shell or powershell",
     "facts": "define custom facts in preflight.yml",
-    "health": "only a playbook has health checks: list them beside its 'tasks'",
+    "health": "only a playbook has health checks: list them next to its 'tasks'",
     "inputs": "only actions have inputs: create actions/NAME/action.yml and call it with 'uses'",
     "inventory": "it belongs in preflight.yml",
     "targets": "only a playbook has targets: set them above 'tasks', or use 'when'",
@@ -128,7 +128,7 @@ def _param_errors(params: object, builtin: ModuleSyntax, params_key: str) -> lis
     # From the weakest hint to the strongest, so that each overwrites the ones before it.
     known = builtin.params.__struct_encode_fields__
     beside = (key for key in TASK_KEYS if not synonym_in(key, known))
-    hints = dict.fromkeys(beside, f"it belongs beside {params_key!r}, not under it")
+    hints = dict.fromkeys(beside, f"it belongs next to {params_key!r}, not under it")
     own_hints = by_name(builtin.param_hints)
     hints |= own_hints
     written = as_dict(params)

@@ -134,7 +134,7 @@ class SourceLookup(NamedTuple):
         warn(
             Warn.SOURCE_IN_CURRENT_FOLDER.saying(
                 f"the source {name} was found only in the current folder: "
-                "move it beside the playbook"
+                "move it next to the playbook"
             )
         )
         return fallback

@@ -87,7 +87,7 @@ def _render_list(spec: TaskSpec, scope: Scope) -> list[object]:
         if isinstance(items, dict):
             actual = "a map; write {{ … | items }} for its pairs"
         elif isinstance(items, str):
-            actual += "; {{ … | from_yaml }} makes a list of text like [a, b]"
+            actual += "; {{ … | from_yaml }} turns a string like [a, b] into a list"
         message = f"for_each must be a list, got {actual}"
         raise PreflightError(Reason.INVALID_PARAMS, message)
     return cast("list[object]", items)

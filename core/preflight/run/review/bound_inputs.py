@@ -247,8 +247,8 @@ def require_same_inputs(
         has_fewer_files = 0 < len(clues_to(key, parts)) < len(expected.input_clues)
         if has_fewer_files and len(names) == 1 and names[0] in map(_source_part, sources):
             raise not_as_reviewed(
-                f"{names[0]} lacks files that it had in the review",
-                f"copy them in (a clone lacks what Git ignores), or {CHECK_AGAIN}",
+                f"{names[0]} is missing files that it had in the review",
+                f"copy them in (Git does not clone ignored files), or {CHECK_AGAIN}",
             )
         other = "a fact or result that it uses" if expected.input_clues else "the task or its input"
         raise difference(names or [other], CHANGED)

@@ -222,7 +222,7 @@ class StateMerger:
             elif not state.is_switched_off(trigger):
                 warnings.append(
                     Warn.ON_CHANGE_NOT_RUN.saying(
-                        f"on_change task {trigger.name!r} was due on {state.target} but is no "
+                        f"on_change task {trigger.name!r} was pending on {state.target} but is no "
                         "longer in the playbook: run it manually if it is still needed"
                     )
                 )

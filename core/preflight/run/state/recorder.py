@@ -308,9 +308,9 @@ class StateRecorder:
             due, changed = (
                 self._handlers.builtin_steps.action_of(k) or k for k in (handler, cause)
             )
-            summary = f"{due} is due: {changed} was changed before this run"
+            summary = f"{due} is pending: {changed} was changed before this run"
             if due == changed:
-                summary = f"a restart of {due} is due from an earlier run"
+                summary = f"a restart of {due} is pending from an earlier run"
             if (target, summary) not in self._announced:
                 self._announced.add((target, summary))
                 self._emit(Diagnostic(target=target, level="info", summary=summary))

@@ -45,7 +45,7 @@ from preflight.run.target.silent_pass import SilentPass
 from preflight.run.task.task_run import TaskRun
 from preflight.templating.results import Result
 
-_ONLY_KNOWN_HERE = f"it is still due from an earlier run{Advice.REVIEW_HERE}"
+_ONLY_KNOWN_HERE = f"it is still pending from an earlier run{Advice.REVIEW_HERE}"
 _PLAIN_DIFFERENCES = f"{CHANGED}: {CHECK_AGAIN}", f"{UNSEEN}: {CHECK_AGAIN}"
 
 

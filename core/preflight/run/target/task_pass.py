@@ -28,7 +28,7 @@ from preflight.run.task.task_run import TaskRun, resolve_task
 from preflight.templating.results import Result
 from preflight.warnings import NamedWarning, Warn
 
-_LEFT_OUT = Warn.ON_CHANGE_NOT_RUN.saying("due, but left out by the tags: apply without them")
+_LEFT_OUT = Warn.ON_CHANGE_NOT_RUN.saying("pending, but left out by the tags: apply without them")
 
 
 class TaskPass:
@@ -160,8 +160,8 @@ class TaskPass:
                 self._warn(
                     spec,
                     Warn.EARLIER_RESULT_DIFFERS.saying(
-                        f"{spec.key} is due from an earlier run, but the output or loop items of "
-                        f"{key} may have differed in that run: check that no work is left undone"
+                        f"{spec.key} is pending from an earlier run, but the output or loop items "
+                        f"of {key} may have differed in that run: check that no work is left undone"
                     ),
                 )
         return replace(context, results=results)
@@ -174,8 +174,8 @@ class TaskPass:
             self._warn(
                 spec,
                 Warn.EARLIER_RESULT_DIFFERS.saying(
-                    f"{spec.key} differs from the earlier run, so '{spec.register}' lacks items "
-                    "that were changed then: check that no work is left undone"
+                    f"{spec.key} differs from the earlier run, so '{spec.register}' is missing "
+                    "items that were changed then: check that no work is left undone"
                 ),
             )
         result = task_run.result(status, changed_earlier=set(found))

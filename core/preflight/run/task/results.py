@@ -30,7 +30,8 @@ _NOT_STORED = Unavailable(
 )
 _SKIPPED_SINCE = Unavailable(
     Reason.TEMPLATE_ERROR,
-    "lacks the items that an earlier run changed, because its task was skipped: apply both tasks",
+    "is missing the items that an earlier run changed, because its task was skipped: "
+    "apply both tasks",
 )
 _PLUGIN_FIELDS = ("message", "data")
 _MAX_PLUGIN_BYTES = 16 * 2**20

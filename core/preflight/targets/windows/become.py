@@ -75,7 +75,7 @@ async def open_become_session(parent: Session, become: Become) -> Session:
     if PureWindowsPath(str(session.hello.get("profile"))).name.lower() == "default":
         await session.close()
         raise TargetError(
-            f"Windows did not load the profile of {become.user}: run again, or sign the account in"
+            f"Windows did not load the profile of {become.user}: run again, or log in as that user"
         )
     return session
 

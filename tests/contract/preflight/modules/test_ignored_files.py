@@ -798,7 +798,7 @@ def test_review_names_the_films_that_a_clone_lacks_as_the_cause(tmp_path, player
     mine.run("check", "site.yml", "--save", "review.json")
     (mine.folder / "films/a.mp4").unlink()
     refusal = mine.run("apply", "--reviewed", "review.json", code=3)
-    assert "the source films lacks files that it had in the review" in refusal
+    assert "the source films is missing files that it had in the review" in refusal
 
 
 @pytest.mark.tier("quick")

@@ -261,7 +261,7 @@ async def test_account_in_use_gives_the_cause_and_the_fix(bench, names):
     name = names.new()
     make_account(name)
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE, user=name) as program:
-        message = f"is signed in .* used by process {program.pid}.*: sign it out"
+        message = f"is logged in .* used by process {program.pid}.*: log it out"
         for params in ({"ensure": "absent"}, {"uid": 47124}):
             with pytest.raises(ModuleError, match=message):
                 await bench.apply("user", name=name, **params)

@@ -182,7 +182,7 @@ async def test_a_start_is_not_motion_but_a_slide_show_is(judge, shown, complaint
     ("params", "error"),
     [
         ({"like": "missing.png"}, "cannot read like 'missing.png'"),
-        ({"like": "text.png"}, "not a PNG picture of a screen: save one with"),
+        ({"like": "text.png"}, "not a PNG screenshot: save one with"),
         ({"like": []}, "like"),
         ({"like": ""}, "like"),
         ({"min_content": 5}, "such as 5%"),

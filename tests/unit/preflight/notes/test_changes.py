@@ -175,7 +175,7 @@ def test_the_warning_names_the_branch_and_who_may_have_to_push(office, laptop, f
     commit(office, 3)
     assert str(ChangeTracker(settings(laptop)).compare(applied(office))).startswith(
         f"ana has applied site.yml from commit {settings(office).note.commit[:7]}{branch}, which "
-        "this checkout lacks: pull or merge it first (ana may have to push it), or go back"
+        "is not in this checkout: pull or merge it first (ana may have to push it), or roll back"
     )
 
 
@@ -198,7 +198,7 @@ def test_a_colleagues_edits_count_until_a_later_commit_is_pulled(office, laptop)
     commit(laptop / "other", 7)
     assert warnings_of(laptop, account) == [
         "newer_commit: ana has applied site.yml with uncommitted edits (such as site.yml): pull "
-        "them first (ana may have to commit and push them), or go back on purpose with "
+        "them first (ana may have to commit and push them), or roll back on purpose with "
         "--ignore-warning newer_commit"
     ]
     assert not warnings_of(laptop, account, project="zoo")
@@ -306,7 +306,7 @@ def test_an_own_commit_is_called_so_but_does_not_hide_a_colleagues(office, lapto
     assert warnings_of(laptop, Account(change_notes=notes), ["own"]) == [
         f"newer_commit: you have applied site.yml from commit {own.commit[:7]} (branch feat), "
         "which is not in this checkout now: merge it, "
-        "or go back on purpose with --ignore-warning newer_commit"
+        "or roll back on purpose with --ignore-warning newer_commit"
     ]
     commit(office, 3)
     both = Account(change_notes=notes + applied(office).change_notes)

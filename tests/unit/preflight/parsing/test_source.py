@@ -51,7 +51,8 @@ def test_scalar_keeps_its_literal_value(written: str, value: object) -> None:
 @pytest.mark.parametrize(
     ("text", "line", "column", "hint"),
     [
-        ("a: 1\nb: 2\na: 3", 3, 1, "already defined on line 1"),
+        ("a: 1\nb: 2\na: 3", 3, 1, "already defined on line 1: remove one"),
+        ("- name: a\n  shell: b\n  name: c", 3, 3, "add the missing dash; otherwise remove one"),
         ("a:\n\t- b", 2, 1, "use spaces"),
         ("a:\n  - b: c\n\t\td: 1", 3, 1, "use spaces"),
         ("x: 1\na: *.txt", 2, 5, "begins with * must be in quotes"),

@@ -19,7 +19,7 @@ def warnings(folder, tasks):
 @pytest.mark.parametrize(
     ("expression", "expected"),
     [
-        ("lang | default([]) | join(' ')", "lang is text, so join separates"),
+        ("lang | default([]) | join(' ')", "lang is a string, so join separates"),
         ("[[lang, z] | join(','), page | join(',')]", None),
         ("z * 2", "write z | float"),
         ("facts.os.famly | d('x')", "did you mean 'family'"),

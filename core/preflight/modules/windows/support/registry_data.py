@@ -93,7 +93,7 @@ def _infer_kind(data: object) -> Kind:
     items = cast("list[object]", data) if isinstance(data, (list, tuple)) else [data]
     if items and all(_HEX.fullmatch(str(item)) for item in items):
         kinds = "binary or multi_string" if items is data else "dword or string"
-        raise ValueError(f"{data!r} may be text or a number: set type to {kinds}")
+        raise ValueError(f"{data!r} may be a string or a number: set type to {kinds}")
     if isinstance(data, (int, float)):
         return "DWord" if -(2**31) <= data < 2**32 else "QWord"
     if isinstance(data, (list, tuple)):
@@ -106,7 +106,7 @@ def _text(data: object) -> str:
         text = as_text(data)
         if "\0" not in text:
             return text
-    raise ValueError(f"must be text without a NUL character, got {data!r}")
+    raise ValueError(f"must be a string without a NUL character, got {data!r}")
 
 
 def parse_number(data: object, bits: int) -> int:

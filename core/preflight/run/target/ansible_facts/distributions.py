@@ -50,7 +50,7 @@ def distribution_facts(report: Report) -> dict[str, object]:
         values = _linux(release, report)
     else:
         name = release.get("NAME") or system
-        return dict.fromkeys(_FACTS, unknown(f"preflight lacks Ansible's rules for {name}"))
+        return dict.fromkeys(_FACTS, unknown(f"preflight does not have Ansible's rules for {name}"))
     return dict(zip(_FACTS, values, strict=True))
 
 

@@ -32,7 +32,9 @@ def _processors(report: Report) -> dict[str, object]:
         if value.isdecimal():
             values.setdefault(key, []).append(int(value))
     if "processor" not in values or not _KNOWN_MACHINES.match(report.first("machine")):
-        return dict.fromkeys(_COUNTS, unknown("preflight lacks Ansible's rules for this processor"))
+        return dict.fromkeys(
+            _COUNTS, unknown("preflight does not have Ansible's rules for this processor")
+        )
     listed = len(values["processor"])
     if "paravirtual" in report:
         return dict.fromkeys(_COUNTS, listed)

@@ -95,7 +95,7 @@ def parse(report: Report) -> dict[str, object]:
 
 def _fqdn(report: Report) -> object:
     if "names" not in report:
-        return unknown("the target lacks the program getent")
+        return unknown("the program getent is missing on the target")
     names = report.first("names").split()[1:] or [report.first("nodename")]
     return next((name for name in names if "." in name), names[0])
 

@@ -212,7 +212,7 @@ def test_file_is_set_aside_only_with_room_and_permission(saved, expected):
 @pytest.mark.parametrize("root", ["/", "D:\\", "\\\\server\\share\\"])
 async def test_root_of_a_drive_cannot_have_backups(player, root):
     player.dest.root = root
-    with pytest.raises(ModuleError, match="no place beside"):
+    with pytest.raises(ModuleError, match="cannot save files next to"):
         await player.update()
     await player.update(backup=False, edits=["log"])
 

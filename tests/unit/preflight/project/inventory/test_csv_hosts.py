@@ -129,7 +129,7 @@ def test_localized_booleans_are_translated(tmp_path, pair):
 def test_false_looking_word_in_text_column_is_kept_with_a_warning(tmp_path, word):
     assert read(tmp_path, f"name;wipe\na;later\nb;{word}\n")[2].vars == {"wipe": word}
     (warning,) = warnings(tmp_path)
-    assert warning.startswith(f"3: wipe: '{word}' is text")
+    assert warning.startswith(f"3: wipe: '{word}' is a string")
 
 
 @pytest.mark.parametrize("row", [",Total,,1", ",Summe:,1,1", "Ergebnis,,,1", "Grand Total,1,,1"])

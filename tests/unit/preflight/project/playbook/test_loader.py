@@ -230,7 +230,7 @@ def test_misspelt_module_is_reported_once(tmp_path: Path) -> None:
 
 def test_overindented_task_key_gets_a_hint(tmp_path: Path) -> None:
     (message,) = problems(tmp_path, "tasks: [{run: {cmd: x, when: a}}]")
-    assert message.endswith("unknown key 'when': it belongs beside 'run', not under it")
+    assert message.endswith("unknown key 'when': it belongs next to 'run', not under it")
 
 
 def test_unindented_params_are_reported_once(tmp_path: Path) -> None:

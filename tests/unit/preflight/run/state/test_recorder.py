@@ -223,7 +223,7 @@ async def test_trigger_of_a_deleted_handler_is_reported(tmp_path):
     later = Run(tmp_path, [CONF])
     later.finish("conf", "ok")
     later.end()
-    assert "'restart' was due on pc but is no longer in the playbook" in later.warnings[0]
+    assert "'restart' was pending on pc but is no longer in the playbook" in later.warnings[0]
 
 
 @pytest.mark.parametrize(
@@ -295,7 +295,9 @@ async def test_trigger_under_a_name_that_is_gone_is_reported(
     warnings = abandoned_triggers(
         paths, DIGESTS, root=tmp_path, current=current, inventory=inventory, targets=targets
     )
-    expected = [f"on_change tasks are still due on pc (restart), but {missing}"] if missing else []
+    expected = (
+        [f"on_change tasks are still pending on pc (restart), but {missing}"] if missing else []
+    )
     assert [warning.text.partition(" was not found")[0] for warning in warnings] == expected
 
 

@@ -74,6 +74,19 @@ def test_the_console_s_way_has_the_values_of_the_advice():
     assert text == "set 'newer_commit: ignore' under warnings in preflight.yml until that is done."
 
 
+@pytest.mark.parametrize(
+    ("recorded", "shown"),
+    [
+        ("merge it, or go back on purpose with --ignore-warning x", "merge it, or to roll back"),
+        ("timed out: increase --timeout on a slow link", "timed out"),
+    ],
+)
+def test_advice_in_a_record_of_release_0_15_loses_its_flag(recorded, shown):
+    text = for_console(recorded)
+    assert text.startswith(shown)
+    assert "--" not in text
+
+
 def test_an_event_is_reworded_but_the_output_of_a_task_is_not():
     text = "it changed while it was read: try again with --checksum"
     refused = PlanRefused(violations=[Violation(task="a", module="", reason="", message=text)])
