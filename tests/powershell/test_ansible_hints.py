@@ -54,7 +54,7 @@ async def test_examples_validate(tmp_path):
     site = Site(tmp_path)
     host = {"name": "pc", "address": "127.0.0.1", "transport": "winrm", "username": "a"}
     site.write("preflight.yml", json.dumps({"inventory": {"hosts": [host | {"password": "b"}]}}))
-    for source in ("player.ini", "player.j2", "films/a"):
+    for source in ("player.ini", "player.j2", "videos/a"):
         site.write(source, "")
     tasks = [task for hint in WINDOWS_HINTS.values() for task in tasks_in(hint)]
     site.playbook(*tasks, vars={"guide_password": "a"})
@@ -65,14 +65,14 @@ async def test_examples_validate(tmp_path):
 async def test_copy_reads_the_controller_and_robocopy_the_target(bench, machine, tmp_path):
     site = Site(tmp_path)
     site.write("player.ini", "ini")
-    site.write("films/day", "film")
+    site.write("videos/day", "film")
     machine.write(r"C:\Share\a.ini", b"shared")
     machine.write(r"C:\Share\bin\b", b"deep")
     expected = files(machine)
     await follow(bench, "win_copy")
     expected |= {
         "Exhibit/player.ini": "ini",
-        "Exhibit/Films/day": "film",
+        "Exhibit/Videos/day": "film",
         "Exhibit/a.ini": "shared",
     }
     assert files(machine) == expected
@@ -96,10 +96,10 @@ async def test_get_url_and_unzip_work_on_the_target(bench, machine, web):
 
 
 async def test_hosts_replaces_the_address_of_that_name_only(bench, machine):
-    others = b"# 127.0.0.8 films\r\n127.0.0.7 films-2\r\n::1 films\r\n"
-    machine.write(HOSTS, b"127.0.0.9\tFilms # old\r\n" + others)
+    others = b"# 127.0.0.8 videos\r\n127.0.0.7 videos-2\r\n::1 videos\r\n"
+    machine.write(HOSTS, b"127.0.0.9\tVideos # old\r\n" + others)
     await follow(bench, "win_hosts")
-    assert machine.path(HOSTS).read_bytes() == b"192.0.2.10 films\r\n" + others
+    assert machine.path(HOSTS).read_bytes() == b"192.0.2.10 videos\r\n" + others
 
 
 async def test_template_lineinfile_stat_and_slurp(bench, machine, tmp_path):

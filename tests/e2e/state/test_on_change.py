@@ -151,7 +151,7 @@ def test_tags_cause_a_warning_only_for_handlers_whose_condition_may_hold(tmp_pat
     for command in ("check", "apply", "check", "apply"):
         output = site.run(command, "site.yml", "--skip-tags", "late")
         assert output.count(NOT_RUN) == 1
-        assert "tasks 'on-variable', 'on-fact', 'on-item' and 1 more: due" in output
+        assert "tasks 'on-variable', 'on-fact', 'on-item' and 1 more: pending" in output
 
 
 def test_handler_with_the_tags_of_its_cause_follows_it(tmp_path: Path) -> None:

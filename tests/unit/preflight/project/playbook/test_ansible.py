@@ -52,7 +52,7 @@ def test_hints_for_modules_and_keywords_give_valid_tasks(tmp_path):
     site = Site(tmp_path)
     for source in ("player.asc", "player.list"):
         site.write(source, "")
-    loops = {"films": {"day": 1}, "folders": ["a"], "users": [{"files": ["a"]}]}
+    loops = {"videos": {"day": 1}, "folders": ["a"], "users": [{"files": ["a"]}]}
     site.playbook(*tasks, vars={**loops, "nas_password": "{{ env.NAS }}"})
     site.run("validate", "site.yml", "--strict")
 
@@ -61,7 +61,7 @@ def test_hint_for_with_dict_gives_keys_and_values(tmp_path):
     (loop,) = snippets({"": KEYWORD_HINTS["with_dict"]})
     task = {"debug": {"msg": "{{ item.key }} is {{ item.value }}"}, **yaml.safe_load(loop)}
     site = Site(tmp_path)
-    site.playbook(task, vars={"films": {"day": 1}})
+    site.playbook(task, vars={"videos": {"day": 1}})
     assert "day is 1" in site.apply()
 
 

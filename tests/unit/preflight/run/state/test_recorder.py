@@ -421,7 +421,7 @@ async def test_only_work_that_is_due_is_reported_as_abandoned(tmp_path):
     (warning,) = abandoned_triggers(
         paths, DIGESTS, root=tmp_path, current="site.yml", inventory=["a", "b"], targets=["b"]
     )
-    assert "due on b (restart), but playbook gone.yml was not found" in warning.text
+    assert "pending on b (restart), but playbook gone.yml was not found" in warning.text
 
 
 async def test_loop_keeps_its_progress_when_it_fails(tmp_path):
