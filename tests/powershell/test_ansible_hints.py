@@ -96,10 +96,10 @@ async def test_get_url_and_unzip_work_on_the_target(bench, machine, web):
 
 
 async def test_hosts_replaces_the_address_of_that_name_only(bench, machine):
-    others = b"# 127.0.0.8 videos\r\n127.0.0.7 videos-2\r\n::1 videos\r\n"
-    machine.write(HOSTS, b"127.0.0.9\tVideos # old\r\n" + others)
+    others = b"# 127.0.0.8 films\r\n127.0.0.7 films-2\r\n::1 films\r\n"
+    machine.write(HOSTS, b"127.0.0.9\tFilms # old\r\n" + others)
     await follow(bench, "win_hosts")
-    assert machine.path(HOSTS).read_bytes() == b"192.0.2.10 videos\r\n" + others
+    assert machine.path(HOSTS).read_bytes() == b"192.0.2.10 films\r\n" + others
 
 
 async def test_template_lineinfile_stat_and_slurp(bench, machine, tmp_path):
