@@ -327,6 +327,6 @@ async def test_two_ages_on_a_tile_never_read_as_one(project):
         shot = replace(ui.app.home.shots["lobby"], taken_at=ago(-1))
         ui.app.home.gallery.add(shot, ui.app.home.gallery.image_path("lobby").read_bytes())
         await ui.press("enter")
-        for width, label in ((30, "healthy 1m · picture now"), (29, "healthy 1m ━")):
+        for width, label in ((28, "healthy 1m · image now"), (27, "healthy 1m ━")):
             await ui.pilot.resize_terminal(width, 24)
             await ui.sees(label)
