@@ -65,7 +65,11 @@ def run(args: Namespace) -> int:
 
 
 def _lines(plan: TargetPlan, *, folds: bool) -> Iterator[str]:
-    """Yield each task, and a heading for each action. If it ``folds``, a built-in one is a task."""
+    """Yield a line for each task, and a heading for each action.
+
+    With ``folds``, a built-in action is one line, which stands for all its steps.
+    """
+    # By key: what a line shows, and the tasks that it stands for.
     rows: dict[str, tuple[TaskSpec | Action, list[TaskSpec]]] = {}
     for task in plan.all_tasks:
         row = (task.builtin_action if folds else None) or task
@@ -82,8 +86,11 @@ def _lines(plan: TargetPlan, *, folds: bool) -> Iterator[str]:
                 notes = _notes(action, action.outer)
                 yield _line("", action.ref.ljust(width), action, action.outer, notes)
         outer = next(row.actions, None)
-        notes = [*_notes(row, outer), *(_option_notes(row) if isinstance(row, TaskSpec) else ())]
-        if any(skipped := [step.key in plan.skipped_by_tag for step in steps]):
+        notes = _notes(row, outer)
+        if isinstance(row, TaskSpec):
+            notes += _option_notes(row)
+        skipped = [step.key in plan.skipped_by_tag for step in steps]
+        if any(skipped):
             notes.append("skipped by tags" if all(skipped) else "partly skipped by tags")
         yield _line(str(number), _kind(row).ljust(width), row, outer, notes)
         if isinstance(row, Action):
@@ -128,11 +135,18 @@ def _notes(task: TaskSpec | Action, outer: Action | None) -> list[str]:
     triggers = siblings(task.on_change)
     dependencies = siblings([key for key in task.depends_on if key not in task.on_change])
     tags = [tag for tag in task.tags if outer is None or tag not in outer.tags]
-    notes = [f"when {_condition(task.when)}"] if task.when is not None else []
-    notes += [f"after {dependencies}"] if dependencies else []
-    notes += [f"on change of {triggers}"] if triggers else []
-    notes += ["in the background"] if task.background else []
-    return notes + ([f"tags {', '.join(tags)}"] if tags else [])
+    notes: list[str] = []
+    if task.when is not None:
+        notes.append(f"when {_condition(task.when)}")
+    if dependencies:
+        notes.append(f"after {dependencies}")
+    if triggers:
+        notes.append(f"on change of {triggers}")
+    if task.background:
+        notes.append("in the background")
+    if tags:
+        notes.append(f"tags {', '.join(tags)}")
+    return notes
 
 
 def _option_notes(task: TaskSpec) -> Iterator[str]:
