@@ -397,6 +397,7 @@ class TextView:
         return not has_failed_already and event.target not in self._unstarted
 
     def _task_finished(self, event: TaskFinished, has_shown_output: bool) -> None:
+        """Print a task's line, and below it the task's message, diff and last output."""
         total = self._totals.get(event.target, 0)
         position = f"[{event.index + 1}/{total}] " if event.index >= 0 and total else ""
         message = event.error or event.message
@@ -411,15 +412,21 @@ class TextView:
         name_of = partial(self._name_of, event)
         later = ""
         if is_conditional(event):
-            verb = "change" if event.status == "ok" else "run"
-            verb = "delete files" if outlook.may_delete else verb
+            if outlook.may_delete:
+                verb = "delete files"
+            elif event.status == "ok":
+                verb = "change"
+            else:
+                verb = "run"
             later = f"; may {verb} after {earlier_tasks(outlook, name_of)}"
         self._write_event(event, position, name, " ", status, reason + seconds + restart + later)
+
+        # Its message, unless the task has just printed the same text as its output.
         failed = event.status in ("failed", "ignored")
         has_preview = bool(event.changes or outlook.intent)
         would_change = self._results.is_check and event.status == "changed" and not has_preview
-        show_message = failed or would_change or event.status == "cancelled" or self._verbose
-        show_message = show_message or event.reason == "not-as-reviewed"
+        was_stopped = event.status == "cancelled" or event.reason == Reason.NOT_AS_REVIEWED
+        show_message = failed or would_change or was_stopped or self._verbose
         printed = self._last_output.pop((event.target, event.task), "")
         if message and show_message and message != printed:
             self._write_detail(message)
@@ -429,6 +436,8 @@ class TextView:
         hidden = self._failed_items.pop((event.target, event.task), 0) - _MAX_FAILURES
         if hidden > 0 and not self._verbose:
             self._write(f"    and {hidden} more failed items; -v shows them")
+
+        # Its diff, or else only its commands and deletions. A failure also gets its last output.
         if self._shows_changes(event):
             self._show_preview(event.changes, outlook, name_of)
         elif event.status == "ignored" or outlook.deletes or outlook.behind_links or self._verbose:
@@ -437,6 +446,8 @@ class TextView:
         if failed and not has_shown_output:
             for line in event.output_tail if self._fail_lines is None else buffer:
                 self._write(f"    | {plain_output(line)}")
+
+        # Keep a failure for the list at the end of the run.
         if event.status == "failed":
             summary = without_stderr(message, event.error_parts)
             first = next(iter(plain_lines(summary or event.reason)), "no reason given")
