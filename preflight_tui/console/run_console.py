@@ -121,28 +121,43 @@ class RunConsole(BaseApp, Console):
         self._load_run(source)
 
     def _load_run(self, source: RunSource) -> None:
-        self.bridge = bridge = source.bridge
-        self.store: Store = bridge.store
-        self.selection = Cursor(self.store)
-        self.pending: dict[str, float] = {}
-        self.notice: Parts = []
-        self._was_finished = True
-        self._was_live = bridge.live
-        self.sorting: Order = "inventory"
-        self.marked: set[str] = set()
-        self.typical_duration_s = 0.0
-        self._painted_at = 0.0
-        self.quit_when_over = False
-        self.kill_requested = False
-        self._unpainted: Changes | None = None
+        """Reset everything that belongs to one run."""
+        self.bridge = source.bridge
+        self.store: Store = source.bridge.store
         self.retry_error = source.retry_error
         self.partly_retried_run = source.partly_retried_run
+        self.typical_duration_s = 0.0
         self._estimate_duration: Callable[[], float] | None = source.estimate_duration
-        self._was_over = False
-        self._review_due = False
+        """Becomes None at the first paint that knows the run, so it also marks that moment."""
+
+        # What the operator has chosen or requested.
+        self.selection = Cursor(self.store)
+        self.sorting: Order = "inventory"
+        self.marked: set[str] = set()
+        self.pending: dict[str, float] = {}
+        """When each cancel was sent, by its path, until the engine acknowledges it."""
+        self.quit_when_over = False
+        self.kill_requested = False
+
+        # What is on the screen.
+        self.notice: Parts = []
+        self._painted_at = 0.0
+        self._unpainted: Changes | None = None
+
+        # What the operator has been told, so that nothing is announced twice.
         self.seen_question = 0
         self._diagnostics_seen = Counter[str]()
         self._announced: set[tuple[str, str]] = set()
+
+        # The run's state at the last look, so that each change is acted on once.
+        self._was_finished = True
+        """``tick`` rings the bell when the run finishes. ``follow_run`` sets the real value."""
+        self._was_live = source.bridge.live
+        """``tick`` redraws everything when the engine begins or ceases to accept requests."""
+        self._was_over = False
+        """``paint`` redraws everything when the run is over, and makes a check's review due."""
+        self._review_due = False
+        """Stays set until the review can open, since a dialog may be taking input."""
 
     @property
     def cursor(self) -> tuple[int, int]:
@@ -248,19 +263,20 @@ class RunConsole(BaseApp, Console):
         if self.view is not None and not self.key_queue.is_busy:
             until = self.monotonic() + _SEARCH_SLICE_S
             self.view.scan(lambda: self.monotonic() < until)
-        over = self.store.grid.finished is not None
-        just_finished, self._was_finished = over and not self._was_finished, over
-        since = now - self._painted_at
+
+        is_finished = self.store.grid.finished is not None
+        just_finished = is_finished and not self._was_finished
+        self._was_finished = is_finished
+
+        since_paint_s = now - self._painted_at
         changes = self.collect()
-        if (
-            just_finished
-            or (changes.any and (recent_input or since >= PAINT_S))
-            or since >= self._paint_interval_s()
-        ):
+        changes_are_due = changes.any and (recent_input or since_paint_s >= PAINT_S)
+        if just_finished or changes_are_due or since_paint_s >= self._paint_interval_s():
             self.paint(changes)
         if self.bridge.live != self._was_live:
             self._was_live = self.bridge.live
             self.paint(None)
+
         if just_finished and self.bridge.feed.live and not self.app_focus:
             self._alert_operator()
         self.collect_garbage()
@@ -272,21 +288,28 @@ class RunConsole(BaseApp, Console):
 
     def paint(self, changes: Changes | None) -> None:
         """Update the visible screens and the window title. None redraws everything."""
+        # The first paint after the run's first event sets up its screens.
         if self._estimate_duration is not None and self.store.grid.run is not None:
-            self.typical_duration_s, self._estimate_duration = self._estimate_duration(), None
+            self.typical_duration_s = self._estimate_duration()
+            self._estimate_duration = None
             self._place_cursor()
             if self.options.review and self.store.is_check and not self.over:
                 self._preload("review")
-        ended, self._was_over = self.over and not self._was_over, self.over
-        if ended:
+
+        just_ended = self.over and not self._was_over
+        self._was_over = self.over
+        if just_ended:
+            changes = None
             self._review_due = self.options.review and self.store.is_check
-        if ended and self.bridge.feed.live:
-            review.warn_unapproved(self)
+            if self.bridge.feed.live:
+                review.warn_unapproved(self)
         self._open_review()
-        self._paint_screens(None if ended else changes)
-        if (name := self._window_title()) != self._current_title:
-            self._current_title = name
-            self.write_to_terminal(terminal.title(name, os.environ))
+        self._paint_screens(changes)
+
+        title = self._window_title()
+        if title != self._current_title:
+            self._current_title = title
+            self.write_to_terminal(terminal.title(title, os.environ))
 
     def _place_cursor(self) -> None:
         """Show a run as it was left, or else begin at the requested target."""
@@ -315,6 +338,7 @@ class RunConsole(BaseApp, Console):
         return self._unpainted
 
     def _paint_interval_s(self) -> float:
+        """Return how often to paint without any change, so that clocks and countdowns move."""
         if not self.active:
             return float("inf") if not self.pending else _IDLE_PAINT_S
         has_timers = self.view is not None and self.view.has_timers
@@ -322,6 +346,7 @@ class RunConsole(BaseApp, Console):
         return _COUNTDOWN_S if has_timers else _IDLE_PAINT_S
 
     def _update_notice(self) -> None:
+        """Forget the acknowledged cancels, and choose the title bar's most urgent notice."""
         requests = self.store.cancels.requests
         now = self.monotonic()
         for path in [path for path in self.pending if path in requests]:
