@@ -35,33 +35,34 @@ def ask(app: Console) -> None:
     review = app.store.differences.review(app.options.run_id)
     count = sum(map(len, review.approved.values()))
     if not app.over:
-        message = "The check is still running. Apply after it finishes."
-    elif not count:
+        app.notify("The check is still running. Apply after it finishes.")
+        return
+    if not count:
         one = key_hint(app, "review.tick", "selects a change, ")
         is_on_machine = isinstance(app.screen, ReviewScreen) and app.screen.is_on_machine
         more = key_hint(app, "review.all", "this machine." if is_on_machine else "selects all.")
         app.toast([("Nothing is selected: ", ""), one, more])
         return
-    else:
-        message = request_error(app.options.run_folder)
+    message = request_error(app.options.run_folder)
     if message:
         app.notify(message)
         return
+
+    # What will be applied.
     differences = app.store.differences
     changes = pluralize(differences.selected_changes()[0], "change")
     scope = f"{changes} on {pluralize(len(review.approved), 'machine')}"
-    lines: list[Parts] = [
-        *(
-            [(one_line(each.describe()), "warning")]
-            for each in app.store.warnings
-            if each.comes_first
-        ),
+    first_warnings = [each for each in app.store.warnings if each.comes_first]
+    lines: list[Parts] = [[(one_line(each.describe()), "warning")] for each in first_warnings]
+    lines += [
         [(f"{scope}, each checked again first:", "")],
         [("a machine that differs from this review is untouched.", "")],
     ]
     tasks = differences.user_tasks(filter(differences.approved_count, differences.groups()))
     if names := [task.name for task in tasks if all(g.is_conditional for g in task.groups)]:
         lines.append([(f"Only if needed: {one_line(first_few(names, 3))}.", "")])
+
+    # The variables that were set for this run, and the effects of leaving changes out.
     project = app.options.run_folder.parent.parent.parent  # above .preflight/runs
     request = load_request(app.options.run_folder)
     if overrides := request.overrides:
@@ -72,11 +73,14 @@ def ask(app: Console) -> None:
         lines += [[], *([(text, "warning")] for text in consequences[:_MAX_CONSEQUENCES])]
     if len(consequences) > _MAX_CONSEQUENCES:
         lines.append([(f"and {len(consequences) - _MAX_CONSEQUENCES} more", "warning")])
+
+    # How the apply will proceed, and whether another run is using the same machines.
     if checks := list(app.store.differences.health_checks):
         lines += [[], [(f"Health checks: {one_line(first_few(checks, 3))}.", "")]]
     halt_notes, waves = rollout_again.after_halt(app.store, request)
     lines += halt_notes
-    if not waves and (run := app.store.grid.run) is not None and run.rollout_of_apply is not None:
+    run = app.store.grid.run
+    if not waves and run is not None and run.rollout_of_apply is not None:
         lines += [[], *([(text, "")] for text in plan_sentences(run.rollout_of_apply))]
     others = without_released(find_active_runs(project, review.approved, dry_run=False))
     if busy := sorted({target for other in others for target in other.targets}):
