@@ -82,7 +82,8 @@ def block_sections(
     """Return the first blocks, and the sum of the others. A sum never replaces just one."""
     if len(blocks) == 1:
         return [Section("", blocks[0].lines(max_files))]
-    max_blocks += len(blocks) == max_blocks + 1
+    if len(blocks) == max_blocks + 1:
+        max_blocks += 1
     result = [
         Section(f"on {plain(join_names(block.machines, max_names))}:", block.lines(max_files))
         for block in blocks[:max_blocks]
@@ -125,7 +126,8 @@ def _sum(blocks: Sequence[Block]) -> Iterator[tuple[str, str]]:
 
     values: dict[str, str] = {}
     for name, text in (setting for block in blocks for setting in block.description.settings):
-        values[name] = text if values.get(name, text) == text else "various changes"
+        if values.setdefault(name, text) != text:
+            values[name] = "various changes"
     settings = with_machines(lambda own: (f"{name}: {values[name]}" for name, _ in own.settings))
     yield from ((text, "") for text in settings)
     yield from ((text, "warning") for text in with_machines(lambda own: own.warnings))

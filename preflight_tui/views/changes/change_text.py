@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from itertools import groupby, islice, takewhile
 from typing import NamedTuple
 
-from preflight.events import Change
+from preflight.events import Change, Outlook
 from preflight.text import format_bytes
 from preflight_tui.views.changes.blocks import FEW_BLOCKS, block_sections, blocks_of, is_described
 from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
@@ -139,12 +139,11 @@ class ChangeText:
                 if task.is_action or len(variants) > 1:
                     label = f"{task.step_name(group)} on {', '.join(sorted(group.targets))}:"
                     lines += self._layout.wrap(plain(label.lstrip()), "bold", indent="  ")
-                if (
-                    group.has_no_diff
-                    and not group.outlook.intent
-                    and (text := (task.is_action and _finding(group)) or self._message(group))
-                ):
-                    lines += self._layout.wrap(text)
+                if group.has_no_diff and not group.outlook.intent:
+                    finding = _finding(group) if task.is_action else ""
+                    text = finding or self._message(group)
+                    if text:
+                        lines += self._layout.wrap(text)
                 preview = outlook_lines(group.changes, group.outlook, self._differences.name_of)
                 lines += _indented(preview)
         return lines
@@ -201,7 +200,12 @@ class ChangeText:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:
             layout.is_shortened = True
-        # Then the diffs, one for each path.
+        lines += self._step_diffs(task, group, outlook)
+        return lines + _indented(preview_lines([], outlook))
+
+    def _step_diffs(self, task: UserTask, group: Difference, outlook: Outlook) -> list[Parts]:
+        """Show the diffs of a step's first few paths, and count the others."""
+        layout = self._layout
         changes = () if outlook.behind_links else group.changes
         if task.is_action and group.module == "file" and group.sign == "+":  # our own content
             layout.is_shortened = True
@@ -210,12 +214,13 @@ class ChangeText:
         count = layout.allowed(len(changes), self._limits.paths)
         if count < len(changes):  # deletions matter most
             changes = sorted(changes, key=lambda change: change.after is not None)
+        is_brief = task.is_action or len(changes) > 1
+        lines: list[Parts] = []
         for change in changes[:count]:
-            is_brief = task.is_action or len(changes) > 1
             lines += _indented(self._diff(change, is_brief=is_brief))
         if count < len(changes):
             lines += layout.wrap(f"and {count_changes(changes[count:])} more", "muted")
-        return lines + _indented(preview_lines([], outlook))
+        return lines
 
     def _summary(self, task: UserTask, group: Difference) -> str:
         """Say what a change without a diff does."""

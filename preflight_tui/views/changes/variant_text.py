@@ -108,17 +108,21 @@ def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> lis
     """List what a variant has and lacks, with the usual fact after each of its own."""
     if not (variant.extra or variant.missing):
         return [[("  in the order of its changes", "")]]
-    absent = {fact.path for fact in variant.missing if fact.kind == "file"}
-    missing = [fact for fact in variant.missing if not (fact.is_content and fact.path in absent)]
+    # If a whole file is missing, its lines need not be listed too.
+    missing_files = {fact.path for fact in variant.missing if fact.kind == "file"}
+    missing = [
+        fact for fact in variant.missing if not (fact.is_content and fact.path in missing_files)
+    ]
     extra = variant.extra
     if not room.with_own_values:
-        extra, missing = (
-            [fact for fact in facts if fact not in variant.own_values] for facts in (extra, missing)
-        )
+        extra = [fact for fact in extra if fact not in variant.own_values]
+        missing = [fact for fact in missing if fact not in variant.own_values]
     named = {fact.path for fact in extra if fact.kind == "file"}
     steps = {group.task: group.own_name for group in [*comparison.usual.sample, *variant.sample]}
     nearby = [fact.text for fact in [*extra[:_NEARBY], *missing[:_NEARBY]]]
 
+    # Each line is numbered within its section, separately for each label. Sorting by section and
+    # number then puts the variant's first fact next to the usual first fact, and so on.
     lines: list[tuple[_Section, int, Parts]] = []
     for label, facts in (("with", extra), ("without", missing)):
         shown = _most_telling(facts, room.facts)
@@ -126,14 +130,17 @@ def departure_lines(comparison: Comparison, variant: Variant, room: Room) -> lis
         for fact in shown:
             place = ""
             if comparison.has_many_places and fact.path not in named:
-                place = split_path(fact.path)[1] or (steps[fact.step] if len(steps) > 1 else "")
+                _, place = split_path(fact.path)
+                if not place and len(steps) > 1:
+                    place = steps[fact.step]
             text = _fact(fact, place, nearby, variant.lacks, room.chars)
             section = _section(fact, list(steps))
             counts[section] += 1
             lines.append((section, counts[section], [(f"  {label:<8}", "muted"), *text]))
-        if more := len(facts) - len(shown):
-            last = max(lines[-len(shown) :], key=lambda line: line[:2])
-            last[2].append((f"  (+{more} more)", "muted"))
+        more = len(facts) - len(shown)
+        if more:
+            _, _, last_line = max(lines[-len(shown) :], key=lambda line: line[:2])
+            last_line.append((f"  (+{more} more)", "muted"))
     return [parts for _, _, parts in sorted(lines, key=lambda line: line[:2])]
 
 

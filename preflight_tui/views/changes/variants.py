@@ -233,9 +233,11 @@ class _Norm:
         self.weights: dict[str, int] = {}
         """For a machine that stands out, how many others agree in that respect. Otherwise 0."""
         for name, own in counted.items():
-            has_more = agreeing * 2 > len(keys) and len(own) > usual_length
-            lacked = (common[key] for key in common.keys() - own)
-            self.weights[name] = max(self._oddities[name].weight, agreeing * has_more, *lacked)
+            weights = [self._oddities[name].weight]
+            if agreeing * 2 > len(keys) and len(own) > usual_length:
+                weights.append(agreeing)  # it has more facts than most machines
+            weights += [common[key] for key in common.keys() - own]  # it is missing these
+            self.weights[name] = max(weights)
 
     def with_departures(self, variant: Variant, usual: str) -> Variant:
         """Fill in how a variant departs from the usual machine."""
@@ -314,14 +316,19 @@ def _facts(group: Difference, is_apply: bool) -> Iterator[Fact]:
     details = detail_lines(outlook)
     notes = [*details, *group.errors, *(f"for {item}" for item in group.items)]
     notes += [f"behind a link: {path}" for path in outlook.behind_links]
-    notes += [DELETES_UNLISTED] if outlook.may_delete else []
+    if outlook.may_delete:
+        notes.append(DELETES_UNLISTED)
     if group.has_no_diff:
         is_output = is_apply and group.is_output
         repeats_details = group.is_command and "script:" in details
-        message = "" if is_output or repeats_details else group.message
-        summary = outlook.intent or message
-        said = outlook.intent_facts if outlook.intent else group.message_facts
-        if not summary or (details and said.is_cut):  # at another word on each machine
+        if outlook.intent:
+            summary, said = outlook.intent, outlook.intent_facts
+        elif is_output or repeats_details:
+            summary, said = "", group.message_facts
+        else:
+            summary, said = group.message, group.message_facts
+        # A long summary is cut at another word on each machine, so only its details are compared.
+        if not summary or (details and said.is_cut):
             yield Fact("note", step, "", "runs")
         else:
             yield Fact("note", step, "", summary, command=said.command)
@@ -354,33 +361,39 @@ def _path_keys(
     facts: Mapping[str, Sequence[Fact]], own_names: OwnNames
 ) -> tuple[dict[str, dict[str, Hashable]], dict[str, dict[str, None]]]:
     """Return a key for each path of each machine, and the folders that are a machine's own."""
-    paths = {
-        machine: {fact.path: split_path(fact.path) for fact in own if fact.path}
-        for machine, own in facts.items()
-    }
-    folders, names = (
-        own_names.patterns(
-            [(machine, [parts[side] for parts in own.values()]) for machine, own in paths.items()]
-        )
-        for side in (0, 1)
-    )
-    users: dict[Pattern, Counter[Pattern]] = {}  # of each folder, by the name of a file
+    # By machine, each path's folder and file name.
+    paths: dict[str, dict[str, tuple[str, str]]] = {}
+    folder_texts: list[tuple[str, list[str]]] = []
+    name_texts: list[tuple[str, list[str]]] = []
+    for machine, machine_facts in facts.items():
+        paths[machine] = {fact.path: split_path(fact.path) for fact in machine_facts if fact.path}
+        folder_texts.append((machine, [folder for folder, _ in paths[machine].values()]))
+        name_texts.append((machine, [name for _, name in paths[machine].values()]))
+    # The same lists as patterns, in which a machine's own name and address make no difference.
+    folders_by_machine = own_names.patterns(folder_texts)
+    names_by_machine = own_names.patterns(name_texts)
+
+    # Find the file names that most machines keep in a folder of their own.
+    users: dict[Pattern, Counter[Pattern]] = {}  # by file name, how often each folder has it
     machines_with: Counter[Pattern] = Counter()
-    for own_folders, own_files in zip(folders, names, strict=True):
-        machines_with.update(set(own_files))
-        for folder, name in zip(own_folders, own_files, strict=True):
+    for folders, names in zip(folders_by_machine, names_by_machine, strict=True):
+        machines_with.update(set(names))
+        for folder, name in zip(folders, names, strict=True):
             users.setdefault(name, Counter())[folder] += 1
     scattered = {name for name in users if _is_scattered(users[name], machines_with[name])}
 
+    # The key of such a file leaves out its folder, so that it is equal on all those machines.
     keys: dict[str, dict[str, Hashable]] = {machine: {} for machine in paths}
-    own: dict[str, dict[str, None]] = {machine: {} for machine in paths}
-    for machine, own_folders, own_files in zip(paths, folders, names, strict=True):
-        for path, folder, name in zip(paths[machine], own_folders, own_files, strict=True):
-            is_own = name in scattered and users[name][folder] == 1
-            keys[machine][path] = None if is_own else folder, name
-            if is_own:
-                own[machine][paths[machine][path][0]] = None
-    return keys, own
+    own_folders: dict[str, dict[str, None]] = {machine: {} for machine in paths}
+    for machine, folders, names in zip(paths, folders_by_machine, names_by_machine, strict=True):
+        for path, folder, name in zip(paths[machine], folders, names, strict=True):
+            if name in scattered and users[name][folder] == 1:
+                keys[machine][path] = None, name
+                folder_text, _ = paths[machine][path]
+                own_folders[machine][folder_text] = None
+            else:
+                keys[machine][path] = folder, name
+    return keys, own_folders
 
 
 def _is_scattered(folders: Counter[Pattern], machines: int) -> bool:
