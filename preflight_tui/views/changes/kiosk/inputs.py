@@ -38,7 +38,7 @@ ALL_SITES = "all sites"
 
 _CHANGED = f"changed {HIDDEN}"
 _SETTINGS = "/etc/preflight/kiosk/settings"
-_NOTED = "/etc/preflight/kiosk/inputs.json"
+_INPUTS_FILE = "/etc/preflight/kiosk/inputs.json"
 _WHOLE_LIST = "/etc/preflight/kiosk/allowed-urls.json"
 _BROWSER = "/etc/preflight/browser.sh"
 _PLAYER = "/etc/preflight/apps/player/next/settings"
@@ -76,46 +76,89 @@ _COMMAND = re.compile(r"^set -- (.*)", re.MULTILINE)
 
 
 def changed_inputs(changes: Sequence[Change], *, are_noted: bool) -> list[Setting]:
-    """Return settings such as ``rotate: 0 → 90``. Up to 0.13.0, no inputs ``are_noted``."""
+    """Return a setting such as ``rotate: 0 → 90`` for each input that ``changes`` reveal.
+
+    ``are_noted`` says whether the run's release writes ``inputs.json``. Up to 0.13.0, none did.
+    """
     by_path = {change.path: change for change in changes}
-    edited = {path for path, change in by_path.items() if change.before is not None}
-    noted = by_path.get(_NOTED, Change(path=_NOTED))
-    old, new = _noted(noted.before), _noted(noted.after)
+    # If inputs.json is unchanged, it has no diff, and both of these are empty.
+    recorded = by_path.get(_INPUTS_FILE, Change(path=_INPUTS_FILE))
+    old, new = _recorded_inputs(recorded.before), _recorded_inputs(recorded.after)
+
     settings = [
         Setting(name, _transition(old[name], new[name]))
         for name in ("site_folder", "media_folder")
-        if name in old.keys() & new.keys() and old[name] != new[name]
+        if name in old and name in new and old[name] != new[name]
     ]
-    settings += [setting for change in changes for setting in _settings_in(change)]
+    for change in changes:
+        settings += _settings_in(change)
 
-    before, after = old.get("allowed_urls"), new.get("allowed_urls")
-    if None not in (before, after) and before != after:
-        settings.append(
-            Setting("allowed_urls", _transition(before or ALL_SITES, after or ALL_SITES))
-        )
-    elif before is None and after is not None:  # a new page, or the first note after an upgrade
-        if _POLICY in edited or (after and _POLICY in by_path):
-            settings.append(Setting("allowed_urls", _shown(after or ALL_SITES)))
-    elif {_WHOLE_LIST, _POLICY} <= edited:
-        settings.append(Setting("allowed_urls", f"an entry changed {HIDDEN}"))
-    elif _POLICY in edited and not (are_noted and any(name in _PAGES for name, _ in settings)):
-        settings.append(Setting("allowed_urls or another lock of the browser", _CHANGED))
+    page_explains_policy = are_noted and any(setting.name in _PAGES for setting in settings)
+    allowed_urls = _allowed_urls_setting(
+        old.get("allowed_urls"),
+        new.get("allowed_urls"),
+        by_path,
+        page_explains_policy=page_explains_policy,
+    )
+    if allowed_urls is not None:
+        settings.append(allowed_urls)
     return list(dict.fromkeys(settings))
+
+
+def _allowed_urls_setting(
+    before: str | None,
+    after: str | None,
+    changes: Mapping[str, Change],
+    *,
+    page_explains_policy: bool,
+) -> Setting | None:
+    """Say what happened to ``allowed_urls``, or return ``None`` if nothing shows a change.
+
+    The list may contain logins, so no readable diff has all of it. Three files give clues:
+
+    - ``inputs.json`` has only the hosts, which are ``before`` and ``after``. Each is "" if all
+      sites are allowed, and ``None`` if the diff does not have the list.
+    - ``allowed-urls.json`` has the whole list. Its diff is hidden, and shows only that it changed.
+    - The browser's policy enforces the list. It also changes with the page and with other locks.
+    """
+    edited = {path for path, change in changes.items() if change.before is not None}
+
+    if before is not None and after is not None and before != after:
+        return Setting("allowed_urls", _transition(before or ALL_SITES, after or ALL_SITES))
+
+    # There is no old list if the page is new, or if this is the first apply after an upgrade.
+    # The new list is then news only if the policy changes too.
+    if before is None and after is not None:
+        is_new_restriction = bool(after) and _POLICY in changes
+        if _POLICY in edited or is_new_restriction:
+            return Setting("allowed_urls", _shown(after or ALL_SITES))
+        return None
+
+    if _POLICY not in edited:
+        return None
+    # The hosts are the same, so a path or a login in the list has changed.
+    if _WHOLE_LIST in edited:
+        return Setting("allowed_urls", f"an entry changed {HIDDEN}")
+    if page_explains_policy:
+        return None
+    return Setting("allowed_urls or another lock of the browser", _CHANGED)
 
 
 def former_folder(changes: Sequence[Change], name: str) -> str | None:
     """Return the folder from which the machine got its files for the input ``name``.
 
-    That is ``None`` if the input is unchanged, and "" if the machine's note does not tell.
+    That is ``None`` if the input is unchanged, and "" if ``inputs.json`` does not tell.
     """
-    noted = next((change for change in changes if change.path == _NOTED), Change(path=_NOTED))
-    old, new = (_noted(text).get(name, "") for text in (noted.before, noted.after))
+    no_change = Change(path=_INPUTS_FILE)
+    recorded = next((change for change in changes if change.path == _INPUTS_FILE), no_change)
+    old = _recorded_inputs(recorded.before).get(name, "")
+    new = _recorded_inputs(recorded.after).get(name, "")
     if old == new:
         return None
     return "" if old == HIDDEN else old
 
 
-def _noted(text: str | None) -> dict[str, str]:
+def _recorded_inputs(text: str | None) -> dict[str, str]:
     """Read what ``inputs.json.j2`` writes. A missing or damaged file has no values."""
     try:
         values = msgspec.json.decode(text or "", type=dict[str, list[str]])
@@ -147,7 +190,10 @@ def _settings_in(change: Change) -> list[Setting]:
     names = _defaults() if change.path == _SETTINGS else _HELD_BY.get(change.path, ())
     if change.after_kind:  # hidden, or too large for a diff
         name = _HIDDEN_NAMES.get(change.path) or " or ".join(names)
-        return [Setting(name, _CHANGED)] if name and (change.before is not None or names) else []
+        is_new_file = change.before is None
+        if not name or (is_new_file and not names):
+            return []
+        return [Setting(name, _CHANGED)]
     if not names:
         return []
     if change.after is None:  # the diff of a removal has no content
@@ -155,11 +201,11 @@ def _settings_in(change: Change) -> list[Setting]:
     old, new = _values(change.path, change.before), _values(change.path, change.after)
     if change.path == _SETTINGS:  # it may leave out the line of a default
         new = {name: _defaults()[name] for name in old} | new
-    settings = [
-        Setting(name, _edit(name, old.get(name), new[name]))
-        for name in names
-        if name in new and new[name] != old.get(name, _defaults()[name])
-    ]
+    settings: list[Setting] = []
+    for name in names:
+        old_or_default = old.get(name, _defaults()[name])
+        if name in new and new[name] != old_or_default:
+            settings.append(Setting(name, _edit(name, old.get(name), new[name])))
     if change.path == _TIMETABLE:
         settings += changed_dates(change.before or "", change.after)
     return settings
@@ -169,13 +215,18 @@ def _edit(name: str, old: str | None, new: str) -> str:
     """Describe the edit of one input. ``old`` is ``None`` if the old value is not known."""
     if name in _WITHOUT and not new:
         return f"{_transition(old, 'not set')}, so {_WITHOUT[name]}"
-    return _transition("not set" if name in _WITHOUT and old == "" else old, new)
+    if name in _WITHOUT and old == "":
+        return _transition("not set", new)
+    return _transition(old, new)
 
 
 def _transition(old: str | None, new: str) -> str:
     """Return ``old → new``, or say that the change is hidden if both look alike when masked."""
-    shown = [_shown(value) for value in (old, new) if value is not None]
-    return " → ".join(shown) if len(set(shown)) == len(shown) else _CHANGED
+    if old is None:
+        return _shown(new)
+    if _shown(old) == _shown(new):
+        return _CHANGED
+    return f"{_shown(old)} → {_shown(new)}"
 
 
 def _shown(value: str) -> str:

@@ -69,23 +69,31 @@ _Steps = Mapping[str, Difference]
 
 def describe(steps: ActionSteps) -> Description:
     changed = {key: group for key, group in steps.groups.items() if group.is_change}
-    own = [c for group in changed.values() if group.module in _FILE_MODULES for c in group.changes]
+    own: list[Change] = []  # the changes to the files that the action generates
+    for group in changed.values():
+        if group.module in _FILE_MODULES:
+            own += group.changes
     new_files = {change.path for change in own if change.before is None}
-    copies = [
-        (changed[key].changes, *paths, former_folder(own, _COPIED_INPUTS.get(key, "")))
-        for key, paths in steps.folders.items()
-        if key in changed
-    ]
 
-    settings = changed_inputs(own, are_noted=steps.exists("note-the-inputs"))
-    named = {setting.name for setting in settings}
-    settings[:0] = [each for each in _content(steps, changed, new_files) if each.name not in named]
+    # The changes to the user's files, in the folders that the action copies.
+    content_files: list[File] = []
+    unlisted_files = 0
+    for key, (source, dest) in steps.folders.items():
+        if key in changed:
+            former_source = former_folder(own, _COPIED_INPUTS.get(key, ""))
+            content_files += _files(changed[key].changes, source, dest, former_source)
+            unlisted_files += sum(change.omitted or 0 for change in changed[key].changes)
+
+    inputs = changed_inputs(own, are_noted=steps.exists("note-the-inputs"))
+    named = {setting.name for setting in inputs}
+    content = [each for each in _content(steps, changed, new_files) if each.name not in named]
+    settings = [*content, *inputs]
     told = Description(
         settings=tuple(settings),
         warnings=tuple(dict.fromkeys(_warnings(steps, changed, settings))),
         notes=tuple(dict.fromkeys(_notes(steps, changed))),
-        files=tuple(file for copy in copies for file in _files(*copy)),
-        unlisted_files=sum(each.omitted or 0 for changes, *_ in copies for each in changes),
+        files=tuple(content_files),
+        unlisted_files=unlisted_files,
         has_hidden=any(HIDDEN in setting.text for setting in settings),
     )
     effect = _effect(steps, changed, new_files)
