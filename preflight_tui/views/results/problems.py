@@ -312,27 +312,30 @@ class Problems:
         if event.status == "ok" or is_plain_change:
             return
         task = self._differences.user_task(event.task, event.name)
-        is_action_assert = task[0] != event.task and event.reason == Reason.ASSERTION_FAILED
+        key, name = task
+        is_step = key != event.task  # of a built-in action
+        is_action_assert = is_step and event.reason == Reason.ASSERTION_FAILED
         advice = _cause_of(event) if is_action_assert else ""  # the condition is not the user's
         items = progress.item_errors(first=advice) if progress else ""
         cause = items or advice or event.error or event.message
         if event.reason == Reason.NOT_AS_REVIEWED:
             self._add(Kind.NOT_AS_REVIEWED, event, cause, task)
         elif event.status == "failed":
-            step = f"\nin its step: {plain(event.name)}" if task[0] != event.task else ""
+            step = f"\nin its step: {plain(event.name)}" if is_step else ""
             cause = (cause or explain(event.reason) or "no reason given").rstrip() + step
             self._add(Kind.FAILED, event, cause, task, self._output(event, progress))
-            self._last_begun[event.target] = task[0]
+            self._last_begun[event.target] = key
         elif event.status == "cancelled" and progress is not None:
             self._add(Kind.CANCELLED, event, "", task)
-            self._last_begun[event.target] = task[0]
+            self._last_begun[event.target] = key
         elif event.reason == Reason.NOT_APPROVED:
             self._add(Kind.NOT_APPROVED, event, "", task)
         elif event.reason == Reason.CANNOT_TELL:
             self._add(Kind.UNDECIDED, event, cause, task)
         elif event.reason == Reason.DEPENDENCY_FAILED or event.status == "cancelled":
-            if self._last_begun.get(event.target, task[0]) != task[0]:
-                self.left_out.setdefault(event.target, {})[task[0]] = task[1]
+            # The remaining steps of the action that failed are not listed as left out.
+            if self._last_begun.get(event.target, key) != key:
+                self.left_out.setdefault(event.target, {})[key] = name
         elif event.error and event.status != "skipped" and not is_waiting(event):
             self._add(Kind.IGNORED, event, cause, task, self._output(event, progress))
 
