@@ -100,7 +100,8 @@ def entries(comparer: Comparer, *, with_steps: bool = False) -> list[ReviewLine]
 
 def _with_variants(entry: ReviewLine, comparison: Comparison) -> list[ReviewLine]:
     """Follow an entry with its variants. Of many, only the most alarming get one."""
-    result = [entry := entry._replace(comparison=comparison)]
+    entry = entry._replace(comparison=comparison)
+    result = [entry]
     others = comparison.exceptions
     if len(others) >= _MAX_VARIANTS:
         others = [each for each in others if each.is_notable][: _MAX_VARIANTS - 1]
@@ -118,8 +119,10 @@ def _with_blocks(entry: ReviewLine) -> list[ReviewLine]:
     if len(entry.blocks) == 1:
         return [entry]
     result = [entry]
-    first, rest = entry.blocks[:FEW_BLOCKS], entry.blocks[FEW_BLOCKS:]
-    for blocks in filter(None, [*([block] for block in first), rest]):
+    blocks_by_line: list[Sequence[Block]] = [[block] for block in entry.blocks[:FEW_BLOCKS]]
+    if len(entry.blocks) > FEW_BLOCKS:
+        blocks_by_line.append(entry.blocks[FEW_BLOCKS:])
+    for blocks in blocks_by_line:
         groups = _only_on([name for block in blocks for name in block.machines], entry.groups)
         result.append(entry._replace(groups=groups, nested=True, blocks=blocks))
     return result
@@ -287,12 +290,14 @@ def _line(differences: Differences, entry: ReviewLine, available: int) -> Parts:
     groups = entry.groups
     approved = sum(map(differences.approved_count, groups))
     total = sum(len(group.targets) for group in groups)
-    warning = next(filter(None, (consequence(differences, group) for group in groups)), "")
-    warning = warning or _departure(entry)
-    if entry.blocks and not warning:
+    effects = (consequence(differences, group) for group in groups)
+    warning = next(filter(None, effects), "") or _departure(entry)
+    if warning:
+        summary, is_warning = warning, True
+    elif entry.blocks:
         summary, is_warning = in_one_line(entry.blocks)
     else:
-        summary, is_warning = warning or _entry_summary(entry, differences), bool(warning)
+        summary, is_warning = _entry_summary(entry, differences), False
     changed = {name for group in groups if group.is_change for name in group.targets}
     count = f" {len(changed):>4} ", "bold"
     if not changed:  # not counted in the heading
