@@ -198,12 +198,14 @@ def _other_results(store: Store) -> list[str]:
     changed = _Outcome("∆ would change" if store.is_check else "~ changed")
     ignored, not_approved = _Outcome("x ignored", has_cause=True), _Outcome("- not approved")
     for (row, column), cell in grid.details.items():
-        outcomes = {
-            changed: cell.status == "changed",
-            ignored: grid.state(row, column) is State.IGNORED and not store.is_check,
-            not_approved: cell.reason == Reason.NOT_APPROVED,
-        }
-        for outcome in filter(outcomes.get, outcomes):
+        outcomes: list[_Outcome] = []
+        if cell.status == "changed":
+            outcomes.append(changed)
+        if grid.state(row, column) is State.IGNORED and not store.is_check:
+            outcomes.append(ignored)
+        if cell.reason == Reason.NOT_APPROVED:
+            outcomes.append(not_approved)
+        for outcome in outcomes:
             found.setdefault((outline.number(column), outcome), {}).setdefault(row, column)
     lines: list[str] = []
     for (_, outcome), columns in sorted(found.items())[:_MAX_FAILURES]:
@@ -258,7 +260,8 @@ def exit_summary(
     lines += [f"  {text_of(problem.parts)}".rstrip() for problem in failures[:_MAX_FAILURES]]
     if len(failures) > _MAX_FAILURES:
         lines.append(f"  and {len(failures) - _MAX_FAILURES} more")
-    lines += [] if store.script else _other_results(store)
+    if not store.script:
+        lines += _other_results(store)
     lines += [f"  {text_of(parts)}" for parts in diagnostics.lines(store)]
     if cancelled_targets := cancelled_line(store):
         lines.append(f"  {text_of(cancelled_targets)}")
