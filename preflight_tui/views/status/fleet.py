@@ -223,32 +223,8 @@ def reasons_for(
         return [plain(f"{doing} of {result.playbook}")]
     if state is State.LOADING:
         return []
-    reasons = [
-        *_contact_reasons(status, now),
-        *(_failure_reasons(status, now, is_brief) if _failed_before_health(status) else ()),
-        *(
-            _finding(health, is_brief)
-            for health in status.verdicts
-            if health.verdict == "unhealthy"
-        ),
-        *(_failure_reasons(status, now, is_brief) if state is State.FAILED else ()),
-        *(f"got {name}, whose rollout is still running" for name in filter(rollouts.get, rollouts)),
-        *(describe(each, now) for each in status.uncertainties if each.cause is Cause.NEWER_COMMIT),
-        *map(describe_halt_with_fix, status.halts),
-        *(
-            f"health unknown: {health.reason}"
-            for health in status.measured_verdicts
-            if health.verdict == "unknown"
-            and (status.reachable is not False or not health.is_unreachable)
-        ),
-        *_pending_reasons(status),
-        *(health.reason for health in status.verdicts if health not in status.measured_verdicts),
-        *(
-            _with_origin(each, status, now, is_brief)
-            for each in status.uncertainties
-            if not is_implied(each, status)
-        ),
-    ]
+
+    reasons = _problem_reasons(status, state, now, is_brief)
     if state is State.UNCHECKED and not reasons:
         has_playbook = status.assessment is not None and status.assessment.playbooks
         reasons = ["not contacted yet" if has_playbook else "no playbook has run here"]
@@ -259,10 +235,51 @@ def reasons_for(
         reasons.append(f"ignored: {_detail(first) if is_cut else describe(first, now) + more}")
     if condition_of(status) is Condition.CLOSED and status.measured_health:
         reasons.append(status.measured_health.reason)
+
     reasons = [*dict.fromkeys(one_line(reason) for reason in reasons if reason)]
     if limit is not None and len(reasons) > limit:
         reasons[limit:] = [pluralize(len(reasons) - limit, "more reason")]
-    return [*reasons, *filter(None, [_doubtful_age(status, state, now)])]
+    age = _doubtful_age(status, state, now)
+    if age:
+        reasons.append(age)
+    return reasons
+
+
+def _problem_reasons(status: TargetStatus, state: State, now: float, is_brief: bool) -> list[str]:
+    """List what is wrong with a target, the most urgent first. A reason may appear twice."""
+    # What is broken. A failed task comes before the failed health check that it may explain.
+    reasons = _contact_reasons(status, now)
+    if _failed_before_health(status):
+        reasons += _failure_reasons(status, now, is_brief)
+    for health in status.verdicts:
+        if health.verdict == "unhealthy":
+            reasons.append(_finding(health, is_brief))
+    if state is State.FAILED:
+        reasons += _failure_reasons(status, now, is_brief)
+
+    # What other runs have done to the target.
+    rollouts = (status.assessment or Assessment()).in_rollout
+    for name, has_got_it in rollouts.items():
+        if has_got_it:
+            reasons.append(f"got {name}, whose rollout is still running")
+    for uncertainty in status.uncertainties:
+        if uncertainty.cause is Cause.NEWER_COMMIT:
+            reasons.append(describe(uncertainty, now))
+    reasons += map(describe_halt_with_fix, status.halts)
+
+    # What is unknown or still to do.
+    for health in status.measured_verdicts:
+        repeats_lost_contact = status.reachable is False and health.is_unreachable
+        if health.verdict == "unknown" and not repeats_lost_contact:
+            reasons.append(f"health unknown: {health.reason}")
+    reasons += _pending_reasons(status)
+    for health in status.verdicts:
+        if health not in status.measured_verdicts:
+            reasons.append(health.reason)
+    for uncertainty in status.uncertainties:
+        if not is_implied(uncertainty, status):
+            reasons.append(_with_origin(uncertainty, status, now, is_brief))
+    return reasons
 
 
 def _finding(health: Health, is_brief: bool) -> str:

@@ -57,11 +57,12 @@ def cause_lines(status: TargetStatus, now: float) -> list[Parts]:
             text = f"{fleet.subject_of(each)}: {each.detail or 'failed'}"
             add("failed", text, "error", each.playbook, ago(each.at, now) if each.at else "")
     for health in sorted(status.measured_verdicts, key=lambda each: each.verdict != "unhealthy"):
-        if health.verdict != "healthy":
-            style = "error" if health.verdict == "unhealthy" else "warning"
-            finding = ": ".join(filter(None, (health.failed_check, health.cause)))
-            has_finding = health.verdict == "unhealthy" and health.cause
-            add("cause", finding if has_finding else health.reason, style)
+        if health.verdict == "unhealthy" and health.cause:
+            add("cause", ": ".join(filter(None, (health.failed_check, health.cause))), "error")
+        elif health.verdict == "unhealthy":
+            add("cause", health.reason, "error")
+        elif health.verdict != "healthy":
+            add("cause", health.reason, "warning")
     if condition_of(status) is Condition.APP_DOWN:
         add("cause", fleet.app_problem(status), "error")
     return lines
