@@ -1,7 +1,10 @@
 """Find the files and secrets that a plan needs, by rendering its tasks without the target.
 
-The renderer knows the variables and the platform. A condition that depends on anything else may
-hold. A file name that does is rendered again with its defaults, and is unusable if it has none.
+``staging.py`` creates one :class:`Dependencies` for each bundle, and reads its attributes.
+
+Only the variables and the platform are known while staging. A condition that depends on anything
+else, such as a fact, may turn out to be true. A file name that depends on anything else is
+rendered again with the defaults in its template, and cannot be bundled if it has none.
 
 Each loop item of each task is searched for three things:
 
@@ -162,22 +165,33 @@ class Dependencies:
             )
 
     def _add_module_files(self, task: TaskSpec, sources: SourceParams, scope: Scope) -> None:
-        for param, value in task.params.items():
+        """Add the files that the params of a built-in module name."""
+        for param in task.params:
             if param in sources.required:
                 for name in self._required_names(task, param, scope):
                     path = self._add_required(task, param, name, scope)
                     if path and sources.list_folder:
                         self._select(task, path, sources.list_folder, scope)
             if param in sources.optional:
-                rendered = self._render(value, scope)
-                known = value if rendered.error or rendered.depends_on_target else rendered.value
-                for name in sources.installers({param: known}):
-                    if not has_template(name):
-                        self._add_required(task, param, name, scope)
-                for name in self._optional_names(task, value, scope):
-                    path = _absolute(name, task.folders(self._playbook))
-                    if packed.isfile(path):
-                        self._add_whole(path)
+                self._add_optional(task, param, sources, scope)
+
+    def _add_optional(
+        self, task: TaskSpec, param: str, sources: SourceParams, scope: Scope
+    ) -> None:
+        """Add the installers in a param, which must exist, and any other file that it names."""
+        value = task.params[param]
+        rendered = self._render(value, scope)
+        known = rendered.value
+        if rendered.error or rendered.depends_on_target:
+            known = value  # its names without a template are still usable
+        for name in sources.installers({param: known}):
+            if not has_template(name):
+                self._add_required(task, param, name, scope)
+
+        for name in self._optional_names(task, value, scope):
+            path = _absolute(name, task.folders(self._playbook))
+            if packed.isfile(path):
+                self._add_whole(path)
 
     def _add_plugin_files(self, task: TaskSpec, scope: Scope) -> None:
         """Add what the task's params name, and the sources in the plugin's config."""
@@ -211,7 +225,12 @@ class Dependencies:
     def _add_plugin_file(
         self, task: TaskSpec, text: PluginText, *, is_declared: bool = False
     ) -> None:
-        """Add what exists. A bare word means a folder only if declared, or named like a source."""
+        """Add the file or folder that a string in a plugin's params or config names, if it exists.
+
+        Any string might be a path, so a missing file gets a warning only if the string is known to
+        be a source. ``is_declared`` means that the plugin declares this key of its config to be a
+        path.
+        """
         keys, name, lookup = text
         is_source = is_declared or text.is_source
 
@@ -220,23 +239,27 @@ class Dependencies:
                 self._warn(task, message)
 
         paths = {lookup.find(name, lambda warning: warn(warning.text))}
-        if bundled_name(name):  # it may be meant on the target
-            if any(map(packed.exists, paths)):
+        exists = any(map(packed.exists, paths))
+        if bundled_name(name):  # an absolute path, which may mean a file on the target
+            if exists:
                 warn(f"{name} is not bundled: if the plugin reads it, write a relative path")
             return
-        if not any(map(packed.exists, paths)) and ":" not in name:  # as in a URL
+        if not exists and ":" not in name:  # a name with a colon may be a URL
             warn(f"{keys[0]} {name} was not found: if the plugin reads it, the bundle will fail")
         if not (is_source or lookup.is_diverted(name)):  # the plugin may open it as written
             paths.add(_absolute(name, [self._plugin_folder]))
         is_path = is_declared or "/" in name or any(map(SOURCE_PARAM.search, keys))
-        if is_path or not DESTINATION_PARAM.search(keys[-1]):
-            for path in filter(packed.exists if is_path else packed.isfile, paths):
-                self._add_whole(path)
-                if is_declared:
-                    self._warn_of_login(task, name, path)
+        if not is_path and DESTINATION_PARAM.search(keys[-1]):
+            return
+        # A bare word that does not look like a path may name a file, but never a whole folder.
+        is_wanted = packed.exists if is_path else packed.isfile
+        for path in filter(is_wanted, paths):
+            self._add_whole(path)
+            if is_declared:
+                self._warn_of_login(task, name, path)
 
     def _warn_of_login(self, task: TaskSpec, name: str, path: Path) -> None:
-        """Name each possible login once, however many tasks use its plugin."""
+        """Warn once about a file that may hold credentials, however many tasks use its plugin."""
         is_ignored = self._logins.include(path)
         if path in self._named_logins or not (is_ignored or self._logins.is_outside(path)):
             return
@@ -280,6 +303,7 @@ class Dependencies:
         return [name for name in texts_in(rendered.value) if name]
 
     def _add_required(self, task: TaskSpec, param: str, name: str, scope: Scope) -> Path | None:
+        """Add a file that must exist, and return its path, or ``None`` if it is missing."""
         folders = task.folders(self._playbook)
         path = _absolute(name, folders)
         if not packed.exists(path):
@@ -324,7 +348,11 @@ class Dependencies:
             self.links.setdefault(folder, {}).update(links)
 
     def _reject(self, task: TaskSpec, scope: Scope, message: str, *, strict: bool = False) -> None:
-        """Raise if the task will run, and warn if it may. With ``strict``, raise in both cases."""
+        """Report a file that cannot be bundled, unless the task is certain to be skipped.
+
+        This is an error if the task is certain to run, or with ``strict`` if it may run. Otherwise,
+        and for a task that tolerates a failure, it is a warning.
+        """
         runs = self._noting_secrets(self._renderer.runs(task, scope))
         if runs.value is False and not runs.depends_on_target:
             return
@@ -348,6 +376,7 @@ class Dependencies:
                     yield name
 
     def _add_whole(self, path: Path) -> None:
+        """Add a file or folder without any excludes."""
         self.files.add(path)
         self.whole.add(path)
         self.selections.add((path, frozenset()))

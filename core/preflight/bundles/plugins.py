@@ -1,4 +1,10 @@
-"""Collect what a plugin needs on a bundle's machine, and start it from those files."""
+"""Collect what a plugin needs on a bundle's machine, and start it from those files.
+
+:func:`stage_plugin` runs while staging. It copies the plugin's build for the machine's platform,
+its own files and its dependencies into a scratch folder, and starts that copy as a test. A copy
+that fails is an error, unless the controller's platform or Python may be the cause.
+:func:`as_bundled` runs on the machine, and for that test.
+"""
 
 from __future__ import annotations
 
@@ -86,9 +92,8 @@ def as_bundled(
     packages = plugin.path.with_name(_LIBRARIES)
     is_executable = not ON_WINDOWS and os.access(plugin.path, os.X_OK)  # not on a noexec mount
     starts_itself = is_executable and installed_python(plugin.path) is not None
-    if (module is not None and module.has_packages) or (
-        is_python(plugin.path) and not starts_itself
-    ):
+    has_packages = module is not None and module.has_packages
+    if has_packages or (is_python(plugin.path) and not starts_itself):
         return replace(plugin, launcher=(sys.executable, "-P", "-c", _LAUNCHER, str(packages)))
     return plugin
 
@@ -125,6 +130,7 @@ async def stage_plugin(
         elif problem := bundle_python_problem(build.path, python):
             warn(Warn.BUNDLED_PLUGIN_MAY_FAIL.saying(problem))
         unknown = _copy_own_files(build.path, folder)
+        # A plugin that is a single file gets no folder of its own.
         path = (folder if any(folder.iterdir()) else folder.parent) / build.path.name
         shutil.copyfile(build.path, path)
         path.chmod(0o755)
@@ -150,21 +156,27 @@ async def stage_plugin(
         has_packages=has_packages,
         python=compiled_for,
     )
+    # Start the copy, unless something shows beforehand that it cannot run on the controller.
     copy = DiscoveredPlugin(name=plugin.name, path=path, source="", folder=plugin.folder)
     copy = as_bundled(copy, module, Path.cwd())
     is_foreign = machine.platform != this_machine().platform
+    obstacle = ""
     if is_foreign and (binary.os or is_compiled):
         obstacle = "it is built for that platform"
     elif copy.problem:
         obstacle = f"its dependencies are for Python {compiled_for}"
-    elif not (obstacle := "" if copy.launcher else not_executable_reason(path)):
+    elif not copy.launcher:
+        obstacle = not_executable_reason(path)
+
+    if not obstacle:
         (result,) = await inspect([copy], emit=lambda event: None, settings=settings)
         if result.handshake is not None:
             module = replace(module, version=result.handshake.version)
             return StagedPlugin(module, root, result.handshake)
         obstacle = result.error_line.replace(str(path), str(build.path))
         is_for_elsewhere = is_foreign and (has_packages or build.path != plugin.path)
-        if not is_for_elsewhere and not (has_packages and python != PYTHON_VERSION):
+        is_for_other_python = has_packages and python != PYTHON_VERSION
+        if not (is_for_elsewhere or is_for_other_python):
             files = "files that it does not import" if is_python(path) else "files that it reads"
             hint = f"{files} belong in {PREFIX}{plugin.name}{FILES_SUFFIX}"
             message = f"cannot bundle plugin {plugin.name}: its staged copy fails: {obstacle}"
@@ -214,6 +226,7 @@ def _copy(source: Path, into: Path) -> None:
 
 
 def _make_reproducible(packages: Path) -> None:
+    """Remove the installed files that differ between runs, and their rows in each ``RECORD``."""
     for path in [path for pattern in _NOT_REPRODUCIBLE for path in packages.glob(pattern)]:
         if path.is_dir():
             shutil.rmtree(path)

@@ -1,4 +1,13 @@
-"""Build the bundle of one target from its plan."""
+"""Build the bundle of one target from its plan.
+
+:func:`stage` works in four steps: ``dependencies.py`` finds the files and secrets that the tasks
+need, ``layout.py`` gives the files their names in the bundle, the tasks are rewritten to use those
+names, and ``writer.py`` writes the zip file. See ``docs/reference/bundle-format.md`` for the
+result.
+
+The same inputs must give the same bytes, so names are sorted and the timestamp does not come from
+the clock. A bundle holds only the variables and secrets that its own tasks use.
+"""
 
 from __future__ import annotations
 
@@ -84,6 +93,8 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     tasks = [task for task in plan.all_tasks if task.key not in plan.skipped_by_tag]
     modules = sorted({task.module for task in tasks})
     playbook = Path(os.path.abspath(config.playbook.path))
+    # Find the files. Plugins run in the project's folder, and their sources may also be relative to
+    # the current folder, so with plugins both folders need a place in the bundle.
     if config.plugins.keys() & modules:
         start, plugin_folder = Path.cwd(), project_of(playbook.parent)
     else:
@@ -102,6 +113,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     directories = [playbook.parent, start, plugin_folder]
     directories += (file.parent for file in dependencies.files)
     layout = Layout(tasks, config.project.folder, directories)
+    # Build the plan, with paths inside the bundle and only the variables that are read.
     configs = {name: value for name, value in config.playbook.plugins.items() if name in modules}
     texts = list(_templates(tasks, configs, dependencies))
     in_roles = _read_in_roles(plan, tasks, dependencies)
@@ -127,6 +139,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     )
     for warning in [*dependencies.warnings, *_plaintext_warnings(bundled_plan)]:
         config.warn(warning)
+    # Describe the bundle. The writer adds the checksums to the manifest.
     files = _list_files(dependencies, layout, playbook, Path(os.path.abspath(path)))
     secrets = _secrets(plan, config, dependencies.secrets)
     commit, modified, timestamp = _provenance(config.project.folder, [playbook, *files.values()])
@@ -142,6 +155,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
         secrets={name: f"secrets/{slug(name)}-{number}" for number, name in enumerate(secrets)},
         secrets_in_clear=config.plaintext_secrets and bool(secrets),
     )
+    # Write it. An empty folder, and the links in a folder, are each stored as a special file.
     parents = {name.rpartition("/")[0] for name in files}
     is_windows = machine.os == "windows"
     with write_bundle(path, windows=is_windows, private=manifest.secrets_in_clear) as writer:
@@ -187,7 +201,11 @@ def _format_version(tasks: Sequence[TaskSpec], dependencies: Dependencies) -> in
 
 
 def _variables(plan: TargetPlan, texts: list[Text]) -> dict[str, object]:
-    """Return the variables to bundle. A bundle has no login, so Ansible's names for it are too."""
+    """Return the variables that the texts use.
+
+    A bundle runs locally and has no login, so ``ansible_user`` and ``ansible_port`` are stored as
+    ordinary variables if a text mentions them.
+    """
     variables = used_vars(plan.vars, texts)
     login = {"ansible_user": plan.host.username, "ansible_port": plan.host.port}
     source = "\n".join([*(each.text for each in texts), *texts_in(variables)])
