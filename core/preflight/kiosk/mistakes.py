@@ -1,4 +1,10 @@
-"""Find the uses of ``linux-kiosk`` that succeed, but leave a screen blank or unlocked."""
+"""Find the uses of ``linux-kiosk`` that succeed, but leave a screen blank or unlocked.
+
+Validation calls :func:`find_mistakes` for each machine, without connecting. A *use* is one task
+that calls an action, with the inputs that it gives; see ``action_rules.py``. A mistake holds a
+function that words its warning later, given the affected machines and the place where the input was
+set.
+"""
 
 from __future__ import annotations
 
@@ -36,24 +42,42 @@ def find_mistakes(uses: Sequence[Use]) -> Iterator[Mistake]:
     """Yield the mistakes among the uses of one machine."""
     kiosks = [use for use in uses if use.ref == KIOSK and is_present(use)]
     for kiosk in kiosks:
-        content = {name: kiosk.given[name] for name in CONTENT if name in kiosk.given}
-        is_empty = all(each.is_known and each.value in (None, "") for each in content.values())
-        if kiosk.tasks and content and is_empty and not any(map(_may_run_own_app, uses)):
-            names = tuple(content)
-            yield Mistake(kiosk, partial(_empty_content, names), names, bool(kiosk.runs))
-        if kiosk.tasks and _url_is_own_file(kiosk):  # a server may still have that name
-            yield Mistake(kiosk, _own_file, ("url",), is_certain=False)
-        if kiosk.tasks and (hours := kiosk.given.get("screen_hours")) and hours.is_known:
-            periods, _ = screen_periods(hours.value)
-            if doubtful := "; ".join(filter(is_from_door_sign, periods)):
-                describe = partial(_ends_early, doubtful)
-                yield Mistake(kiosk, describe, ("screen_hours",), bool(kiosk.runs))
-            if daily := "; ".join(without_days_after_days(periods)):
-                yield Mistake(kiosk, partial(_is_daily, daily), ("screen_hours",), is_certain=False)
+        if kiosk.tasks:
+            yield from _content_mistakes(kiosk, uses)
+            yield from _hours_mistakes(kiosk)
+
     if any(kiosk.runs for kiosk in kiosks):  # one that the tags skip still has the screen
         for use in uses:
             if use.ref in _RIVALS and use.tasks and use.runs:
                 yield Mistake(use, partial(_rival, use.ref))
+
+
+def _content_mistakes(kiosk: Use, uses: Sequence[Use]) -> Iterator[Mistake]:
+    """Find content inputs that are all empty, and a ``url`` that names a file in the project."""
+    content = {name: kiosk.given[name] for name in CONTENT if name in kiosk.given}
+    is_empty = all(each.is_known and each.value in (None, "") for each in content.values())
+    # A kiosk without content is right if it is there to show the user's own app.
+    if content and is_empty and not any(map(_may_run_own_app, uses)):
+        names = tuple(content)
+        yield Mistake(kiosk, partial(_empty_content, names), names, is_certain=bool(kiosk.runs))
+    if _url_is_own_file(kiosk):  # a server may still have that name
+        yield Mistake(kiosk, _own_file, ("url",), is_certain=False)
+
+
+def _hours_mistakes(kiosk: Use) -> Iterator[Mistake]:
+    """Find periods in ``screen_hours`` that probably mean something else than intended."""
+    hours = kiosk.given.get("screen_hours")
+    if not (hours and hours.is_known):
+        return
+    periods, _ = screen_periods(hours.value)
+
+    without_am_or_pm = "; ".join(filter(is_from_door_sign, periods))
+    if without_am_or_pm:
+        describe = partial(_ends_early, without_am_or_pm)
+        yield Mistake(kiosk, describe, ("screen_hours",), is_certain=bool(kiosk.runs))
+    without_days = "; ".join(without_days_after_days(periods))
+    if without_days:
+        yield Mistake(kiosk, partial(_is_daily, without_days), ("screen_hours",), is_certain=False)
 
 
 def _url_is_own_file(kiosk: Use) -> bool:

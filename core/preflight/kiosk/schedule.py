@@ -4,6 +4,9 @@ The player decides with ``slide_names.lua`` and ``slideshow.lua``, and a test co
 
 The minutes of a day are the bits of an integer, so ``&`` gives those that a file, its folders and
 the screen's hours all allow. Days are ordinals, which can be counted past the calendar's end.
+
+A slide's *rules* come from the square brackets in its name and in its folders' names. A *fallback*
+has ``[otherwise]``, and shows only while no other slide does.
 """
 
 from __future__ import annotations
@@ -52,7 +55,9 @@ class _SlideRule(NamedTuple):
 
     def minutes_on(self, day: int) -> int:
         """A period belongs to the day on which it starts, so yesterday's may still last."""
-        return self._starting_on(day) & _WHOLE_DAY | self._starting_on(day - 1) >> _DAY_MINUTES
+        from_today = self._starting_on(day) & _WHOLE_DAY
+        from_yesterday = self._starting_on(day - 1) >> _DAY_MINUTES
+        return from_today | from_yesterday
 
     def _starting_on(self, day: int) -> int:
         has_day = self.first <= day <= self.last and (day - 1) % 7 in self.weekdays
@@ -67,7 +72,10 @@ def is_screen_on(hours: Calendar | None, at: datetime) -> bool:
 def judge_slides(
     faults: Mapping[str, str], hours: Calendar | None, at: datetime, *, slideshow: bool
 ) -> list[Slide]:
-    """Judge the files of ``faults``, which says for each why it cannot play, if it cannot."""
+    """Return the state of each file at the moment ``at``.
+
+    ``faults`` maps every file's name to the reason why it cannot play, or to an empty string.
+    """
     slides: dict[str, Slide] = {}
     due_fallbacks: list[str] = []
     for name, fault in faults.items():
@@ -79,7 +87,8 @@ def judge_slides(
         slide = Slide(name, "cannot_show", fault) if fault else _judge(name, rules, hours, at)
         is_fallback = any(rule.is_fallback for rule in rules)
         if is_fallback and slide.state in ("showing", "other_times"):
-            due_fallbacks += [name] if slide.state == "showing" else []
+            if slide.state == "showing":
+                due_fallbacks.append(name)
             slide = Slide(name, "fallback")
         slides[name] = slide
     if not any(slide.state == "showing" for slide in slides.values()):
@@ -88,17 +97,21 @@ def judge_slides(
 
 
 def _judge(name: str, rules: Sequence[_SlideRule], hours: Calendar | None, at: datetime) -> Slide:
+    """Search for the next minute at which a slide shows, or else say why there is none."""
     today, minute = at.toordinal(), _minute(at)
     first = max((rule.first for rule in rules), default=1)
     last = min((rule.last for rule in rules), default=_LAST_DAY)
     start = max(first, today)
-    # After the hours' last date and its night, every week is the same.
+
+    # After the last special date in the screen's hours, and its night, every week is the same. One
+    # more week is therefore enough. A period may last into the day after the slide's last day.
     dates = hours.dates if hours else []
     usual_from = max(start, dates[-1].toordinal() if dates else start) + 2
     ahead = range(start, min(usual_from + 7, last + 1, _LAST_DAY) + 1)
     for day in ahead:
         passed = minute if day == today else 0
-        if minutes := _shown_minutes(rules, hours, day) >> passed:
+        minutes = _shown_minutes(rules, hours, day) >> passed  # drops the minutes that are over
+        if minutes:
             wait = (minutes & -minutes).bit_length() - 1  # the lowest bit that is set
             if (day, wait) == (today, 0):
                 return Slide(name, "showing")
@@ -114,6 +127,7 @@ def _judge(name: str, rules: Sequence[_SlideRule], hours: Calendar | None, at: d
 
 
 def _shown_minutes(rules: Iterable[_SlideRule], hours: Calendar | None, day: int) -> int:
+    """Return, as bits, the minutes of a day that the screen's hours and all rules allow."""
     minutes = _bits(hours.spans_within(date.fromordinal(day))) if hours else _WHOLE_DAY
     for rule in rules:
         minutes &= rule.minutes_on(day)
@@ -125,10 +139,13 @@ def _read_rule(parts: Sequence[Part]) -> _SlideRule:
     for kind, text in parts:
         if kind == "days":
             days = [_WEEK.index(day[:3]) for day in text.split("-")]
-            weekdays.update((days[0] + step) % 7 for step in range((days[-1] - days[0]) % 7 + 1))
+            count = (days[-1] - days[0]) % 7 + 1  # a range such as sat-mon wraps around
+            weekdays.update((days[0] + step) % 7 for step in range(count))
         elif kind == "times":
             start, end = (int(h) * 60 + int(m) for h, m in re.findall(r"(\d+)[.:](\d+)", text))
-            spans.append((start, end if end > start else end + _DAY_MINUTES))
+            if end <= start:  # it ends on the next day
+                end += _DAY_MINUTES
+            spans.append((start, end))
     given = dict(parts)
     return _SlideRule(
         first=date.fromisoformat(given["from"]).toordinal() if "from" in given else 1,
@@ -140,6 +157,7 @@ def _read_rule(parts: Sequence[Part]) -> _SlideRule:
 
 
 def _bits(spans: Iterable[tuple[int, int]]) -> int:
+    """Return an integer with the bits set from each start up to, but not including, its end."""
     minutes = 0
     for start, end in spans:
         minutes |= (1 << end) - (1 << start)
