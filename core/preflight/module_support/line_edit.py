@@ -1,4 +1,19 @@
-"""Edit part of a text file, preserving every other byte."""
+"""Edit part of a text file, preserving every other byte.
+
+``file_line`` reads the file, calls :meth:`LineEdit.apply` on the controller, and writes the result.
+Every edit must be idempotent, so it is tried a second time on its own result, and is refused if
+that changes anything. The byte order mark, the line endings and bytes that are not UTF-8 survive.
+
+Terms:
+
+- The *pattern* is ``like`` or ``regex``. It selects the lines to replace or remove.
+- The *anchor* is the line that ``after`` or ``before`` names.
+- The *section* is where the pattern is searched: the whole file, or the lines below an anchor that
+  is an INI heading such as ``[all]``.
+- The *stanza* is the lines that belong to the anchor; see ``_stanza``. A match in the stanza is
+  preferred, and a match outside it gets a warning.
+- An *active* line is one that is not commented out.
+"""
 
 from __future__ import annotations
 
@@ -180,13 +195,23 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         """
         import regex  # deferred: slow to import
 
+        replacement = self._replacement()
+        unix = text.replace("\r\n", "\n")
+        # The offsets in unix of the line breaks that have lost a CR. Adding the number of those
+        # before an offset gives the corresponding offset in text.
         crlf = [found.start() - count for count, found in enumerate(re.finditer("\r\n", text))]
-        unix, replacement = text.replace("\r\n", "\n"), self._replacement()
-        ending = "\r\n" if 2 * len(crlf) > unix.count("\n") else "\n"
+        is_mostly_crlf = 2 * len(crlf) > unix.count("\n")
+        ending = "\r\n" if is_mostly_crlf else "\n"
+
         # As in sed, there is no empty match after the last line, or right behind another match.
-        beyond = -1 if r"\Z" in self.regex or unix[-1:] not in ("", "\n") else len(unix)
+        beyond = -1
+        if unix[-1:] in ("", "\n") and r"\Z" not in self.regex:
+            beyond = len(unix)
+
         pieces: list[str] = []
-        copied = size = crossed = 0
+        copied = 0  # the offset in text up to which pieces is complete
+        size = 0  # of all replacements
+        crossed = 0
         previous_end = -1
         pattern = compile_regex(self.regex, re.MULTILINE)
         for found in pattern.finditer(unix, timeout=_time_limit(len(text))):
@@ -198,13 +223,16 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
                 new = found.expand(replacement) if "\\" in replacement else replacement
             except (regex.error, IndexError) as exc:
                 raise ValueError(f"cannot be edited, because replace is invalid: {exc}") from exc
-            if (new := new.replace("\r\n", "\n")) == found[0]:
+            new = new.replace("\r\n", "\n")
+            if new == found[0]:
                 continue
-            if (size := size + len(new)) > MAX_BYTES:
+            size += len(new)
+            if size > MAX_BYTES:
                 raise ValueError(TOO_LARGE)
             if not crossed and found[0].count("\n") > new.count("\n"):
                 crossed = unix.count("\n", 0, start) + 1
-            pieces += text[copied : start + bisect_left(crlf, start)], new.replace("\n", ending)
+            pieces.append(text[copied : start + bisect_left(crlf, start)])
+            pieces.append(new.replace("\n", ending))
             copied = end + bisect_left(crlf, end)
         return "".join(pieces) + text[copied:], crossed
 
@@ -239,34 +267,27 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         lines[:] = [line for index, line in enumerate(lines) if index not in is_removed]
 
     def _set_line(self, lines: list[str], warnings: list[NamedWarning]) -> None:
+        """Replace the chosen lines with ``line``, or insert it if there are none."""
         selected = self._matching(lines)
         conditional = self._conditional_lines(lines)
-        sections = [self._section(lines)]  # where to look, in this order
-        if conditional:  # a setting of sshd that exists globally is meant globally
-            sections.insert(0, range(conditional.start))
-        stanza = self._stanza(lines)
-        has_match = any(
-            self._equals(line) or (line in selected and _is_active(line))
-            for line in lines[stanza.start : stanza.stop]
-        )
-        # An edit of the anchor itself would move the stanza for the next run.
-        edits_anchor = any(matches(self.after or self.before, line) for line in selected)
-        if has_match and not edits_anchor and self.match != "all":
-            sections.insert(0, stanza)
+
         found: list[int] = []
         chosen: list[int] = []
-        for section in sections:
-            found = [index for index in section if lines[index] in selected]
-            if chosen := self._choose(lines, section, found):
+        for place in self._places_to_search(lines, selected, conditional):
+            found = [index for index in place if lines[index] in selected]
+            chosen = self._choose(lines, place, found)
+            if chosen:
                 break
         warnings += self._anchor_warnings(lines, chosen)
         for index in chosen:
             lines[index] = self._rewritten(lines[index])
         position = chosen[0] if chosen else self._insert(lines, [self.line])
-        if self.match is not None:
+
+        if self.match is not None:  # the task says which match it means, so nothing is ambiguous
             return
-        others = (index for index in found if _is_active(lines[index]))
-        if other := next((index + 1 for index in others if not self._equals(lines[index])), 0):
+        unchanged = [i for i in found if _is_active(lines[i]) and not self._equals(lines[i])]
+        if unchanged:
+            other = unchanged[0] + 1
             hint = (
                 "write match: last for Ansible's behaviour, or narrow the pattern; "
                 "match: all overwrites every match"
@@ -284,6 +305,25 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
                 )
             )
 
+    def _places_to_search(
+        self, lines: list[str], selected: set[str], conditional: range
+    ) -> list[range]:
+        """Return the ranges in which to look for the line to replace, the best one first."""
+        places: list[range] = []
+        stanza = self._stanza(lines)
+        stanza_has_match = any(
+            self._equals(line) or (line in selected and _is_active(line))
+            for line in lines[stanza.start : stanza.stop]
+        )
+        # An edit of the anchor itself would move the stanza for the next run.
+        edits_anchor = any(matches(self.after or self.before, line) for line in selected)
+        if stanza_has_match and not edits_anchor and self.match != "all":
+            places.append(stanza)
+        if conditional:  # a setting of sshd that exists globally is meant globally
+            places.append(range(conditional.start))
+        places.append(self._section(lines))
+        return places
+
     def _choose(self, lines: list[str], section: range, found: list[int]) -> list[int]:
         """Return the lines that become ``line``, given the matches of the pattern."""
         active = [index for index in found if _is_active(lines[index])]
@@ -291,22 +331,27 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         if not found:
             if self.regex and self._matching([self.line]):
                 return []  # the regex excludes the equal lines, by their indentation
-            commented = (index for index in section if not _is_active(lines[index]))
-            return self._pick(equal) or self._pick(
-                [index for index in commented if matches(self.like, _COMMENT.sub("", lines[index]))]
-            )
+            if equal:
+                return self._pick(equal)
+            # A commented-out default, such as "#Port 22", is the next best line to replace.
+            commented = [index for index in section if not _is_active(lines[index])]
+            defaults = [i for i in commented if matches(self.like, _COMMENT.sub("", lines[i]))]
+            return self._pick(defaults)
         if self.match == "all":
             return found
         chosen = self._pick(found)
         if self._matching([self._rewritten(lines[chosen[0]])]):
             return chosen
-        # The new line is no match, so the next run would choose another one.
+        # The new line does not match the pattern, so each later run would find another line to
+        # replace. Replace all active matches at once instead.
         return active or self._pick(equal) or chosen
 
     def _pick(self, indexes: list[int]) -> list[int]:
+        """Return the first or the last index, as ``match`` says, in a list that may be empty."""
         return indexes[:1] if self.match == "first" else indexes[-1:]
 
     def _rewritten(self, old: str) -> str:
+        """Return ``line`` with the indentation and the line ending of the ``old`` line."""
         if self._equals(old):
             return old
         return old[: -len(old.lstrip())] + self.line.strip() + _line_ending(old)
@@ -337,6 +382,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         return range(blocks[0][0] + 1, last if criterion == "all" else len(lines))
 
     def _section(self, lines: list[str]) -> range:
+        """Return the lines from an INI heading in ``after`` to the next heading, or else all."""
         if not self.after.startswith("["):
             return range(len(lines))
         first = self._anchor(lines) + 1
@@ -375,6 +421,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             i for i in range(anchor + 1, len(lines)) if lines[i].strip() and _is_active(lines[i])
         ]
         outer = [i for i in rest if _indentation(lines[i]) <= _indentation(lines[anchor])]
+        # The block reaches to the end of the file, or nothing is indented below the anchor.
         if not outer or outer[0] == rest[0]:
             return len(lines)
         siblings = [lines[index] for index in outer]
@@ -435,6 +482,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         )
 
     def _insert(self, lines: list[str], new_lines: list[str]) -> int:
+        """Insert lines at the anchor, or at the end, and return the index of the first."""
         if self.after:
             index = self._anchor(lines) + 1
         elif self.before:
