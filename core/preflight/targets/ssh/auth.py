@@ -1,6 +1,11 @@
 """Load the keys for a login from files, the inventory and the agent, and put them in order.
 
 Files are read before anything is contacted, so an error can name the bad one.
+
+:func:`load_credentials` chooses the keys: only the host's ``private_key`` if it has one, else the
+``IdentityFile`` keys, else the default keys. Only an unusable ``private_key`` is an error. Other
+unusable files are skipped, and :func:`unusable_keys` explains them if the login fails.
+``handshake.py`` offers the keys in the order of :func:`ordered_keys`.
 """
 
 from __future__ import annotations
@@ -67,15 +72,17 @@ def load_credentials(config: AuthConfig) -> Credentials:
     if config.private_key:
         files = (str(config.key_file),) if config.key_file is not None else ()
         key = _configured_key(config, has_agent=bool(agent_path))
-        if key is not None and agent_path and _is_on_token(key):
-            identities += [key]
-            all_agent_keys = False
-        elif key is not None:
-            identities += [key]
-            agent_path = ""  # offer only this key, since servers limit attempts
-        else:
+        if key is None:
+            # The file is encrypted, so the agent has to sign. Without the public key, we cannot
+            # tell which of the agent's keys that is, and offer them all.
             identities += [public for path in files for public in _public_data(path)]
             all_agent_keys = not identities
+        elif agent_path and _is_on_token(key):  # only the agent can reach a FIDO token
+            identities.append(key)
+            all_agent_keys = False
+        else:
+            identities.append(key)
+            agent_path = ""  # offer only this key, since servers limit attempts
     elif config.identity_files is not None:
         files = config.identity_files
         identities = _identities(files, config.passphrase)
@@ -196,12 +203,19 @@ async def ordered_keys(
         first: list[asyncssh.SSHKey | asyncssh.SSHKeyPair] = []
         last: list[asyncssh.SSHKey] = []
         for key in credentials.identities:
-            in_agent = agent_keys.pop(key if isinstance(key, bytes) else key.public_data, None)
-            if isinstance(key, asyncssh.SSHKey) and not (in_agent and _is_on_token(key)):
-                (last if agent_first and in_agent is None else first).append(key)
-            elif in_agent is not None:
+            public = key if isinstance(key, bytes) else key.public_data
+            in_agent = agent_keys.pop(public, None)
+            if isinstance(key, bytes):  # we have only its public half, so the agent has to sign
+                if in_agent is not None:
+                    first.append(in_agent)
+            elif in_agent and _is_on_token(key):
                 first.append(in_agent)
-        keys = [*first, *(agent_keys.values() if credentials.all_agent_keys else ()), *last]
+            elif agent_first and in_agent is None:
+                last.append(key)
+            else:
+                first.append(key)
+        other_agent_keys = agent_keys.values() if credentials.all_agent_keys else ()
+        keys = [*first, *other_agent_keys, *last]
         if (path := credentials.encrypted_key) and not keys and not credentials.password:
             raise TargetUnreachable(
                 f"private key {path} is encrypted, and {problem}, or set private_key_passphrase"

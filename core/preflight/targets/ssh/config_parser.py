@@ -1,5 +1,10 @@
 """Parse ``ssh_config`` files, and select the lines that apply to a host.
 
+There are two stages. :func:`read_lines` parses a file and its includes once, for all hosts.
+:class:`HostOptions` then walks those lines for one host, by OpenSSH's rules: a ``Host`` or
+``Match`` line applies up to the next one, and the first value of an option wins. ``config.py``
+interprets the collected options.
+
 docs/internals/adr/0007 explains why asyncssh's parser is not used.
 """
 
@@ -92,9 +97,10 @@ def _parse(
         if parts is None:
             raise ValueError(f"{location}: {text!r} is not a valid option")
         name = parts[1].lower()
-        args = (
-            [parts[2]] if name == "proxycommand" and parts[2] else _split_args(parts[2], location)
-        )
+        if name == "proxycommand" and parts[2]:
+            args = [parts[2]]  # a shell will split it
+        else:
+            args = _split_args(parts[2], location)
         if not args:
             raise ValueError(f"{location}: {parts[1]} has no value")
         match name:
@@ -119,21 +125,24 @@ def _parse(
 def _split_args(text: str, location: str) -> list[str]:
     """Split a value into arguments. A backslash escapes a quote, itself or an unquoted space."""
     args: list[str] = []
-    arg: str | None = None
-    quote = ""
+    arg: str | None = None  # None between arguments, since "" is a valid argument
+    quote = ""  # the quote that is open
     offsets = iter(range(len(text)))
     for offset in offsets:
         char, following = text[offset], text[offset + 1 : offset + 2]
-        if char == "\\" and following and following in ("\"'\\" if quote else "\"'\\ "):
+        escapable = "\"'\\" if quote else "\"'\\ "
+        if char == "\\" and following and following in escapable:
             arg = (arg or "") + following
             next(offsets)
+        elif char == quote:
+            quote = ""
         elif quote:
-            quote = "" if char == quote else quote
-            arg = (arg or "") + (char if quote else "")
+            arg = (arg or "") + char
         elif char in "\"'":
             quote, arg = char, arg or ""
         elif char in " \t":
-            args += [arg] if arg is not None else []
+            if arg is not None:
+                args.append(arg)
             arg = None
         elif char == "#" and arg is None:
             break  # a trailing comment
@@ -215,19 +224,18 @@ class HostOptions:
         active = True
         for line in lines:
             match line:
-                case Condition(location, kind, args):
-                    active = (
-                        matches_list(args, self._match_name)
-                        if kind == "host"
-                        else self._match(location, args)
-                    )
+                case Condition(_, "host", args):
+                    active = matches_list(args, self._match_name)
+                case Condition(location, _, args):
+                    active = self._match(location, args)
                 case Include(files) if active:
                     for inner in files:
                         self.collect(inner)
                 case Option(_, name, args) if active:
                     if name in REPEATABLE:
                         earlier = self.repeated.setdefault(name, [])
-                        earlier += [line] if args not in [other.args for other in earlier] else []
+                        if all(other.args != args for other in earlier):
+                            earlier.append(line)
                     elif not (self._proxy_is_set(name) or _is_unset(line)):
                         self.options.setdefault(name, line)
                 case _:
@@ -240,6 +248,10 @@ class HostOptions:
         return name == "proxycommand" and self.text("proxyjump").lower() not in ("", "none")
 
     def _match(self, location: str, args: list[str]) -> bool:
+        """Return whether all criteria of a ``Match`` line hold. ``!`` negates a criterion.
+
+        Once one has failed, the rest are only parsed, so that a later ``exec`` does not run.
+        """
         matches = True
         criteria = iter(args)
         for criterion in criteria:
