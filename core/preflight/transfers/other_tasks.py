@@ -1,6 +1,12 @@
-"""What the playbook's other tasks put into the folder of a ``sync`` or ``archive``.
+"""Find out what the playbook's other tasks put into the folder of a ``sync`` or ``archive``.
 
-Commands do not count: sparing the path in ``creates`` would stop them from running again.
+Without this, two tasks would undo each other in every apply: ``delete`` would remove a file that a
+``file`` task writes, or ``sync`` would restore a default that a later task overwrites.
+``modules/folders/comparison.py`` therefore leaves such files alone, or warns.
+
+The facts come from the *effects* that each task declares (``interfaces/effects.py``). A task
+"writes" a single path, "edits" a folder that it copies into, and "replaces" a folder that it
+mirrors. Commands do not count: sparing the path in ``creates`` would stop them from running again.
 """
 
 from __future__ import annotations
@@ -67,18 +73,17 @@ def set_by_others(
     they also yield to an earlier task. Each file comes with those of this task's ``permissions``
     that the other one does not override.
     """
-    names = {
-        _resource(goal, name): name
-        for name, (entry, _, _) in items.items()
-        if (old := dest.entries.get(name))
-        and old.kind == entry.kind == "file"
-        and old.sha256 != entry.sha256
-    }
+    names: dict[Resource, str] = {}  # of the files that this task would overwrite
+    for name, (entry, _, _) in items.items():
+        old = dest.entries.get(name)
+        if old and old.kind == entry.kind == "file" and old.sha256 != entry.sha256:
+            names[_resource(goal, name)] = name
     found: dict[str, Permissions] = {}
     if not names or ctx.transfers.has_old_review:
         return found
 
     def leave_to(effects: Effects) -> None:
+        # A claim on a param has that param's name, in quotes, as its aspect.
         aspects = {claim.aspect for claim in effects.claims or ()}
         unset = {key: None for key in ("mode", "owner", "group") if repr(key) in aspects}
         for change in effects.changes:
@@ -121,6 +126,7 @@ def _is_own(effects: Effects, ctx: TaskContext) -> bool:
 
 
 def _sets_content(effects: Effects) -> bool:
+    """Return whether a task gives the whole content of a file."""
     return any(
         value not in (None, "")  # a template's ways to leave a param out
         for claim in effects.claims or ()
@@ -169,16 +175,22 @@ def shared_folder_warnings(
 
 
 def _changes_in(goal: Goal, ctx: TaskContext, *, only_enabled: bool = False) -> list[Touch]:
+    """Return what the playbook's tasks create or edit in the goal's folder."""
     root = path_resource(goal.path)
-    return [
-        change
-        for effects in ctx.run.planned_effects()
-        if effects.reach == "declared"
-        for change in effects.changes
-        if change.path and change.verb != "deletes"
-        if root in containers(change.resource) or (change.resource, change.verb) == (root, "edits")
-        if not only_enabled or _is_enabled(effects, if_unknown=True)
-    ]
+    found: list[Touch] = []
+    for effects in ctx.run.planned_effects():
+        if effects.reach != "declared":
+            continue
+        for change in effects.changes:
+            if not change.path or change.verb == "deletes":
+                continue
+            is_inside = root in containers(change.resource)
+            copies_to_root = change.resource == root and change.verb == "edits"
+            if not (is_inside or copies_to_root):
+                continue
+            if not only_enabled or _is_enabled(effects, if_unknown=True):
+                found.append(change)
+    return found
 
 
 def _resource(goal: Goal, name: str) -> Resource:

@@ -1,4 +1,20 @@
-"""Compare a source folder with its destination."""
+"""Work out the steps that make a folder on the target match its source, and their diff.
+
+``compare`` in ``modules/folders/comparison.py`` builds a :class:`SyncPlan`: it calls ``add`` for
+each entry of the source, parents first, and then ``finish`` to plan the removals. Nothing here
+reads or changes the target. Names are relative to the folder, which is itself called ``""``.
+
+Terms:
+
+- A *conflict* is an entry of another kind than the source's, such as a file in place of a folder.
+- A *leftover* is the temporary file of an interrupted move.
+- *Obstacles* are removed before the new files are moved into place. They are the conflicts with
+  their contents, and the leftovers. The other *removals* come last.
+- *Litter* is what macOS Finder leaves in a folder, such as ``.DS_Store``.
+- The *heir* is the account that gets new files because they are in its home folder.
+
+A review binds the diff, so the diff must stay the same after an interrupted upload.
+"""
 
 from __future__ import annotations
 
@@ -149,6 +165,7 @@ class SyncPlan:
         return self.staged_names.choose(staged_name("", sha256))
 
     def _has_stale_staging(self, postponed: Collection[str]) -> bool:
+        """Return whether the staging folder is empty, or has our uploads that nothing awaits."""
         if STAGING_NAME not in self._dest.entries:
             return False
         staged = {name for name in self.staged_names.listed if not is_trace(name)}
@@ -176,6 +193,7 @@ class SyncPlan:
         self._litter.update(litter)
 
     def _staying_litter(self, candidates: set[str], removable: set[str]) -> set[str]:
+        """Return the litter whose folder stays, as does the file that it describes, if any."""
         if not self._litter:
             return set()
         going = removable - self._litter
@@ -200,20 +218,18 @@ class SyncPlan:
             for name in sorted(candidates):
                 if parent_of(name) in in_the_way:
                     in_the_way.add(name)
+
         removable = set[str]()
         if delete and candidates:
-            removable = candidates & without_excluded(entries, excludes).keys()
-            removable -= self._spared - in_the_way
-            if self._owned is not None:
-                going = {*self.steps.moves, *removable.intersection(self._owned)}
-                journals = (name + suffix for name in going for suffix in SQLITE_JOURNALS)
-                removable &= {*self._owned, *in_the_way, *journals, *self._litter}
-            removable -= self._staying_litter(candidates, removable)
+            removable = self._removable(candidates, in_the_way, excludes)
             self._dest.expect_readable(removable)
         for name in sorted(candidates, reverse=True):  # children first
             if name in removable:
-                (self.steps.obstacles if name in in_the_way else self.steps.removals).append(name)
-                if name not in self._conflicts:
+                if name in in_the_way:
+                    self.steps.obstacles.append(name)
+                else:
+                    self.steps.removals.append(name)
+                if name not in self._conflicts:  # add() has recorded those
                     self._record_change(name, entries[name], None)
             elif name in self._conflicts:
                 path = self._display(name)
@@ -222,12 +238,32 @@ class SyncPlan:
                     hint = "it contains excluded files, so remove it first"
                 message = f"the {entries[name].kind} {path} is in the way: {hint}"
                 raise ModuleError(message, obstacle=path)
-            else:
+            else:  # an entry that stays keeps its folder
                 removable.discard(parent_of(name))
-        # These are listed only on their own, so a review stays valid after an interruption.
+
+        self._record_housekeeping(postponed)
+
+    def _removable(
+        self, candidates: set[str], in_the_way: set[str], excludes: Excludes
+    ) -> set[str]:
+        """Return those of the unwanted entries that a task which deletes may remove."""
+        removable = candidates & without_excluded(self._dest.entries, excludes).keys()
+        removable -= self._spared - in_the_way
+        if self._owned is not None:
+            # A build removes only its own entries. A SQLite database takes its journals with it.
+            going = {*self.steps.moves, *removable.intersection(self._owned)}
+            journals = (name + suffix for name in going for suffix in SQLITE_JOURNALS)
+            removable &= {*self._owned, *in_the_way, *journals, *self._litter}
+        return removable - self._staying_litter(candidates, removable)
+
+    def _record_housekeeping(self, postponed: Collection[str]) -> None:
+        """List the work that changes no entry of the source, if there is no other change.
+
+        Listing it only on its own keeps a review valid after an interruption.
+        """
         if not self._changes and not self._dest.exists:
             self._changes.append(Change(path=self._path, after="a directory"))
-        if not self._changes and (self._has_stale_staging(postponed) or leftovers):
+        if not self._changes and (self._has_stale_staging(postponed) or self._leftovers):
             self._changes.append(
                 Change(path=self._display(STAGING_NAME), before="an unfinished transfer")
             )
@@ -285,6 +321,7 @@ class SyncPlan:
         copies = {
             self.files[part]: part.size for part in missing if self.files[part] in old_digests
         }
+        # Old files are copied on the target only if they add up to this size.
         if sum(copies.values()) < SMALL_BYTES:
             return missing
         return {part: size for part, size in missing.items() if self.files[part] not in copies}
@@ -312,19 +349,19 @@ class SyncPlan:
         """Return the diff, removals first. A long one ends with a digest of the omitted changes."""
         changes = sorted(self._changes, key=lambda change: (change.after is not None, change.path))
         if redacted:
-            changes = [
-                hidden(change, can_show=False)
-                if not change.attribute and self._digests.get(change.path) in self._private
-                else change
-                for change in changes
-            ]
+            for index, change in enumerate(changes):
+                # The digest of a private file could give away a short secret.
+                if not change.attribute and self._digests.get(change.path) in self._private:
+                    changes[index] = hidden(change, can_show=False)
+
         moved = {self._display(name): self.saved_to for name in self._saved}
         moved |= {self._display(old): self._display(new) for new, old in self.steps.renames.items()}
-        changes = [
-            replace(change, moved_to=moved[change.path]) if change.path in moved else change
-            for change in changes
-        ]
-        if rest := changes[_MAX_CHANGES:]:
+        for index, change in enumerate(changes):
+            if change.path in moved:
+                changes[index] = replace(change, moved_to=moved[change.path])
+
+        rest = changes[_MAX_CHANGES:]
+        if rest:
             values = [(change.path, change.before, change.after) for change in rest]
             digest = hashlib.sha256(ascii(values).encode()).hexdigest()[:32]
             changes[_MAX_CHANGES:] = [
@@ -433,6 +470,7 @@ class SyncPlan:
     def _new_access(
         self, name: str, entry: Entry, old: Entry | None, new_mode: int | None
     ) -> Access:
+        """Return the permissions for a new entry, or for one that replaces the file ``old``."""
         mode = self._permissions.mode
         owner = _owner(self._permissions.owner, self._permissions.group)
         heir = "" if owner else self._dest.heir_of(name)
@@ -449,6 +487,7 @@ class SyncPlan:
             return Access(old.mode, old_owner)
         if mode is not None:
             return Access(mode, owner, old_owner)
+        # Keep the old mode. As with chown, a new owner or group clears the setuid and setgid bits.
         special_bits = 0 if owner else old.mode & 0o7000
         return Access(
             old.mode & 0o777, owner, old_owner, special_bits, keeps_acl=True, is_mode_optional=True

@@ -240,7 +240,7 @@ class PosixFolders:
             return await run(_prune(excludes.portable(), *skipped, _UNREADABLE))
 
     async def private(self, dest: Tree, names: Sequence[str]) -> set[str]:
-        """Judge by the modes in the listing."""
+        """Return the names that other accounts cannot read, judging by the modes in the listing."""
         if not names:
             return set()
         closed: set[str] = set()
@@ -263,7 +263,11 @@ class PosixFolders:
         return digests
 
     async def read_back(self, staging: str, expected: Mapping[str, str]) -> tuple[Tree, list[str]]:
-        """Take one round trip. Several files report one digest together, unless that is wrong."""
+        """List the staging folder and hash its files, in one round trip.
+
+        For several files, the target reports one digest of all their digests. Only if that is wrong
+        are the single digests fetched.
+        """
         names, is_single = list(expected), len(expected) == 1
         script = f"(p={quote_path(staging)}; set --{_SCAN}) </dev/null || exit\necho ///\n"
         hashing = _EACH_DIGEST if is_single else _JOINT_DIGEST
@@ -389,6 +393,7 @@ class PosixFolders:
         return await self._ctx.exec(PROLOGUE + script, stdin=stdin, keep_bytes=MAX_LISTING_BYTES)
 
     def _parse(self, output: str) -> Tree:
+        """Parse the output of ``_SCAN``: lines of ``key=value``, then one record for each entry."""
         head, *records = output.removesuffix("\n").split("\n//")
         values = fields(head)
         # Both bash and normpath keep two leading slashes, which would defeat path comparisons.
@@ -413,6 +418,8 @@ class PosixFolders:
                 continue
             bits, size, uid, gid, device, inode, mtime, ctime, name = record.split(" ", 8)
             mode, identity = int(bits, 16), f"{inode} {size} {mtime}"
+            # With times in whole seconds, a file that has just changed could change again
+            # unnoticed. It gets no signature, so its digest is not cached.
             seconds, _, fraction = ctime.partition(".")
             settled = fraction.strip("0") or abs(now - int(seconds)) > TIMESTAMP_RESOLUTION_S
             tree.entries[name[2:]] = Entry(
@@ -475,6 +482,11 @@ def _prune(globs: Sequence[Glob], *other_folders: str) -> str:
 
 
 def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
+    """Yield the shell commands that carry out ``steps``, in the order in which they must run.
+
+    The commands call the shell functions in ``_STEPS``. Each works on plain names in the current
+    folder, so ``enter`` comes first whenever the folder differs from that of the previous command.
+    """
     staging = posixpath.join(dest.root, STAGING_NAME)
     current = ""
 
@@ -490,6 +502,7 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         yield f"{command} {quote_path(posixpath.basename(name))}"
 
     yield f'staging={quote(staging)}; enter "$staging"'
+    # 1. Find out which group and ACL the staged files have, and try setting their owner.
     folders: defaultdict[str, list[str]] = defaultdict(list)
     for name in steps.moves:
         if name in steps.access:
@@ -499,12 +512,14 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         name = next(iter(folders.values()))[0]
         if owner := steps.access[name].owner:  # if this is not allowed, fail before any change
             yield f"chown -h {owner} {quote(steps.moves[name])}"
+    # 2. Back up the files that are about to be replaced or deleted.
     for place, group in groupby(steps.saves, lambda name: f"{steps.saves[name]}/{parent_of(name)}"):
         names, into = list(group), quote(posixpath.normpath(place))
         yield from enter(names[0])
         paths = [quote_path(posixpath.basename(name)) for name in names]
         for start in range(0, len(paths), _MAX_ARGUMENTS):
             yield f"save {into} {' '.join(paths[start : start + _MAX_ARGUMENTS])}"
+    # 3. Make read-only folders removable, remove what is in the way, and create the new folders.
     for name in (*steps.obstacles, *steps.removals):
         entry = dest.entries.get(name)
         if entry and entry.kind == "directory" and not entry.mode & stat.S_IWUSR:
@@ -514,13 +529,15 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
     for name in steps.directories:
         mode = steps.access.get(name, Access()).mode
         yield from in_folder("mkdir -p" if mode is None else f"make_folder {mode:04o}", name)
+    # 4. Give the staged files their permissions, and only then move them into place.
     for names in folders.values():
         yield from enter(names[0])
         for start in range(0, len(names), _MAX_ARGUMENTS):
             yield from _staged_access_commands(names[start : start + _MAX_ARGUMENTS], steps)
     for names in _moved_together(dest, steps):
-        name, paths = names[0], " ".join(_staged_path(name, steps) for name in names)
-        if old := steps.renames.get(name):
+        name = names[0]
+        paths = " ".join(_staged_path(each, steps) for each in names)
+        if old := steps.renames.get(name):  # the old file takes the place of an upload
             yield from enter(old)
             yield f"move {quote_path(posixpath.basename(old))} {paths}"
         if len(names) > 1:
@@ -529,16 +546,12 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
         else:
             move = "move" if _device(parent_of(name), dest) == dest.device else "move_across"
             yield from in_folder(f"{move} {paths}", name)
+    # 5. Set the permissions of the folders, and of the files that keep their content.
     for name, access in steps.access.items():
         if name not in steps.moves:
-            path = quote_path(posixpath.basename(name))
             yield from enter(name)
-            if access.owner:
-                yield f"chown -h {access.owner} {path}"
-            elif access.old_owner:
-                yield f"chown -h {access.old_owner} {path} 2>/dev/null || :"
-            if access.mode is not None:
-                yield f"[ -L {path} ] || {_chmod(access)} {access.mode:04o} {path}"
+            yield from _access_commands_in_place(access, quote_path(posixpath.basename(name)))
+    # 6. Delete.
     for name in steps.removals:
         yield from in_folder("remove_unless_filled", name)
     if not steps.keep_staging:
@@ -601,6 +614,16 @@ def _access_commands(access: Access, parts: str) -> Iterator[str]:
         yield f"{keep_group} || {chmod} {reduced_mode:04o} {parts}"
     if access.special_bits:
         yield f"! {keep_owner} || {chmod} {access.special_bits | access.mode:04o} {parts}"
+
+
+def _access_commands_in_place(access: Access, path: str) -> Iterator[str]:
+    """Set the owner and mode of an entry in the destination, without following a link."""
+    if access.owner:
+        yield f"chown -h {access.owner} {path}"
+    elif access.old_owner:
+        yield f"chown -h {access.old_owner} {path} 2>/dev/null || :"
+    if access.mode is not None:
+        yield f"[ -L {path} ] || {_chmod(access)} {access.mode:04o} {path}"
 
 
 def _chmod(access: Access) -> str:

@@ -4,6 +4,14 @@ A staged file is named after its content, so its length is all that an upload ne
 Nothing leaves the folder before its checksum is verified. That includes the
 files that ``delta/`` builds from what the target already has, and ``small_files.py``.
 ``staged_names.py`` explains how several checkouts share the folder.
+
+``sync`` and ``archive`` use :class:`Staging`, and single large files use :func:`upload_file`.
+:meth:`Staging.fill` repeats one attempt until all files are verified: remove stale files, send what
+is missing, and compare the checksums. After a lost connection it tries again, until it has made no
+progress for ``RECONNECT_S``.
+
+A :class:`Part` is a file to stage, or the rest of one. ``lengths`` maps each staged name to the
+number of bytes that have arrived. A *trace* marks that another run has updated the destination.
 """
 
 from __future__ import annotations
@@ -273,6 +281,7 @@ class Staging:
             self._expect_undisturbed(staged)
 
     def _expect_undisturbed(self, staged: Tree) -> None:
+        """Raise if another run has removed the staging folder, or updated the destination."""
         if not staged.exists:
             raise ModuleError(
                 f"{self._folder} was removed during the upload, probably by another run that has "
@@ -319,6 +328,7 @@ class Staging:
         payloads = self._sender.own_payloads(lengths) if self._sender else []
         payload_bytes = sum(lengths[name] for name in payloads)
         staged_bytes = self._total_bytes - sum(sizes) + payload_bytes
+        # Any progress restarts the time limit for reconnecting.
         if staged_bytes > self._peak_done_bytes:
             self._peak_done_bytes, self._failing_since = staged_bytes, None
         await self._expect_space(before, disk_bytes(sizes) - payload_bytes)
@@ -344,6 +354,8 @@ class Staging:
             if self._sender:
                 await self._sender.store_lists()
             return staged
+        # Try again if the damage may come from a patch or copy, or from the data of an earlier
+        # attempt. A file that this attempt has sent whole would only be wrong again.
         await folders.discard(staged.root, [part.name for part in damaged])
         self._peak_done_bytes = 0
         if self._sender and self._sender.give_up():
@@ -374,18 +386,21 @@ class Staging:
     async def open(self) -> Tree:
         """List the folder, after removing the files of other versions of the source."""
         staged = await self._folders.open_staging(self._folder)
+        # Small files are staged in subfolders (small_files.py), which open_staging does not list.
         groups = {parent_of(place) for place in self._places.values()}
         begun = {n for n in groups & staged.entries.keys() if staged.entries[n].kind == "directory"}
         if begun:
             staged = await self._folders.scan(staged.root)
         sizes = {part.name: part.size for part in self._files}
         kept = self._kept(staged)
-        stale = [
-            name
-            for name, entry in staged.entries.items()
-            if name not in kept
-            if (entry.size > sizes.get(name, -1) if entry.kind == "file" else name not in begun)
-        ]
+        stale: list[str] = []
+        for name, entry in staged.entries.items():
+            if entry.kind == "file":
+                can_resume = name in sizes and entry.size <= sizes[name]
+            else:
+                can_resume = name in begun
+            if not can_resume and name not in kept:
+                stale.append(name)
         if not stale:
             return staged
         await self._folders.discard(staged.root, stale)
@@ -404,6 +419,7 @@ class Staging:
             kept.update(self._sender.own_payloads(entries))
         lengths = {name: entry.size for name, entry in entries.items()}
         needed = disk_bytes(part.size - part.offset for part in _unsent(self._files, lengths))
+        # Uploads for a later update stay only if this one fits next to them.
         if staged.free_bytes is None or needed <= staged.free_bytes:
             names = self._names or StagedNames()
             kept |= for_later(staged, names, self._postponed, (p.name for p in self._files))
@@ -412,12 +428,16 @@ class Staging:
     async def _send(
         self, folder: str, lengths: dict[str, int], meter: Meter, *, has_gzip: bool
     ) -> None:
+        """Stage the files from the controller: first what the sender can build, then the rest."""
+
         async def upload(files: Iterable[Part]) -> None:
-            parts, to_gzip = _unsent(files, lengths), set[Part]()
+            parts = _unsent(files, lengths)
+            to_gzip = set[Part]()
             if self._old and has_gzip:
                 paths = {staged: path for path, staged in self._old.moves.items()}
                 names = {part: paths[part.name] for part in parts}
-                parts, to_gzip = in_stream_order(names), await self._to_gzip(names)
+                parts = in_stream_order(names)
+                to_gzip = await self._to_gzip(names)
             parts = [part._replace(via_gzip=part in to_gzip) for part in parts]
             meter.expect(sum(part.size - part.offset for part in parts))
             if parts:
@@ -430,13 +450,18 @@ class Staging:
 
         if self._sender:
             await self._sender.build(folder, lengths)
+            # Content that occurs twice is uploaded once, and then copied on the target.
             if duplicates := self._sender.duplicates:
                 await upload(part for part in self._files if part not in duplicates)
                 await self._sender.copy_duplicates(folder, lengths)
         await upload(self._files)
 
     async def _to_gzip(self, names: Mapping[Part, str]) -> set[Part]:
-        """Take all of several small files, since at least their names and headers compress."""
+        """Return the parts to send through gzip.
+
+        If there are several small files, take them all, since at least their names and headers
+        compress.
+        """
         small = {part for part in names if part.size < SMALL_BYTES}
         small = small if len(small) > 1 else set[Part]()
         if self._sender and not self._sender.may_compress:
@@ -444,6 +469,7 @@ class Staging:
         return small | await parts_to_gzip({p: name for p, name in names.items() if p not in small})
 
     async def _copy(self, folder: str, parts: Sequence[Part], meter: Meter) -> None:
+        """Copy sources that are on the target, in batches so that the progress is updated."""
         start = size = 0
         for end, part in enumerate(parts, 1):
             size += part.size - part.offset
@@ -454,4 +480,5 @@ class Staging:
 
 
 def _unsent(files: Iterable[Part], lengths: Mapping[str, int]) -> list[Part]:
+    """Return the remainder of each file that has not completely arrived."""
     return [rest for part in files if (rest := part.rest(lengths.get(part.name)))]

@@ -1,4 +1,15 @@
-"""Stage the files that need not be uploaded as they are."""
+"""Build staged files on the target from less data than a plain upload would send.
+
+``staging.py`` calls :meth:`Sender.build` before it uploads anything. That method copies old files
+that have the right content, patches old versions, and sends compressed data. A check calls
+:meth:`Sender.estimate` instead. The package's docstring explains chunk lists, patches and payloads.
+A *recipe* lists the ranges of one new file, each either new or taken from an old file.
+
+All of this is optional: ``staging.py`` uploads whatever is still incomplete, and verifies every
+checksum. Errors are therefore only logged, except for a lost connection.
+
+``lengths`` maps each name in the staging folder to the number of bytes that have arrived.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +49,7 @@ from preflight.transfers.excludes import Excludes
 from preflight.transfers.folders import Folders, batches
 
 FAST_BYTES_PER_S = 25_000_000
-"""A line of this speed sends data sooner than it can be compressed."""
+"""A connection of this speed sends data sooner than it can be compressed."""
 
 _MAX_SINGLE_HASHES = 20
 
@@ -70,7 +81,7 @@ class Sender:
         self._has_built = False
 
     def give_up(self) -> bool:
-        """Build no more files, since one was wrong. Return whether that may be our fault."""
+        """Build no more files, since a checksum was wrong. Return whether any file was built."""
         self._cache.forget()
         has_built, self._has_built, self._has_given_up = self._has_built, False, True
         return has_built
@@ -89,7 +100,8 @@ class Sender:
             recipes: list[Recipe] = []
             with self._optional("patch files"):
                 recipes = await self._recipes(self._incomplete(lengths), uses_old=True)
-                if not await self._send(divide(recipes, lengths), root, lengths):
+                is_finished = await self._send(divide(recipes, lengths), root, lengths)
+                if not is_finished:  # the connection is too fast for compression, so only patch
                     with_old = [recipe for recipe in recipes if recipe.old]
                     await self._send(divide(with_old, lengths), root, lengths)
             rest = self._incomplete(lengths)
@@ -141,6 +153,7 @@ class Sender:
         return await run_in_thread(lambda: sum(sizes))
 
     async def copy_duplicates(self, root: str, lengths: dict[str, int]) -> None:
+        """Stage each file that has the same content as another new file by copying that file."""
         copies = [
             file.part._replace(source=f"{root}/{first.part.name}")
             for file, first in self._duplicates.items()
@@ -164,6 +177,7 @@ class Sender:
 
     @contextmanager
     def _optional(self, what: str) -> Generator[None]:
+        """Abandon a step that fails, with a debug message. Only a lost connection is raised."""
         try:
             yield
         except (ModuleError, TargetError) as exc:
@@ -185,6 +199,7 @@ class Sender:
         return posixpath.join(self._old.dest.root, name)
 
     async def _find_relatives(self) -> None:
+        """For a single file with a new name, use the files with similar names as old versions."""
         if self._old.may_have_relatives:
             (file,), root = self._files, self._old.dest.root
             folder = await self._folders.scan(root, Excludes([]), only=[file.name], in_use=True)
@@ -210,6 +225,7 @@ class Sender:
         return {name: digests[name] for name in names if name in digests}
 
     async def _find_copies(self, files: Sequence[NewFile]) -> dict[NewFile, str]:
+        """Map the new files whose content the target already has to the path of that content."""
         digests = await self._hash_old(bases.possible_copies(files, self._old))
         paths = {sha256: self._old_path(name) for name, sha256 in digests.items()}
         return {file: paths[file.sha256] for file in files if file.sha256 in paths}
@@ -231,8 +247,16 @@ class Sender:
     async def _recipes(
         self, files: Sequence[NewFile], *, uses_old: bool, read_only: bool = False
     ) -> list[Recipe]:
-        listed = await run_in_thread(partial(self._lists.with_list, files)) if uses_old else []
-        large = bases.worth_searching(files) if uses_old else []
+        """Return recipes for the files that can be patched or compressed. The rest go as they are.
+
+        Without ``uses_old``, files are only compressed. ``read_only`` is for a check's estimate.
+        """
+        # Choose the files that may have parts of an old version, and those that compress.
+        listed: Sequence[NewFile] = []
+        large: Sequence[NewFile] = []
+        if uses_old:
+            listed = await run_in_thread(partial(self._lists.with_list, files))
+            large = bases.worth_searching(files)
         versions = bases.old_versions(list({*listed, *large}), self._old)
         compressible = set[NewFile]()
         if self.may_compress:
@@ -241,17 +265,20 @@ class Sender:
             compressible.clear()  # the stream of small files takes these in no further round trip
         if not (versions or compressible):
             return []
+        # Fetch the chunk lists of the old versions, and compare them with those of the new files.
         digests = await self._hash_old([versions[file] for file in listed if file in versions])
         survey = await self._patcher.survey(self._lists.unknown(digests.values()))
         if not survey.can_patch:
             return []
         self.may_compress &= survey.can_gunzip
         await run_in_thread(partial(self._lists.learn, survey.lists))
-        found = {
-            file: await run_in_thread(partial(self._lists.ranges, file, digests[versions[file]]))
-            for file in listed
-            if versions.get(file) in digests
-        }
+        found: dict[NewFile, list[Range]] = {}
+        for file in listed:
+            if versions.get(file) in digests:
+                old_digest = digests[versions[file]]
+                found[file] = await run_in_thread(partial(self._lists.ranges, file, old_digest))
+
+        # Where no list has helped, compare fixed blocks of the old version instead.
         unlisted = [file for file in large if file in versions and not found.get(file)]
         if read_only:  # coarse blocks find a film's new tags, but little in a program
             self._rough = set(unlisted)
@@ -289,7 +316,10 @@ class Sender:
         return {file: self._searched[file] for file in old_paths}
 
     async def _send(self, patches: Sequence[Patch], root: str, lengths: dict[str, int]) -> bool:
-        """Prepare each payload while the one before travels. Stop early if the line proves fast."""
+        """Apply the patches, and prepare each payload while the previous one is uploaded.
+
+        Stop early and return ``False`` if the connection proves too fast for compression to pay.
+        """
         if not patches:
             return True
         compresses, meter = self.may_compress, current_meter()
