@@ -1,7 +1,16 @@
 """Compare a folder on the target with the goal of a ``sync`` or ``archive``. Writes nothing.
 
-A task treats the entries that its source lacks in one of three ways. A plain copy leaves them, a
-mirror (``delete``) removes them, and a build removes those that an earlier build has brought.
+A task calls :func:`scan_dest` to list the folder, and :func:`inspect_folder` for the first
+comparison and its warnings. ``update.py`` calls :func:`compare` again whenever the folder may have
+changed, and to verify the result. The *goal* is what the task wants (``transfers/goal.py``), and
+the *plan* is the steps that get there (``transfers/plan.py``).
+
+A task treats the entries that are not in its source in one of three ways:
+
+- A plain copy leaves them.
+- A *mirror* (``delete``) removes them.
+- An app's *build* removes only those that an earlier build has brought. The *manifest* on the
+  target lists these; see ``apps/manifest.py``.
 """
 
 from __future__ import annotations
@@ -55,7 +64,7 @@ from preflight.warnings import NamedWarning, Warn
 
 
 class BuildState(NamedTuple):
-    """The manifests before and after the update, and what is as ``installed`` lists it."""
+    """The manifests before and after the update, and the entries that still match ``installed``."""
 
     installed: Manifest
     wanted: Manifest
@@ -121,34 +130,42 @@ class Comparison(NamedTuple):
         return await estimate(files, self.old_files, lengths, ctx)
 
     async def edits_at_risk(self, steps: Commit, ctx: TaskContext) -> list[str]:
-        """Return what was written on the target, among all that ``steps`` replace or delete."""
-        dest, names = self.dest, files_at_risk(self.dest, steps)
+        """Return the entries edited on the target that ``steps`` would replace or delete."""
+        dest = self.dest
         names = [
             name
-            for name in names
+            for name in files_at_risk(dest, steps)
             if name in steps.moves or not self.goal.is_litter(name, dest.entries)
         ]
         if self.build is None:
-            return sorted(set(names) - await stamped_files(dest, ctx)) if names else []
+            if not names:
+                return []
+            return sorted(set(names) - await stamped_files(dest, ctx))
+
         if dest.has_links:
             gone = {*steps.obstacles, *steps.removals, *self.plan.links} & dest.entries.keys()
             names += [name for name in gone if dest.entries[name].kind == "link"]
         edits = set(names) - self.build.unedited
+        # A SQLite database is saved together with its journals, so an edited journal counts for
+        # both.
         databases = (name for name in names if any(name + end in edits for end in SQLITE_JOURNALS))
         return sorted({*edits, *databases})
 
 
 async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = None) -> Tree:
-    """List the folder, without entering those in it that cannot matter. They may be huge."""
+    """List the folder, but skip the subfolders that cannot matter, since they may be huge."""
     items: Items = {}
     if goal.lists_by_source:
         items = goal.select(Tree(root=goal.path, naming="windows" if is_windows(ctx) else "posix"))
     unlisted = [pattern for pattern in goal.keep if not _matches_any(pattern, items)]
-    names = [*items, *(installed.entries if installed else ())]
+
+    # A later build touches only the top-level entries that it or the installed build has.
+    only = None
     is_first_deploy = installed is not None and installed.is_empty
-    only = (
-        {name for name in names if "/" not in name} if goal.build and not is_first_deploy else None
-    )
+    if goal.build and not is_first_deploy:
+        names = [*items, *(installed.entries if installed else ())]
+        only = {name for name in names if "/" not in name}
+
     excludes = Excludes([*goal.exclude, *unlisted])
     return await folders_of(ctx).scan(goal.path, excludes, only=only, in_use=True)
 
@@ -169,10 +186,22 @@ async def inspect_folder(
     dest.writable = dest.writable or _is_yet_to_be_prepared(goal, dest, ctx)
     found = await compare(goal, dest, permissions, installed, ctx)
     check_emptying(goal, dest, found.plan.steps, ctx)
+    # The source has only Git LFS pointers for these files. If that is allowed, copy the pointers.
     if found.pointers:
         await allow_pointers(goal, found.pointers, dest, found.plan.steps, ctx)
         goal = goal._replace(copied_pointers=frozenset(found.pointers))
         found = await compare(goal, dest, permissions, installed, ctx)
+    _warn_of_other_writers(found, ctx)
+    judge_names(goal, dest, ctx)
+    # This comes before an apply too, so that as an error it stops the change.
+    saved = await plan_saving(found, found.plan, ctx)
+    _warn_of_steps(found, ctx)
+    return found._replace(saved=saved)
+
+
+def _warn_of_other_writers(found: Comparison, ctx: TaskContext) -> None:
+    """Warn if the plan gets in the way of another task, or of the app that uses the folder."""
+    goal, dest, permissions, installed = found.goal, found.dest, found.permissions, found.installed
     for warning in overwrite_warnings(goal, found.plan.steps.moves.keys() & dest.entries, ctx):
         ctx.warn(warning)
     if installed:
@@ -185,17 +214,19 @@ async def inspect_folder(
     elif goal.app and permissions.owner and _is_closed_to(permissions.owner, dest):
         fix = "give it to the app's account with chown -R"
         ctx.warn(Warn.APP_CANNOT_WRITE.saying(f"the app cannot write to {dest.root}: {fix}"))
-    judge_names(goal, dest, ctx)
-    # This comes before an apply too, so that as an error it stops the change.
-    saved = await plan_saving(found, found.plan, ctx)
+
+
+def _warn_of_steps(found: Comparison, ctx: TaskContext) -> None:
+    """Warn about the plan's removals, and about the names and permissions of what it writes."""
+    goal, dest, permissions = found.goal, found.dest, found.permissions
     if goal.delete:
         for warning in shared_folder_warnings(goal, found.plan.steps.removals, ctx):
             ctx.warn(warning)
-    if written := found.plan.steps.moves:
+    written = found.plan.steps.moves
+    if written:
         heir = dest.heir if written.keys() - dest.entries.keys() else ""
-        for warning in permissions.heir_warnings(goal.path, heir) + link_warnings(
-            goal.path, dest.root
-        ):
+        warnings = permissions.heir_warnings(goal.path, heir) + link_warnings(goal.path, dest.root)
+        for warning in warnings:
             ctx.warn(warning)
     decomposed = sorted(filter(is_decomposed, [*written, *found.plan.steps.directories]))
     if decomposed and not goal.is_archive:
@@ -210,7 +241,6 @@ async def inspect_folder(
                 "or run chmod o+rX in the source if that is intended"
             )
         )
-    return found._replace(saved=saved)
 
 
 async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> BackupCleanup:
@@ -264,6 +294,7 @@ def _exposed(found: Comparison) -> list[str]:
 
 
 def _is_closed_to(uid: str, dest: Tree) -> bool:
+    """Return whether the folder exists, and its owner and mode keep an account from writing."""
     return dest.exists and dest.uid != uid and not dest.mode & (stat.S_IWGRP | stat.S_IWOTH)
 
 
@@ -295,6 +326,7 @@ async def compare(
 
     A comparison that ``verifies`` an update makes nothing executable, which a disk may refuse.
     """
+    # Read what the listing does not tell. Only a file of the same size can have the same content.
     all_items = goal.select(dest)
     items = _without_kept(all_items, goal, dest)
     owned = installed.found_in(dest) if installed else {}
@@ -302,7 +334,8 @@ async def compare(
     links = [name for name, item in items.items() if item.entry.kind == "link"]
     await fill_links(dest, dict.fromkeys([*links, *owned]), ctx)
 
-    plan, build = SyncPlan(goal.path, dest, permissions, goal.checkout), None
+    plan = SyncPlan(goal.path, dest, permissions, goal.checkout)
+    build = None
     if installed:
         unedited = await installed.unedited_in(dest, ctx)
         build = BuildState(installed, Manifest.of(goal, all_items), unedited)
@@ -310,6 +343,7 @@ async def compare(
         plan.treat_as_build(
             owned.keys() - taken_over, unedited, is_recorded=installed.records(build.wanted, goal)
         )
+    # Plan the source's entries, and their permissions.
     overridden = set_by_others(goal, items, dest, permissions, ctx)
     for name, item in items.items():
         if name in overridden:
@@ -323,6 +357,8 @@ async def compare(
     if installed and installed.is_empty:
         for name in sorted(_to_hand_over(all_items, dest) - items.keys()):
             plan.correct_access(name, dest.entries[name])
+
+    # Plan the removals.
     if goal.delete:
         plan.spare(managed_by_others(goal, all_items, dest, ctx) | goal.kept)
     surplus = (
@@ -331,6 +367,7 @@ async def compare(
     plan.tolerate([name for name in surplus if goal.is_litter(name, dest.entries)])
     plan.finish(goal.spared, delete=goal.delete or bool(build), postponed=goal.postponed)
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
+    # Without disk space or the real content of a file, look for that content under an old name.
     cannot_copy = is_short(dest, plan) or lacking_content(items, plan.steps)
     moved = await find_moved(dest, plan, ctx) if cannot_copy else {}
     if moved and not goal.app:  # an app's old file may have to be saved, or change until it closes
@@ -395,7 +432,10 @@ def _to_hand_over(items: Items, dest: Tree) -> set[str]:
 
 
 def _without_kept(items: Items, goal: Goal, dest: Tree) -> Items:
-    """A build's kept folders remain, so that they get their owner and the app can write there."""
+    """Return the items without those that the task must leave as they are on the target.
+
+    A build's kept folders remain, so that they get their owner and the app can write there.
+    """
     kept = kept_names(items, dest, goal.keep) | goal.kept
     if goal.build:
         kept -= {

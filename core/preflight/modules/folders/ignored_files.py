@@ -1,21 +1,28 @@
-"""Keep one checkout from undoing what another has done to the films that Git ignores.
+"""Keep a ``sync`` from one checkout from undoing another checkout's changes to Git-ignored files.
 
-These guards are frozen: a gap in them is closed by Git LFS or ``backup``, and not by another case.
+Videos are often too large for Git, so each colleague's checkout may have different ones. Without
+these guards, an apply with ``delete`` would remove the videos that only a colleague has. The guards
+are frozen: close a gap in them with Git LFS or ``backup``, and not with another special case.
 
-The rule: a checkout deletes only a version that it has applied. If it has a version that another
-checkout has replaced or removed on this target, ``undoing.py`` decides. Two records supply the
-facts. Only an apply adds to them, even one that changes nothing:
+The rule: a checkout deletes only a version of a file that it has applied itself. If it has a
+version that another checkout has replaced or removed on this target, ``undoing.py`` decides.
 
-- The target's note has the history of each ignored file. A log that the player wrote is not in it,
-  and is deleted. Nor is a film that was copied there by hand, so a checkout that lacks films moves
-  such files to ``FOLDER.saved``. Where there is no note yet, any ignored file may be a film.
-- The checkout's memory has the version of each ignored file that its source and the folder shared
-  at an apply. So a colleague who has the same films can remove one without having uploaded it.
+Two records supply the facts. Only an apply adds to them, even an apply that changes nothing:
 
-If source, folder and memory agree, the note is neither read nor written.
+- The *note* is a tracking file on the target, with the history of each ignored file. A log that the
+  player wrote is not in the note, and is deleted. A video that was copied there by hand is not in
+  it either, so a checkout that is missing videos moves such files to ``FOLDER.saved``. Where there
+  is no note yet, any ignored file may be somebody's video, and its history is *doubtful*.
+- The checkout's *memory* is on the controller. It has the version of each ignored file that the
+  source and the folder shared at an apply. A colleague who has the same videos can therefore remove
+  one without having uploaded it.
 
-A source that Git ignores as a whole has a rule of its own, in ``ignored_folder.py``. The module
-``file`` shares both records, through ``single_files.py``.
+If the source, the folder and the memory agree, the note is neither read nor written. Both records
+use *folded* names, in which spellings that the target takes for the same file are equal.
+
+``sync.py`` calls ``recall`` and ``find_kept`` during the check, ``announce`` before the change, and
+``record`` after it. A source that Git ignores as a whole has a rule of its own, in
+``ignored_folder.py``. The module ``file`` shares both records, through ``single_files.py``.
 """
 
 from __future__ import annotations
@@ -130,6 +137,7 @@ class IgnoredFiles:
         return found.plan.changes_content and await self._whole.is_held_back(found.goal, ctx)
 
     async def _kept_from_upload(self, ctx: TaskContext) -> frozenset[str]:
+        """Return the files whose upload would undo another checkout's change, and is held back."""
         older = await self._older_versions(ctx)
         removed = {name for name, history in older.items() if history.version == REMOVED}
         kept = frozenset[str]()
@@ -159,28 +167,39 @@ class IgnoredFiles:
         return older
 
     async def _kept_from_deletion(self, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
+        """Return those of the ``surplus`` files that may be another checkout's, and so must stay.
+
+        This also fills in ``_removable`` and ``set_aside``.
+        """
         if not surplus:
             return frozenset()
         note = await self._read_note(ctx)
         if_unlisted = None if note.is_complete else _DOUBTFUL
-        histories = {
-            name: history
-            for name in surplus
-            if (history := note.histories.get(self._key(name), if_unlisted))
-        }
+        histories: dict[str, FileHistory] = {}
+        for name in surplus:
+            history = note.histories.get(self._key(name), if_unlisted)
+            if history:
+                histories[name] = history
         if ctx.run.warning_gate.policy.ignored_by_run >= _MIRRORING:
             self._removable = await self._versions_on_target(histories, ctx)
             return frozenset()
         self._removable = await self._applied_among(histories, ctx)
-        kept, problem = histories.keys() - self._removable.keys(), ""
-        if doubtful := {name for name in kept if histories[name].is_doubtful}:
-            if ignored := await self._ask_git(doubtful):
+        kept = histories.keys() - self._removable.keys()
+
+        # A file with a doubtful history stays only if Git would ignore it.
+        problem = ""
+        doubtful = {name for name in kept if histories[name].is_doubtful}
+        if doubtful:
+            ignored = await self._ask_git(doubtful)
+            if ignored:
                 kept -= doubtful - ignored.names
                 problem = ignored.problem
             elif not note.is_complete:  # there is no repository to ask, as in a bundle
                 kept -= doubtful
         self.set_aside = await self._moved_to_lfs(kept)
-        if kept := kept - self.set_aside:
+        kept -= self.set_aside
+        if kept:
+            # This checkout is missing videos, so the files without a history may be videos too.
             kept |= await self._protect_unknown(surplus - histories.keys(), ctx)
             them = pronoun(kept)
             cause = f"another checkout has applied {them}"
@@ -230,7 +249,7 @@ class IgnoredFiles:
         return self._synced.has_files or await self._ask_git(()) is not None
 
     async def announce(self, found: Comparison, ctx: TaskContext) -> None:
-        """Protect the files of a plan that is about to be carried out, as it could fail halfway."""
+        """Enter the plan's uploads in the note beforehand, since the apply may fail halfway."""
         self._changes_content = found.plan.changes_content
         if self._ignored is None or (self._synced.has_note and not self._ignored.names):
             return
@@ -250,11 +269,14 @@ class IgnoredFiles:
     async def record(self, now: Comparison, ctx: TaskContext) -> None:
         """Record what an apply has left in the folder, whether or not it has changed anything."""
         matching = self._matching(now)
-        remaining = {
-            name: self._applied[name]
-            for name in map(self._fold, _files(now.dest) if self._applied else ())
-            if name in self._applied and name not in self._superseded
-        }
+
+        # The memory keeps an earlier version while the file is in the folder, unless another
+        # checkout has superseded it, or Git now tracks it.
+        remaining: dict[str, str] = {}
+        if self._applied:
+            for name in map(self._fold, _files(now.dest)):
+                if name in self._applied and name not in self._superseded:
+                    remaining[name] = self._applied[name]
         tracked = remaining.keys() & self._tracked() if remaining else set[str]()
         applied = {name: remaining[name] for name in remaining.keys() - tracked} | matching
         is_noted = applied == self._applied and (self._synced.has_note or not applied)
@@ -351,7 +373,11 @@ class IgnoredFiles:
         return {name: version for name, version in found.items() if version in applied[name]}
 
     async def _versions_on_target(self, names: Collection[str], ctx: TaskContext) -> dict[str, str]:
-        """Hash files in a copy of the listing. A review binds the diff, which shows any digest."""
+        """Return the versions of those of the files that the folder has.
+
+        They are hashed in a copy of the listing. The diff shows every digest that the listing has,
+        and a review binds the diff.
+        """
         entries = self._dest.entries
         files = {
             name: copy(entries[name])

@@ -1,6 +1,14 @@
 """Carry out the plan of a ``sync`` or ``archive``: stage the files, swap them, and compare again.
 
 An app runs during the upload, and is closed only for the swap.
+
+The *swap* is the short step that moves the staged files into place and deletes. The upload before
+it can take hours, so the plan may be out of date by then: a trial may have rejected a file, or the
+app may have written files. :func:`update_folder` then compares again, and continues with the
+*revised* plan. A reviewed apply may make only the changes that its review has shown, so it drops
+removals instead of planning again.
+
+``saving.py`` decides which old files are saved, and which expired backups are removed.
 """
 
 from __future__ import annotations
@@ -50,8 +58,12 @@ class Updated(NamedTuple):
 
 
 async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Updated:
-    goal, build, saved = found.goal, found.build, BackupCleanup()
+    """Carry out the plan of ``found``, which is replaced whenever a newer comparison takes over."""
+    goal, build = found.goal, found.build
+    saved = BackupCleanup()
     revised = None
+
+    # 1. Upload, and leave out the files that a built-in action rejects.
     removed = await _make_room(found.saved, ctx)
     staged = await _upload(found, stage, ctx)
     sent_bytes = staged.sent_bytes
@@ -61,15 +73,19 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         # A file with the same content as a rejected one now has that one's name in the staging.
         if not revised.plan.files.keys() <= found.plan.files.keys():
             staged = await stage(revised)
-            sent_bytes = sent_bytes and sent_bytes + (staged.sent_bytes or 0)
+            if sent_bytes:
+                sent_bytes += staged.sent_bytes or 0
         found = revised
+    # 2. Prepare the swap. An app is closed only for new content, and not for new permissions.
     app = goal.app if found.plan.changes_content else None
     if ctx.review.is_enforced and not app and found.plan.can_lose_edits:
         found.plan.expect_unedited(await scan_dest(goal, ctx))
     await ctx.pipeline.after_upload()
+    # List both builds in the manifest, so that an interrupted swap leaves no file unowned.
     if app and build:
         await write_entries(found.dest, build.installed.together_with(build.wanted), ctx)
 
+    # 3. Decide what to save from the folder as it is now, and swap.
     async with app_closed(app, ctx):
         if app and found.dest.exists:  # it may have written files since the check
             dest = await scan_dest(goal, ctx, found.installed)
@@ -83,13 +99,16 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
                     if staged.sent_bytes:
                         sent_bytes = (sent_bytes or 0) + staged.sent_bytes
                 found = now
-                revised = revised and now  # the report needs the plan that learns of the backups
+                if revised:  # the report needs the plan that learns of the backups
+                    revised = now
             saved = await plan_saving(now, found.plan, ctx)
             if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
                 raise error  # nothing is swapped yet, so the old build starts again with its data
         elif goal.backup or goal.set_aside:
             # Somebody may have copied a file to the name of a new one during the upload.
-            dest = await scan_dest(goal, ctx) if goal.backup and found.plan.files else found.dest
+            dest = found.dest
+            if goal.backup and found.plan.files:
+                dest = await scan_dest(goal, ctx)
             saved = await plan_saving(found._replace(dest=dest), found.plan, ctx)
         if not found.plan.steps.saves:  # the upload has fitted, so nothing more needs room
             saved = BackupCleanup()
@@ -97,24 +116,34 @@ async def update_folder(found: Comparison, stage: Stage, ctx: TaskContext) -> Up
         await _commit(found, staged, ctx)
         dest = await scan_dest(goal, ctx)
 
+    # 4. Remove outdated backups, verify the folder, and report.
     for warning in found.plan.owner_warnings(dest):
         ctx.warn(warning)
-    if outdated := [*saved.older_copies, *(() if saved.needs_room else saved.expired)]:
+    outdated = list(saved.older_copies)
+    if not saved.needs_room:  # otherwise _make_room has already removed the expired backups
+        outdated += saved.expired
+    if outdated:
         await folders_of(ctx).discard(saved.root, outdated)
     _carry_over_digests(found, staged, dest)
-    after, left = await _record(found, dest, ctx), ""
-    # A reviewed apply fails instead, and says that the review has not shown their deletion.
+    after = await _record(found, dest, ctx)
+
+    # Files that were written on the target since the check stay until the next apply. A reviewed
+    # apply fails instead, and says that the review has not shown their deletion.
+    left = ""
     if goal.delete and not ctx.review.is_enforced and (written := _written_since(found, after)):
         goal = goal._replace(kept=goal.kept | written)
         after = await compare(goal, dest, found.permissions, None, ctx, verifies=True)
         found.plan.drop_remaining_folders(dest)
-        revised, names = found, first_few(sorted(written))
+        revised = found
+        names = first_few(sorted(written))
         left = f"; written on the target meanwhile, and left: {names}"
     left += "".join(f"; removed {change.path}" for change in removed or saved.changes)
-    return Updated(after, with_sent(found.plan.summary(), sent_bytes) + left, revised, bool(app))
+    summary = with_sent(found.plan.summary(), sent_bytes) + left
+    return Updated(after, summary, revised, has_closed_app=bool(app))
 
 
 async def _make_room(saved: BackupCleanup, ctx: TaskContext) -> list[Change]:
+    """Remove the expired backups early if their space is needed, and return those changes."""
     if not (saved.needs_room and saved.expired):
         return []
     await folders_of(ctx).discard(saved.root, saved.expired)
@@ -158,6 +187,7 @@ async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
     staying = for_later(staged, plan.staged_names, found.goal.postponed, moves.values())
     traces = set(filter(is_trace, staged.entries))
     steps = replace(plan.steps, moves=moves, keep_staging=bool(plan.links or staying or traces))
+    # Another checkout has an upload here. A new trace tells its run that the folder has changed.
     if plan.staged_names.of_others(staying):
         if plan.changes_content:
             steps.directories = [f"{STAGING_NAME}/{new_trace()}", *steps.directories]
