@@ -1,4 +1,11 @@
-"""The ``firewall_rule`` module: manage a Windows Firewall rule by name."""
+"""The ``firewall_rule`` module: manage a Windows Firewall rule by name.
+
+A task sets only the fields that it gives, so an existing rule keeps its other limits. Windows
+allows several rules with one name, and the task edits all that fit it best; see :func:`_select`.
+
+The scripts use the COM interface ``INetFwRule``, which applies and validates each property as it is
+set. The diff's steps therefore list the assignments in an order that Windows accepts.
+"""
 
 from __future__ import annotations
 
@@ -106,22 +113,26 @@ def bind_firewall_rule(args: Args) -> DesiredRule:
     for name in ("profiles", "remote_addresses", "remote_ports"):
         if getattr(params, name) in ("", []):  # an empty variable must not open the rule to all
             raise invalid(f"{name} is empty: list at least one, or leave it out")
-    profiles = {_PROFILES[name] for name in params.profiles or ()}
-    addresses, remote_ports = params.remote_addresses, params.remote_ports
-    settings: dict[str, object] = {
-        "direction": _DIRECTIONS[params.direction] if args.get("direction") else None,
-        "action": _ACTIONS[params.action],
-        "protocol": params.protocol and _PROTOCOLS[params.protocol],
-        "ports": None if params.ports in ("", []) else _format_ports("ports", params.ports),
-        "enabled": True,
-        "program": params.program and params.program.replace("/", "\\"),
-        "profiles": _ALL_PROFILES if len(profiles) == len(_PROFILES) else sum(profiles) or None,
-        "remote_addresses": _format_addresses(addresses) if addresses else None,
-        "remote_ports": None
-        if remote_ports is None
-        else _format_ports("remote_ports", remote_ports),
-    }
-    settings = {key: value for key, value in settings.items() if value is not None}
+
+    settings: dict[str, object] = {}
+    if args.get("direction"):  # the default must not turn an existing outbound rule around
+        settings["direction"] = _DIRECTIONS[params.direction]
+    settings["action"] = _ACTIONS[params.action]
+    if params.protocol:
+        settings["protocol"] = _PROTOCOLS[params.protocol]
+    if params.ports not in ("", []):
+        settings["ports"] = _format_ports("ports", params.ports)
+    settings["enabled"] = True
+    if params.program:
+        settings["program"] = params.program.replace("/", "\\")
+    if params.profiles:
+        bits = {_PROFILES[name] for name in params.profiles}
+        settings["profiles"] = _ALL_PROFILES if len(bits) == len(_PROFILES) else sum(bits)
+    if params.remote_addresses:
+        settings["remote_addresses"] = _format_addresses(params.remote_addresses)
+    if params.remote_ports is not None:
+        settings["remote_ports"] = _format_ports("remote_ports", params.remote_ports)
+
     is_limited = settings.keys() & {"ports", "remote_ports", "remote_addresses", "program"}
     admits = (params.action, params.direction) == ("allow", "inbound")
     if params.protocol == "any":
@@ -221,6 +232,7 @@ def _select(rules: list[Rule], settings: dict[str, object]) -> list[Rule]:
 
 
 def _edited(rule: Rule, settings: dict[str, object]) -> Rule:
+    """Return a rule with the task's settings. Ports imply TCP, unless the rule is for UDP."""
     if _has_ports(settings) and rule.protocol not in _PORT_PROTOCOLS:
         settings = {"protocol": _PROTOCOLS["tcp"], **settings}
     return msgspec.structs.replace(rule, **settings)
@@ -254,6 +266,8 @@ def _assignments(rule: Rule, fields: list[str]) -> list[dict[str, object]]:
 
 
 def _display_fields(rule: Rule) -> dict[str, str]:
+    """Return a rule's fields as the diff shows and compares them, in one spelling."""
+
     def label(names: dict[str, int], number: int) -> str:
         return next((name for name, item in names.items() if item == number), str(number))
 

@@ -85,6 +85,11 @@ from preflight.parsing.nested import as_dict
 from preflight.project.playbook.model import is_builtin_action
 from preflight.warnings import NamedWarning, Warn
 
+# bind_registry turns the params into a DesiredKey. diff compares that with the output of
+# registry-check.ps1, and its steps are the params of registry-apply.ps1. Other modules that store
+# their settings in the registry reuse query and diff. _RegistryModule adds the handling of changes
+# that Windows denies; support/denials.py keeps the record of those.
+
 _HIVES = {
     "HKLM": "HKEY_LOCAL_MACHINE",
     "HKCU": "HKEY_CURRENT_USER",
@@ -307,15 +312,16 @@ def diff(desired: DesiredKey, state: KeyState, title: str = "") -> Diff:
     for value in desired.values:
         actual = existing.get(value.name.lower())
         data = _patched(value, actual) if value.patch else value.data
-        if desired.unset:
+        if desired.unset:  # remove the value if it has the task's data, and otherwise keep it
             data = None if actual == data else actual
         change = _change(desired, value, actual, data)
         if actual == data or change.path in state.left_out:
             continue
         changes.append(change)
-        reviewed.append(
-            _without_data(change) if HIDDEN_IN_REGISTRY_DIFF.search(value.name) else change
-        )
+        if HIDDEN_IN_REGISTRY_DIFF.search(value.name):
+            reviewed.append(_without_data(change))
+        else:
+            reviewed.append(change)
         if data is None:
             remove.append(value.name)
         else:
@@ -357,6 +363,7 @@ class _NothingToPatchError(ModuleError):
 
 
 def _patched(desired: DesiredValue, actual: ValueData | None) -> ValueData:
+    """Return an existing binary value with the task's bytes changed."""
     if actual is None:
         raise _NothingToPatchError(f"{desired.name} cannot be patched: it does not exist")
     if actual.kind != "Binary":
@@ -403,7 +410,11 @@ class _RegistryModule(ScriptedModule[DesiredKey, KeyState]):
         return state
 
     def diff(self, params: DesiredKey, state: KeyState) -> Diff:
-        """Plain values do not depend on what the key holds, and affect no other key."""
+        """Mark a change of plain values as reusable, with the key as its footprint.
+
+        Without ``absent``, ``unset`` or a patch, a change does not depend on what the key holds,
+        and affects no other key.
+        """
         found = super().diff(params, state)
         is_plain = not (params.absent or params.unset or any(each.patch for each in params.values))
         if not (found.changes and is_plain):

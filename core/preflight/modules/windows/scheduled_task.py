@@ -83,6 +83,12 @@ from preflight.modules.windows.support.task_xml import Task, read_task, write_ta
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
+# A Windows scheduled task is defined by an XML document; support/task_xml.py reads and writes it.
+# bind_scheduled_task turns the params into a DesiredTask of one of three kinds: a definition (with
+# execute), only a state to start or stop an existing task, or neither, which removes the task.
+# _diff compares that with the output of scheduled_task-check.ps1, and its steps are the params of
+# scheduled_task-apply.ps1.
+
 _BUILTIN_SIDS = {**SERVICE_SIDS, "users": USERS_SID}
 _LOGON_TYPES = {"S4U": 2, "InteractiveToken": 3, "Group": 4}
 _SERVICE_LOGON = 5
@@ -223,6 +229,7 @@ def bind_scheduled_task(args: Args) -> DesiredTask:
 
 
 def _validate(params: ScheduledTaskParams) -> None:
+    """Raise ``ValueError`` for params that contradict each other."""
     if not params.execute.strip():
         if not params.state:
             raise ValueError("execute is missing")
@@ -245,6 +252,7 @@ def _validate(params: ScheduledTaskParams) -> None:
 
 
 def _diff(desired: DesiredTask, state: TaskState) -> Diff:
+    """Compare the definition, and then whether the program runs."""
     diff = _diff_definition(desired, state)
     if desired.state is None:
         return diff
@@ -261,12 +269,14 @@ def _diff(desired: DesiredTask, state: TaskState) -> Diff:
         steps |= {"stop": desired.state != "running", "start": desired.state != "stopped"}
     if desired.task is None:
         enabled = desired.state != "stopped" if desired.enabled is None else desired.enabled
+        # Without a definition to write, enabling or disabling the task is a step of its own.
         if toggle := changed(title, read_task(state.xml).enabled, enabled, attribute="enabled"):
             changes, steps["enabled"] = changes or toggle, enabled
     return Diff(changes=diff.changes + changes, steps=steps)
 
 
 def _diff_definition(desired: DesiredTask, state: TaskState) -> Diff:
+    """Return the changes that create, edit or remove the task, and the start for ``start_now``."""
     title = _title(desired)
     steps: dict[str, object] = {"folder": desired.folder, "name": desired.name}
     if desired.task is None and desired.state:
@@ -284,11 +294,9 @@ def _diff_definition(desired: DesiredTask, state: TaskState) -> Diff:
             # Older versions of Windows store the name instead of the SID.
             actual = msgspec.structs.replace(actual, account=sid)
         task = _merge(desired, task, actual)
-        changes = [
-            change
-            for name in task.__struct_fields__
-            for change in changed(title, getattr(actual, name), getattr(task, name), attribute=name)
-        ]
+        changes: list[Change] = []
+        for name in task.__struct_fields__:
+            changes += changed(title, getattr(actual, name), getattr(task, name), attribute=name)
     else:
         changes = changed(title, None, f"runs {task.execute}")
     if changes:
@@ -311,8 +319,10 @@ def _merge(desired: DesiredTask, task: Task, actual: Task) -> Task:
     hides_window = actual.logon == "S4U" and task.trigger == "onlogon"
     if (keeps_account and not hides_window) or (task.is_service and actual.is_service):
         kept.append("logon")
+    # The first ten characters are the date, which does not matter if start_at has only a time.
     if desired.any_day and actual.start[10:] == task.start[10:]:
         kept.append("start")
+    # A lower number is a higher priority, so only a priority below normal is reset.
     if int(actual.priority) < _BELOW_NORMAL_PRIORITY:
         kept.append("priority")
     own_names = (_unqualified(desired.run_as), task.account.lower())

@@ -1,4 +1,9 @@
-"""``user`` on Windows: a local account."""
+"""``user`` on Windows: a local account.
+
+``user-check.ps1`` reports the account, and tests the password by logging on with it. :func:`_diff`
+compares the report with the params, and its steps are the params of ``user-apply.ps1``. Groups are
+compared by SID, because the names of built-in groups depend on the system's language.
+"""
 
 from __future__ import annotations
 
@@ -64,16 +69,9 @@ def _diff(params: UserParams, state: AccountState) -> Diff:
         names = ", ".join(missing)
         raise ModuleError(f"cannot add {name} to {names}: no such group, create it first")
     changes = changed(name, "an account" if state.exists else None, "an account")
-    join = {group.sid: title for title, group in zip(params.groups, state.groups, strict=True)}
-    if not state.exists:  # an interactive logon requires membership in Users
-        join.setdefault(USERS_SID, "Users")
-    join = {sid: title for sid, title in join.items() if sid not in state.member}
-    for title in join.values():
-        changes.append(Change.of(name, "groups", before=None, after=title))
-    desired = {USERS_SID, *(group.sid for group in state.groups)}
-    leave = [sid for sid in state.member if params.only_groups and sid not in desired]
-    for sid in leave:
-        changes.append(Change.of(name, "groups", before=_GROUP_NAMES.get(sid, sid), after=None))
+    group_changes, group_steps = _diff_groups(params, state)
+    changes += group_changes
+
     kind, password = params.secret
     if kind and state.locked and not params.unlock:
         message = f"{name} is locked out, so its password cannot be tested: set unlock: true"
@@ -88,11 +86,27 @@ def _diff(params: UserParams, state: AccountState) -> Diff:
         changes.append(Change.of(name, "password", before=before, after="the given one"))
     flag_changes, flag_steps = _diff_flags(params, state)
     steps["password"] = password if sets_password else None
-    steps["join"], steps["leave"] = list(join), leave
-    return Diff(changes=changes + flag_changes, steps=steps | flag_steps)
+    return Diff(changes=changes + flag_changes, steps=steps | group_steps | flag_steps)
+
+
+def _diff_groups(params: UserParams, state: AccountState) -> tuple[list[Change], dict[str, object]]:
+    """Return the changes and the steps for the groups that the account joins and leaves."""
+    name = params.name
+    join = {group.sid: title for title, group in zip(params.groups, state.groups, strict=True)}
+    if not state.exists:  # an interactive logon requires membership in Users
+        join.setdefault(USERS_SID, "Users")
+    join = {sid: title for sid, title in join.items() if sid not in state.member}
+    changes = [Change.of(name, "groups", before=None, after=title) for title in join.values()]
+    desired = {USERS_SID, *(group.sid for group in state.groups)}
+    leave = [sid for sid in state.member if params.only_groups and sid not in desired]
+    for sid in leave:
+        title = _GROUP_NAMES.get(sid, sid)
+        changes.append(Change.of(name, "groups", before=title, after=None))
+    return changes, {"join": list(join), "leave": leave}
 
 
 def _diff_flags(params: UserParams, state: AccountState) -> tuple[list[Change], dict[str, object]]:
+    """Return the changes and the steps for the account's flags and its profile."""
     name = params.name
     steps: dict[str, object] = {}
     changes = changed(
@@ -106,7 +120,8 @@ def _diff_flags(params: UserParams, state: AccountState) -> tuple[list[Change], 
     if params.unlock and state.locked:
         changes += changed(name, before=True, after=False, attribute="locked")
         steps["unlock"] = True
-    if not state.has_profile and (state.enabled if params.enabled is None else params.enabled):
+    will_be_enabled = state.enabled if params.enabled is None else params.enabled
+    if will_be_enabled and not state.has_profile:
         changes += changed(name, None, "a profile", attribute="home")
         steps["profile"] = True
     return changes, steps
