@@ -156,6 +156,11 @@ from preflight.transfers.tree import (
 )
 from preflight.warnings import NamedWarning, Warn
 
+# An archive is handled like the source folder of sync. archives/reading.py builds its index on the
+# controller, and _select_members turns the index into the items of a Goal. folders/comparison.py
+# and folders/update.py do the rest. Only the staging differs: the target unpacks a remote_src with
+# its own tools if it can, and otherwise the controller unpacks and uploads the files.
+
 # unzip exits with 1 after a warning. That is tolerated, because the staged files are verified.
 # Each script has its own folder, as one from a lost connection may still be running.
 _UNPACK = r"""
@@ -417,6 +422,7 @@ async def _open_scratch(archive: Archive) -> AsyncGenerator[Scratch]:
 async def _read(
     archive: Archive, scratch: Scratch, unpack: Unpack | None, ctx: TaskContext
 ) -> Index:
+    """Index or unpack the archive, after downloading a ``remote_src`` to the controller."""
     path = scratch.path / "archive" if archive.on_target else Path(archive.path)
     if archive.on_target and not path.exists():
         scratch.expect_space(archive.size)
@@ -452,7 +458,9 @@ def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
     A backslash separates folders if the target forbids backslashes in names. It also does in a zip
     file that was made on Windows, whose names ``reading.py`` has already converted.
     """
-    excludes, has_backslashes = Excludes(params.exclude), dest.naming not in ("fat", "windows")
+    excludes = Excludes(params.exclude)
+    has_backslashes = dest.naming not in ("fat", "windows")
+    # Each entry has its stripped folders, its name in dest, and its name in the archive.
     entries: list[tuple[list[str], str, str]] = []
     for source in index:
         path = source if has_backslashes else source.replace("\\", "/")
@@ -462,10 +470,11 @@ def _strip(params: ArchiveParams, index: Index, dest: Tree) -> dict[str, str]:
     # A plain name in exclude, such as __MACOSX, also matches the leading folders that are stripped,
     # unless the whole archive would then be excluded.
     wanted = [
-        entry
-        for entry in entries
-        if not any(excludes.match_name(part, is_folder=True) for part in entry[0])
+        (stripped, name, source)
+        for stripped, name, source in entries
+        if not any(excludes.match_name(part, is_folder=True) for part in stripped)
     ]
+    # Entries from different stripped folders may get the same name only if both are folders.
     sources: dict[str, str] = {}
     origins: dict[str, list[str]] = {}
     for stripped, name, source in wanted or entries:
@@ -505,6 +514,7 @@ def _item(member: Member, source: str) -> Item:
     )
     if member.is_pointer:
         entry.pointer = Identity(member.size, member.sha256)
+    # Drop setuid, setgid and the write permission of others, and let the owner read the entry.
     mode = member.mode & 0o755 | (0o700 if member.kind == "directory" else 0o400)
     return Item(entry, source, mode if member.mode else None)
 
@@ -546,6 +556,8 @@ async def _check_layout(
     def matches(names: Iterable[str], depth: int) -> set[str]:
         return installed.intersection(split_name(name, depth)[1] for name in names)
 
+    # The archive has lost a folder if stripping fewer folders would match more of the files in
+    # dest.
     staying = matches(index, params.strip_components)
     for depth in sorted({name.count("/") for name in dropped}):
         lost = sorted(matches(dropped, depth) - staying)

@@ -183,6 +183,13 @@ from preflight.transfers.target_files import (
 from preflight.transfers.validator import check_validator, expect_valid
 from preflight.warnings import NamedWarning, Warn
 
+# DesiredFile is what the task wants, and PathState is what the target has. FileModule compares the
+# two by their SHA-256, for all platforms. PosixFile and windows/file.py inspect and change the
+# file. transfers/content.py sends the content, in one exchange or as a resumable upload.
+#
+# A *leftover* is the staging folder of an interrupted upload. A file is *held back* if Git ignores
+# its source and a colleague has applied a newer version; see folders/single_files.py.
+
 EMPTY = content_of(b"")
 _REFUSED_CHMOD = re.compile(r"\bchmod\b.*: .*(permitted|denied|supported|implemented)")
 _SOURCES = ("src", "remote_src", "content", "content_template")
@@ -393,7 +400,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
             return _diff_absent(path, state)
         if state.is_held_back:
             return Diff(message=f"{path} is left alone, because your version is older")
-        lacking, file = file.lacking_message(state), file.resolved(state)
+        lacking = file.lacking_message(state)
+        file = file.resolved(state)
         if file.params.create_only and not missing:
             file = msgspec.structs.replace(file, content=None)
             state = msgspec.structs.replace(state, unreadable=False)
@@ -402,6 +410,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         changes = file.permissions.diff(path, state, replaced=differs)
         if not (missing or differs):
             return Diff(changes=changes + diff_leftover(path, state))
+        # A Git LFS pointer never replaces real content.
         if lacking and differs and state.content != b"" and not read_pointer(state.content):
             raise SourceError(lacking, str(file.params.src))
         if not state.link:
@@ -584,6 +593,11 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         permissions: Permissions,
         ctx: TaskContext,
     ) -> Applied[PathState]:
+        """Make the change with these ``permissions``, in as few round trips as possible.
+
+        Where it can, the upload also runs the script that verifies the result. If the returned
+        state is ``None``, the base class inspects the file again.
+        """
         path, content = file.path, file.content_to_write(state)
         if not file.resumes(diff):
             await remove_leftover(state, ctx)
@@ -592,30 +606,36 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             after = await self.run_change(script, file, ctx, error=f"cannot remove {path}")
             return Applied(state=after, message=f"removed {path}")
         message = f"{'created' if state.kind == 'missing' else 'changed'} {path}"
+        # This script gives a new file in an account's home folder to that account.
         hand_over = permissions.hand_over_script(state)
         if diff.steps.get("write"):
             if state.missing_parents:
                 await permissions.create_parents(path, ctx)
             await expect_valid(file.params.validate, state.real_path, content, ctx, permissions)
             mode = await permissions.prepare_write(state, ctx)
-            if not (permissions or hand_over or has_leftover(state)):  # verify only the content
+
+            # Only the content matters, so its digest is enough to verify the change.
+            if not (permissions or hand_over or has_leftover(state)):
                 verify = digest_script(path)
                 result, sent = await put_content(path, content, None, ctx, then=verify, old=state)
                 message = with_sent(message, sent)
-                if not (isinstance(result, ExecResult) and result.text.startswith(content.sha256)):
-                    return Applied(message=message)
-                after = msgspec.structs.replace(state, kind="file", sha256=content.sha256)
+                after = None
+                if isinstance(result, ExecResult) and result.text.startswith(content.sha256):
+                    after = msgspec.structs.replace(state, kind="file", sha256=content.sha256)
                 return Applied(state=after, message=message)
+            # The task sets no owner or group, so the upload can also set the mode and inspect.
             if permissions.owner is None and permissions.group is None:
                 finish = hand_over
                 if mode is None and permissions.mode not in (None, state.mode):
                     finish += f"chmod {permissions.mode:04o} {quote_path(path)}\n"
                 verify = finish + self.inspect_script(file, ctx)
                 result, sent = await put_content(path, content, mode, ctx, then=verify, old=state)
+                # This kind of upload could not run the script.
                 if finish and result is None:
                     result = await ctx.exec(verify, short=True)
                 after = self.parse(file, result) if isinstance(result, ExecResult) else None
                 return _applied(file, after, with_sent(message, sent))
+            # Otherwise the permissions are set by the separate script below.
             _, sent = await put_content(path, content, mode, ctx, old=state)
             message = with_sent(message, sent)
         script, error = permissions.apply_script(path), f"cannot set the permissions of {path}"
@@ -664,8 +684,12 @@ async def _compare_versions(file: DesiredFile, state: PathState, ctx: TaskContex
         return state
     is_in_place = file.content.sha256 == state.sha256
     is_apply = ctx.run.is_first_check or not ctx.dry_run
-    matters = is_apply if is_in_place else not ctx.transfers.has_old_review
-    if not (matters and (source := await file.ignored_source(ctx))):
+    if is_in_place and not is_apply:  # only an apply records a version
+        return state
+    if not is_in_place and ctx.transfers.has_old_review:
+        return state
+    source = await file.ignored_source(ctx)
+    if not source:
         return state
     from preflight.modules.folders.single_files import Copy, SingleFiles
 

@@ -115,6 +115,10 @@ from preflight.transfers.tree import (
     without_excluded,
 )
 
+# This file reads the source and builds the Goal. The rest is shared with archive:
+# folders/comparison.py compares the folder with the goal, and folders/update.py changes it.
+# folders/ignored_files.py protects the Git-ignored files of colleagues.
+
 
 class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     dest: Path_
@@ -171,6 +175,7 @@ class JoinedSyncParams(SyncParams, frozen=True, kw_only=True):
 
 
 def _bind(args: Args) -> SyncParams:
+    """Validate the params. Only a built-in action's folder may have a list in ``src``."""
     places, folders = folder_rules(str(args.get("dest"))).places, as_list(args.get("src"))
     if not (places and len(folders) > 1):
         return bind(args, SyncParams)
@@ -209,6 +214,8 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         return await reconnecting(partial(self._inspect, params), ctx)
 
     async def _inspect(self, params: SyncParams, ctx: TaskContext) -> SyncState:
+        # Read the source and list the folder at the same time. The goal may be asked for the
+        # source's items only once the reading has finished.
         reading = asyncio.create_task(_read_source(params, ctx))
         goal = _goal(params, lambda dest: _select(params, reading.result(), dest))
         goal = goal._replace(skips_finder_files=not ctx.transfers.copies_finder_files)
@@ -225,6 +232,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         await asyncio.gather(reading, listing, return_exceptions=True)
         source, dest = reading.result(), listing.result()
         _refuse_dangerous(params, source, dest, ctx)
+        # Now that both sides are known, add to the goal what the task has to leave alone.
         if params.src and (names := list(filter(has_finder_name, dest.entries))):
             in_source = (name for name in names if is_finder_file(source.path_of(name)))
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
@@ -236,6 +244,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             goal = goal._replace(kept=kept, set_aside=ignored.set_aside)
             if params.delete and _has_only_placeholder(source) and await ignored.may_be_emptied():
                 goal = goal._replace(has_excluded_placeholder=True)
+        # A rollout's first check counts as an apply, since it is all that an unchanged target gets.
         is_apply = ctx.run.is_first_check or not ctx.dry_run
         if params.src:
             identify = partial(SourceInGit(source, ctx.transfers.memory).checkout, create=is_apply)
@@ -287,7 +296,12 @@ class SyncModule(StateModule[SyncParams, SyncState]):
 
 
 async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: TaskContext) -> Updated:
-    """Update the folder, and start again if the source or the folder changes meanwhile."""
+    """Update the folder, and start again if the source or the folder changes during the upload.
+
+    A source file that somebody saves is read again, but files that have vanished from the source
+    since the check are not deleted. After another run has updated the folder, this one continues
+    only if that undoes none of the other run's changes.
+    """
     rereads = 0 if ctx.review.is_enforced else REREADS  # nobody has reviewed the new content
     checked, revised = found.goal, None
     while True:
@@ -319,6 +333,7 @@ async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: Task
 async def _stage(
     params: SyncParams, source: Tree, ctx: TaskContext, found: Comparison, *, may_reread: bool
 ) -> Tree:
+    """Upload the files of a plan. Raise ``FilesSavedError`` if the source should be read again."""
     if found.pointers:  # the folder has lost such a file since the check
         raise lacking_error(found.goal, found.pointers)
     folder, remote = posixpath.join(found.dest.root, STAGING_NAME), params.src is None
@@ -359,6 +374,7 @@ def _goal(params: SyncParams, select: Callable[[Tree], Items]) -> Goal:
 
 
 def _select(params: SyncParams, source: Tree, dest: Tree) -> Items:
+    """Return the source's entries, under the names that they have on the target."""
     # A build's private file, such as .env, stays so. If all are private, that is only a umask.
     has_public_file = any(
         entry.mode & stat.S_IROTH
@@ -403,6 +419,7 @@ async def _read_folder(src: str, params: SyncParams, ctx: TaskContext) -> Tree:
 
 
 async def _read_source(params: SyncParams, ctx: TaskContext) -> Tree:
+    """List and hash the source: a list of folders, one on the controller, or one on the target."""
     if isinstance(params, JoinedSyncParams):
         places = params.places.items()
         return join_sources({place: await _read_folder(src, params, ctx) for place, src in places})
@@ -441,6 +458,7 @@ def _has_only_placeholder(source: Tree) -> bool:
 
 
 def _refuse_dangerous(params: SyncParams, source: Tree, dest: Tree, ctx: TaskContext) -> None:
+    """Refuse to delete in a protected folder, and to sync folders that overlap."""
     if params.delete or params.build:
         expect_deletable(params.dest, dest)
     if params.remote_src or is_controller(ctx):

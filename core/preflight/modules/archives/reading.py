@@ -1,4 +1,12 @@
-"""Read zip and tar files on the controller. No name from an archive is used as a path here."""
+"""Read zip and tar files on the controller. No name from an archive is used as a path here.
+
+:func:`read_archive` serves ``archive`` twice: a check builds the *index*, which lists each entry
+with its SHA-256, and a change also unpacks the files that the target needs. Those files are named
+after their digests.
+
+An archive is not trusted. Names that lead outside the folder, entries below a link, and conflicting
+entries are refused. The number and size of the entries and headers are limited.
+"""
 
 from __future__ import annotations
 
@@ -101,8 +109,10 @@ def save_index(key: str, index: Index) -> None:
 def read_archive(path: Path, unpack: Unpack | None, encoding: str | None = None) -> Index:
     """Index an archive. Blocks, and raises ``OSError``, or ``ValueError`` for a bad archive."""
     index: Index = {}
-    latest: Index = {}
-    limits, sizes = _Limits(), set(unpack.sizes.values() if unpack else ())
+    latest: Index = {}  # by the name without any ".", so that "./a" and "a" are the same entry
+    limits = _Limits()
+    # A digest is known only after reading, so every file of a wanted size is written at first.
+    sizes = set(unpack.sizes.values() if unpack else ())
     try:
         with closing(_members(path, encoding)) as members:
             for position, (raw_name, header, stream) in enumerate(members):
@@ -112,11 +122,14 @@ def read_archive(path: Path, unpack: Unpack | None, encoding: str | None = None)
                 if stream is not None:
                     wanted = unpack if header.size in sizes else None
                     member = _read_file(member, stream, wanted)
-                elif header.kind == "file":
+                elif header.kind == "file":  # a hard link, which becomes a copy
                     member = latest.get(without_dots(_checked_name(header.link)))
                     if member is None or member.kind == "directory":
                         raise ValueError(f"the hard link {name!r} points to a missing file")
-                old = latest.get(plain := without_dots(name), member)
+
+                # A name may occur twice. The later entry wins, also in its position.
+                plain = without_dots(name)
+                old = latest.get(plain, member)
                 if (old.kind, old.link) != (member.kind, member.link):
                     raise ValueError(f"it has conflicting entries for {name!r}")
                 index.pop(name, None)
@@ -129,7 +142,7 @@ def read_archive(path: Path, unpack: Unpack | None, encoding: str | None = None)
         raise ValueError("it is encrypted, or uses an unsupported compression: repack it") from exc
     if latest.pop("", Member("directory")).kind != "directory":
         raise ValueError("it has a file without a name")
-    with_parents(latest.items())
+    with_parents(latest.items())  # only to refuse an entry below a file or link
     return index
 
 
@@ -194,6 +207,7 @@ def _expect_unicode(name: str) -> None:
 
 
 def _read_file(member: Member, stream: IO[bytes], unpack: Unpack | None) -> Member:
+    """Hash a file, and keep it in the folder of ``unpack`` if its digest is wanted."""
     digest, temporary = hashlib.sha256(), unpack and unpack.folder / secrets.token_hex(8)
     with stream, temporary.open("wb") if temporary else nullcontext() as file:
         while block := stream.read(_BLOCK_BYTES):
@@ -213,6 +227,7 @@ def _read_file(member: Member, stream: IO[bytes], unpack: Unpack | None) -> Memb
 
 
 def _members(path: Path, encoding: str | None) -> Generator[tuple[str, Member, IO[bytes] | None]]:
+    """Detect the format by the content, and yield each entry's name, header and content."""
     with packed.open_file(path) as file:
         if file.read(len(_ZSTD_MAGIC)) == _ZSTD_MAGIC:
             raise ValueError("zstd is not supported: repack it as tar.gz or tar.xz")
@@ -229,7 +244,10 @@ def _members(path: Path, encoding: str | None) -> Generator[tuple[str, Member, I
 
 
 class _HeaderLimit:
-    """A file that allows ``allowance`` more bytes, as tarfile loads headers of any size."""
+    """A file from which only ``allowance`` more bytes may be read, or any number if it is ``None``.
+
+    ``tarfile`` loads headers of any size into memory, so the limit is on while it reads a header.
+    """
 
     def __init__(self, file: IO[bytes]) -> None:
         self._file = file
