@@ -91,6 +91,10 @@ from preflight.transfers.content import content_of, put_content
 from preflight.transfers.posix import PROLOGUE
 from preflight.warnings import Warn
 
+# inspect reads the key file, _edit computes its new content on the controller, and change writes
+# that. windows/authorized_key.py shares the editing. Keys are identified by their fingerprints;
+# module_support/key_lines.py parses and validates a line.
+
 _User = Annotated[
     str, Meta(pattern=r"^[^-:\x00-\x1f][^:\x00-\x1f]*$", description="an account name")
 ]
@@ -367,7 +371,11 @@ def _edit(params: AuthorizedKeyParams, state: KeyFile) -> tuple[bytes, list[Chan
     if "\0" in old:
         message = f"{state.path} is not UTF-8, so sshd cannot read it: convert or remove it"
         raise ModuleError(message, obstacle=state.path)
-    keys, ending = _desired_keys(params), "\r\n" if "\r\n" in old else "\n"
+    keys = _desired_keys(params)
+    ending = "\r\n" if "\r\n" in old else "\n"
+
+    # For each of the task's keys, the lines that still have to be written. Each old line of that
+    # key is replaced with the next of them, or removed if none is left, as with ensure: absent.
     unwritten: dict[str, list[str]] = {key.fingerprint: [] for key in keys}
     if params.ensure == "present":
         for key in keys:
@@ -383,22 +391,26 @@ def _edit(params: AuthorizedKeyParams, state: KeyFile) -> tuple[bytes, list[Chan
 
     for line in re.findall(r"[^\n]*\n|[^\n]+", old):
         key = parse_key_line(line)
-        wanted = unwritten.get(key.fingerprint) if key else None
-        if wanted is not None or (params.exclusive and not _is_comment(line)):
-            # sshd skips no other space, and no BOM.
-            replace(line.lstrip(" \t").rstrip(" \t\r\n"), wanted.pop(0) if wanted else None)
+        stripped = line.lstrip(" \t").rstrip(" \t\r\n")  # sshd skips no other space, and no BOM
+        if key and key.fingerprint in unwritten:
+            wanted = unwritten[key.fingerprint]
+            replace(stripped, wanted.pop(0) if wanted else None)
+        elif params.exclusive and not _is_comment(line):
+            replace(stripped, None)
         else:
             lines.append(line if line.endswith("\n") else line + ending)
     for wanted in unwritten.values():
         for line in wanted:
             replace(None, line)
     content = "".join(lines).encode("utf-8", "surrogateescape")
-    if len(content) > MAX_SHOWN_BYTES or (state.file.kind == "file" and state.file.content is None):
+    was_too_large = state.file.kind == "file" and state.file.content is None
+    if was_too_large or len(content) > MAX_SHOWN_BYTES:
         raise too_large_error(state.path)
     return content, changes
 
 
 def _display(line: str | None) -> str | None:
+    """Return a line for the diff, with the key's fingerprint in place of its data."""
     if line is None:
         return None
     if (key := parse_key_line(line)) is None:
@@ -407,6 +419,11 @@ def _display(line: str | None) -> str | None:
 
 
 def _claims(args: Args) -> Iterator[Claim]:
+    """Yield what the task demands, so that validation can find tasks that contradict each other.
+
+    There is a claim on each key, and one on the file's whole set of keys, which ``exclusive``
+    replaces and other tasks only add to.
+    """
     file = args.get("path") or f"the key file of {args.get('user')}"
     lines = [line for text in texts_in(args.get("key")) for line in text.splitlines()]
     keys = [parse_key_line(line) for line in lines if not _is_comment(line)]

@@ -69,6 +69,9 @@ from preflight.module_support.script_output import NEED, assign, expect, fields
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
+# inspect reads the whole crontab, diff edits its text on the controller, and change writes that
+# text back. _job_lines and _variable_lines find the lines that belong to the task.
+
 _MAX_COMMAND_BYTES = 990  # cron rejects the whole file for a command of about 1000 bytes
 _NICKNAMES = ("reboot", "hourly", "daily", "midnight", "weekly", "monthly", "yearly", "annually")
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
@@ -267,8 +270,14 @@ def _assignment(params: CronParams) -> str:
 
 
 def _job_lines(params: CronParams, lines: list[str], account: str) -> tuple[list[int], list[str]]:
-    """Return the positions of the lines that belong to the job, and the lines that it should be."""
-    start = [*(params.schedule or "").split(), *([account] if params.file else [])]
+    """Return the positions of the job's lines in the crontab, and the lines to put in their place.
+
+    A line belongs to the job if it ends with our marker, if it is Ansible's marker for the same
+    name or the job below that, or if it has the same schedule and command.
+    """
+    start = (params.schedule or "").split()  # the fields before the command
+    if params.file:  # in /etc/cron.d, a line also names the account
+        start.append(account)
     ansible_marker = f"{_ANSIBLE_MARKER}{params.name}"
     positions: list[int] = []
     named_otherwise: list[int] = []  # equal jobs that Ansible knows by another name
@@ -277,12 +286,15 @@ def _job_lines(params: CronParams, lines: list[str], account: str) -> tuple[list
         if line.endswith(_marker(params)):
             positions.append(index)
         elif line == ansible_marker:
-            has_job = _JOB_LINE.match("".join(lines[index + 1 : index + 2]))
-            is_ours = has_job and " # preflight: " not in lines[index + 1]
-            positions += [index, index + 1] if is_ours else [index]
+            positions.append(index)
+            next_line = lines[index + 1] if index + 1 < len(lines) else ""
+            if _JOB_LINE.match(next_line) and " # preflight: " not in next_line:
+                positions.append(index + 1)
         elif is_equal and params.ensure == "present":
-            has_name = index > 0 and lines[index - 1].startswith(_ANSIBLE_MARKER)
-            (named_otherwise if has_name else positions).append(index)
+            if index > 0 and lines[index - 1].startswith(_ANSIBLE_MARKER):
+                named_otherwise.append(index)
+            else:
+                positions.append(index)
     job = " ".join([*start, _command(params)])
     if any(lines[index].strip() == ansible_marker for index in positions):
         return sorted(set(positions)), [ansible_marker, job]  # or Ansible would add it again
@@ -348,11 +360,13 @@ class CronModule(StateModule[CronParams, Crontab]):
         else:
             positions, line = _variable_lines(params, lines)
             wanted = [line]
-        before, after = [lines[index] for index in positions], wanted if is_present else []
+        before = [lines[index] for index in positions]
+        after = wanted if is_present else []
         where = params.path or f"crontab of {crontab.account}"
         changes = changed(
             where, _shown(before), _shown(after), attribute=params.name or params.variable
         )
+        # The diff shows % unescaped, so a line that differs only in that needs a change of its own.
         if before != after and not changes:
             changes = changed(where, "no", "yes", attribute=f"{params.name}, % escaped")
         if is_present and lines and not crontab.text.endswith("\n"):  # cron ignores such a file

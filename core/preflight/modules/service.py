@@ -101,6 +101,14 @@ from preflight.modules.user import AccountName
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
+# This file has the params for all platforms, and the systemd module; windows/service.py has the
+# rest. _INSPECT prints the unit's properties, and parse turns them into a Unit. A task can then
+# need three independent things: another startup type (_startup_changes), another state
+# (_state_changes), and a reload of systemd because the unit's files have changed.
+#
+# The words differ: a task's "automatic", "manual" and "disabled" are systemd's "enabled",
+# "disabled" and "masked". A *triggered* unit is the one that a timer, socket or path unit starts.
+
 ServiceName = Annotated[
     str, Meta(pattern=r"^[^\s/\x00-][^/\x00]*$", description="the name of a unit or a service")
 ]
@@ -446,6 +454,9 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         directories = re.findall(r"^Directory=(.*)", result.text, re.MULTILINE)
         drop_ins = re.findall(r"^DropIn=(.*)", result.text, re.MULTILINE)
         needs_reload = files_changed(properties, drop_ins, directories)
+        # A unit that systemd cannot load is an error, with two exceptions: it is missing and the
+        # task only switches it off, or its files have changed and the task reloads systemd to start
+        # it.
         load_state = properties.get("LoadState", "unknown")
         is_missing = load_state == "not-found" and params.only_switches_off and not needs_reload
         is_usable = load_state in ("loaded", "masked") or (needs_reload and params.running)
@@ -454,6 +465,11 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             cause = properties.get("BadSettings") or cause
             cause = cause or "install the package that provides it"
             raise ModuleError(f"cannot load unit {params.name} ({load_state}): {cause}")
+        running_triggered = [
+            each["Id"] for each in triggered if each.get("ActiveState") in _RUNNING
+        ]
+        if properties.get("Accept") == "yes":  # then they are connections, perhaps our own
+            running_triggered = []
         oneshot = properties.get("Type") == "oneshot"
         enabled = properties.get("Enabled") or properties.get("UnitFileState", "")
         return Unit(
@@ -468,12 +484,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             triggered_needs_reload=any(
                 files_changed(other, drop_ins, directories) for other in triggered
             ),
-            running_triggered=[
-                other["Id"]
-                for other in triggered
-                if other.get("ActiveState") in _RUNNING
-                and properties.get("Accept") != "yes"  # else they are connections, perhaps ours
-            ],
+            running_triggered=running_triggered,
             is_listening=is_listening(own_text),
             never_wanted=properties.get("NeverWanted", ""),
             not_linked_to=properties.get("NotLinkedTo", ""),
@@ -489,9 +500,11 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
     def diff(self, params: ServiceParams, unit: Unit) -> Diff:
         """Compare the states. A reload is listed only if no other change includes it."""
         name = params.name
-        changes = [*_startup_changes(params, unit), *_state_changes(params, unit)]
+        startup_changes = _startup_changes(params, unit)
+        state_changes = _state_changes(params, unit)
+        changes = startup_changes + state_changes
         if _restarts_socket(params, unit):
-            if not _state_changes(params, unit):
+            if not state_changes:
                 changes.append(Change.of(name, "state", before="outdated", after="restarted"))
             changes += [
                 Change.of(other, "state", before="active", after="restarted")
@@ -505,7 +518,7 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
         if not changes:
             enabled = unit.enabled or "no unit file"
             return Diff(message=f"{name} is up to date: {unit.active}, {enabled}{note}")
-        if params.startup_type == "disabled" and not unit.is_own and _startup_changes(params, unit):
+        if params.startup_type == "disabled" and not unit.is_own and startup_changes:
             note = f"; nothing can start it, unlike with startup_type: manual{note}"
 
         def message(changes: list[Change]) -> str:
@@ -513,12 +526,10 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
             return f"{name}: {summary}{note}"
 
         # What systemd calls disabled is "manual" in a task, where "disabled" means masked.
-        shown = [
-            msgspec.structs.replace(change, after="manual")
-            if change.after == "disabled" and params.startup == "manual"
-            else change
-            for change in changes
-        ]
+        shown = list(changes)
+        for index, change in enumerate(changes):
+            if change.after == "disabled" and params.startup == "manual":
+                shown[index] = msgspec.structs.replace(change, after="manual")
         return Diff(
             changes=shown,
             message=message(shown),
@@ -529,7 +540,10 @@ class ServiceModule(PosixModule[ServiceParams, Unit]):
     def warnings(
         self, params: ServiceParams, unit: Unit, diff: Diff, ctx: TaskContext
     ) -> list[NamedWarning]:
-        """Warn about a unit that starts again or never starts. So does ``change``."""
+        """Warn about a disabled unit that is still started, or an enabled one that never starts.
+
+        If the task has changes to make, ``change`` gives the second warning afterwards.
+        """
         if (
             params.startup == "disabled"
             and unit.is_own
@@ -663,6 +677,7 @@ def _startup_warnings(params: ServiceParams, unit: Unit) -> list[NamedWarning]:
 
 
 def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
+    """Return the change of the startup type, if any. Raise if systemd cannot make that change."""
     name, current, desired = params.name, unit.enabled, _startup(params, unit)
     if desired == "automatic" and current == "enabled" and unit.never_wanted and unit.not_linked_to:
         after = f"enabled for {unit.not_linked_to}"
@@ -684,6 +699,7 @@ def _startup_changes(params: ServiceParams, unit: Unit) -> list[Change]:
 
 
 def _state_changes(params: ServiceParams, unit: Unit) -> list[Change]:
+    """Return the start, stop, restart or reload, if any. Raise if the unit does not allow it."""
     name = params.name
     if params.running is None:
         return []
@@ -708,6 +724,7 @@ def _state_changes(params: ServiceParams, unit: Unit) -> list[Change]:
 
 
 def _startup_steps(params: ServiceParams, unit: Unit) -> list[str]:
+    """Return the commands that unmask the unit if necessary, and then enable or disable it."""
     steps: list[str] = []
     runtime = unit.enabled.endswith("-runtime")
     if unit.enabled.startswith("masked"):

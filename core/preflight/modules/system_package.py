@@ -101,6 +101,15 @@ from preflight.project.settings import Duration, parse_duration
 from preflight.transfers.content import content_at, put_content
 from preflight.warnings import NamedWarning, Warn
 
+# How a task runs:
+# 1. inspect queries the package database for the task's packages.
+# 2. _transaction turns the differences into a request for apt or dnf. _with_plan asks the package
+#    manager for its *plan*: all that it would do for that request, including dependencies.
+# 3. diff lists the requested changes and every planned removal, which a review has to approve. The
+#    other planned changes are only "implied".
+# 4. change runs the transaction, and allows it to remove only what the diff has listed.
+# The shell scripts are in packages/. A Change whose "after" is None is a removal.
+
 # apt reads a trailing hyphen as "remove"; leading punctuation would be an option or a group.
 _Name = Annotated[
     str,
@@ -215,6 +224,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         partial: set[str] = set()
         configured: set[str] = set()
         values = fields(result.text)
+        # The status is the last two of dpkg's three letters: the package's state and an error flag.
         for status, version, name in _PACKAGE_LINE.findall(result.text):
             if status != "n " and values.get("manager") == "apt":
                 configured.add(name)
@@ -235,13 +245,17 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
     def diff(self, params: SystemPackageParams, state: PackageState) -> Diff:
         params = _resolved(params, state)
         changes = [*_requested(params, state), *_hold_changes(params, state)]
-        others = _side_effects(state.plan, changes)
-        for removal in (change for change in others if change.after is None):
+        side_effects = _side_effects(state.plan, changes)
+        removals = [change for change in side_effects if change.after is None]
+        implied = [change for change in side_effects if change.after is not None]
+        for removal in removals:
             changes.append(removal)
             if params.purge and state.manager == "apt":
                 changes.append(_purge(removal.path))
-        implied = [change for change in others if change.after is not None]
-        if (state.interrupted or (params.upgrade and state.broken)) and not changes:
+
+        # Any change repairs dpkg first. The repair counts as a change only if there is no other.
+        repairs_anyway = state.interrupted or (params.upgrade and state.broken)
+        if repairs_anyway and not changes:
             changes = [_REPAIR]
         elif state.interrupted or state.broken:
             implied.append(_REPAIR)
@@ -258,7 +272,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         return Diff(
             changes=changes,
             implied=implied,
-            collateral=[change.path for change in others if change.after is None],
+            collateral=[change.path for change in removals],
             message=message,
             message_facts=facts,
             reusable=state.refreshed,  # saves a download; the change checks its removals again
@@ -311,6 +325,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             transaction = replace(transaction, file=file)
             await _upload(params.src, file, ctx)
         removals = [change.path for change in state.plan if change.after is None]
+        # apt leaves out the native architecture, so NAME:ARCH may be removed under its plain name.
         unqualified = [name.partition(":")[0] for name in transaction.remove]
         script = change_script(
             transaction,
@@ -318,6 +333,7 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             repair=repair,
             refresh=state.refreshed,
         )
+        # Remove the uploaded file even if the installation fails.
         if params.src and transaction.file:
             script = f"(\n{script}\n)\ncode=$?\nrm -f {shlex.quote(transaction.file)}\nexit $code"
         new_state = await self.run_change(
@@ -352,6 +368,7 @@ def _resolved(params: SystemPackageParams, state: PackageState) -> SystemPackage
 
 
 def _with_left_out(message: str, state: PackageState) -> tuple[str, MessageFacts]:
+    """Add the recommended packages that are not installed to a message, and to its facts."""
     if not state.recommended:
         return message, NO_FACTS
     names = truncate(", ".join(state.recommended), 120)
@@ -379,26 +396,54 @@ def _requested(params: SystemPackageParams, state: PackageState) -> list[Change]
 
 def _transaction(params: SystemPackageParams, state: PackageState) -> Transaction:
     """Return the request for the packages that differ, or may have a newer version."""
-    due = [p for p in params.entries if _compare(p, params, replace(state, upgrades={}))]
-    satisfied = [p for p in params.entries if p not in due and p.ensure != "absent"]
-    upgrade = [package.name for package in satisfied if package.ensure == "latest"]
-    keep = {p.name: state.versions[p.name][0] for p in satisfied} if params.autoremove else {}
-    held = [p for p in params.entries if p.name in state.held]
-    moved = [p.name for p in held if p in due and p.hold is not False and (p.hold or _version(p))]
+    install: dict[str, str] = {}
+    remove: list[str] = []
+    upgrade: list[str] = []
+    keep: dict[str, str] = {}  # the versions of the packages that autoremove must leave
+    moved: list[str] = []  # held packages that are released for the change, and then held again
+    release: list[str] = []
+    hold: list[str] = []
+
+    without_upgrades = replace(state, upgrades={})  # a newer version goes in upgrade, not install
+    for package in params.entries:
+        name = package.name
+        differs = bool(_compare(package, params, without_upgrades))
+        if package.ensure == "absent":
+            if differs:
+                remove.append(name)
+        elif differs:
+            install[name] = _version(package)
+        else:
+            if package.ensure == "latest":
+                upgrade.append(name)
+            if params.autoremove:
+                keep[name] = state.versions[name][0]
+
+        if name not in state.held:
+            if package.hold:
+                hold.append(name)
+        elif package.hold is False:
+            release.append(name)
+        elif differs and (package.hold or _version(package)):
+            moved.append(name)
+
+    file = ""
+    if params.remote_src and (install or remove):
+        file = params.remote_src
     return Transaction(
         manager=state.manager,
-        install={package.name: _version(package) for package in due if package.ensure != "absent"},
-        remove=[package.name for package in due if package.ensure == "absent"],
+        install=install,
+        remove=remove,
         upgrade=upgrade,
         keep=keep | state.spared,
         frozen=state.pinned if params.upgrade else [],
-        release=[*moved, *(p.name for p in held if p.hold is False)],
-        hold=[*moved, *(p.name for p in params.entries if p.hold and p not in held)],
+        release=moved + release,
+        hold=moved + hold,
         newest=params.upgrade or any(package.ensure == "latest" for package in params.entries),
         upgrade_all=params.upgrade,
         purge=params.purge,
         autoremove=params.autoremove,
-        file=(params.remote_src or "") if due else "",
+        file=file,
         lock_s=math.ceil(parse_duration(params.lock_timeout)),
     )
 
@@ -406,7 +451,12 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
 async def _plan_for_playbook(
     params: SystemPackageParams, state: PackageState, ctx: TaskContext
 ) -> PackageState:
-    """Plan so that ``upgrade`` and ``autoremove`` do not undo the other tasks."""
+    """Plan so that ``upgrade`` and ``autoremove`` do not undo the playbook's other tasks.
+
+    An upgrade leaves out the packages to which any task gives a version. If ``autoremove`` would
+    remove a package that another task installs, plan again with that package spared. The first plan
+    stays if the package manager has no plan that spares it.
+    """
     transaction = _transaction(params, state)
     if transaction.newest:
         state = replace(state, pinned=pinned_packages(ctx))
@@ -475,6 +525,7 @@ async def _with_upgrades(
 
 
 def _listed(key: str, result: ExecResult) -> list[Change]:
+    """Parse the lines ``KEY=name|old version|new version`` in the output of a script."""
     if result.truncated:
         raise ModuleError("the list of changes is too long: split the task")
     rows = sorted(set(re.findall(rf"(?m)^{key}=(.*)\|(.*)\|(.*)$", result.text)))
@@ -538,6 +589,7 @@ def _version(package: Package) -> str:
 
 
 def _compare(package: Package, params: SystemPackageParams, state: PackageState) -> list[Change]:
+    """Return the changes that one package needs, without its hold and its dependencies."""
     name, desired = package.name, _version(package)
     installed = state.versions.get(name, [])
     before = ", ".join(installed) or None

@@ -98,6 +98,11 @@ from preflight.module_support.script_output import (
 from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.warnings import NamedWarning, Warn
 
+# This file has the params for all platforms, and the POSIX module; windows/user.py has the rest.
+# _INSPECT reports the account, _changes compares it with the params, and _steps builds the commands
+# that make those changes. The password travels on stdin, so it is never in a script or on a command
+# line.
+
 POSIX_NAME = re.compile(r"(?![0-9]+$)[A-Za-z0-9_.][A-Za-z0-9_.@-]*\$?")
 _GROUP = re.compile(rf"[0-9]+|{POSIX_NAME.pattern}")
 _NAME = r"^(?![0-9]+$)[\w.][\w .@-]*\$?$"  # Windows allows spaces and non-ASCII letters
@@ -298,6 +303,7 @@ class UserModule(StateModule[UserParams, Account]):
         if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.secret[1]):
             problem = f"password_hash of {params.name} is not a hash, so no password matches it"
             found.append(Warn.LOGIN_IMPOSSIBLE.saying(f"{problem}: use password for plain text"))
+        # These shells are meant to prevent a login, so it does not matter if they are missing.
         is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
         if account.shell_missing and not (is_barrier or ctx.unapplied):
             found.append(
@@ -362,6 +368,18 @@ def bind_user(args: Args) -> UserParams:
     params = bind(args, UserParams)
     if args.get("groups", []) is None:  # unlike an empty list, it says nothing about the groups
         params = msgspec.structs.replace(params, only_groups=False)
+    _check_password(params)
+    for name in ("home", "shell"):
+        path = getattr(params, name)
+        if path is not None and (not path.startswith("/") or ":" in path):
+            raise invalid(f"{name} {path!r} must be absolute and cannot contain a colon")
+    if params.ensure == "absent" and params.name == "root":
+        raise invalid("root is never removed")
+    return params
+
+
+def _check_password(params: UserParams) -> None:
+    """Refuse an unusable password, or one that was evidently meant for ``password_hash``."""
     kind, secret = params.secret
     if any(char in secret for char in "\n\r\0"):
         raise invalid("a password cannot contain a line break or NUL")
@@ -376,16 +394,10 @@ def bind_user(args: Args) -> UserParams:
         if PASSWORD_HASH.fullmatch(secret):
             problem = "password is plain text, so this hash would itself be the password"
             raise invalid(f"{problem}: use password_hash, or on Windows the password itself")
-    for name in ("home", "shell"):
-        path = getattr(params, name)
-        if path is not None and (not path.startswith("/") or ":" in path):
-            raise invalid(f"{name} {path!r} must be absolute and cannot contain a colon")
-    if params.ensure == "absent" and params.name == "root":
-        raise invalid("root is never removed")
-    return params
 
 
 def _preamble(params: UserParams) -> str:
+    """Return the start of both scripts, which sets the params and reads the password into $line."""
     variables = assign(
         name=params.name,
         new_primary=params.group,
@@ -403,6 +415,7 @@ def _stdin(params: UserParams) -> bytes:
 
 
 def _parse(output: str, params: UserParams) -> Account:
+    """Parse the output of ``_INSPECT``, whose ``entry`` is the line from /etc/passwd."""
     values = fields(output)
     entry = values.get("entry", "").split(":")
     group, _, gid = padded(values.get("new_primary", "").split(":"), 3)
@@ -455,34 +468,34 @@ def _removal_changes(params: UserParams, account: Account) -> list[Change]:
 
 
 def _changes(params: UserParams, account: Account) -> list[Change]:
+    """Return the differences for an account that should exist."""
     name = params.name
     changes: list[Change] = []
     if not account.exists:
         after = "a system account" if params.system else "an account"
         changes.append(Change(path=name, before=None, after=after))
-    desired = {
-        "uid": None if params.uid is None else str(params.uid),
-        "home": params.home,
-        "shell": params.shell,
-    }
-    for field, value in desired.items():
-        current: str = getattr(account, field)
-        if value is not None and value != current:
-            before = current if account.exists else None
-            changes.append(Change.of(name, field, before=before, after=value))
+
+    def add(attribute: str, current: str, desired: str) -> None:
+        before = current if account.exists else None
+        changes.append(Change.of(name, attribute, before=before, after=desired))
+
+    if params.uid is not None and str(params.uid) != account.uid:
+        add("uid", account.uid, str(params.uid))
+    if params.home is not None and params.home != account.home:
+        add("home", account.home, params.home)
+    if params.shell is not None and params.shell != account.shell:
+        add("shell", account.shell, params.shell)
     if account.new_primary:
         before = account.groups[0] if account.groups else None
         changes.append(Change.of(name, "group", before=before, after=account.new_primary))
     groups = _desired_groups(params, account)
     if groups != _with_new_primary(account):
-        joined = ",".join(account.groups) if account.exists else None
-        changes.append(Change.of(name, "groups", before=joined, after=",".join(groups)))
+        add("groups", ",".join(account.groups), ",".join(groups))
     if _needs_home(params, account) and params.home in (None, account.home):
         changes.append(Change.of(name, "home", before=None, after=account.home))
     if _needs_password(params, account):
         known = "unknown" if account.password == "unknown" else "another one"
-        before = known if account.exists else None
-        changes.append(Change.of(name, "password", before=before, after="the given one"))
+        add("password", known, "the given one")
     return changes
 
 
@@ -503,6 +516,7 @@ def _desired_groups(params: UserParams, account: Account) -> list[str]:
 
 
 def _steps(params: UserParams, account: Account) -> list[str]:
+    """Return the shell commands for the change. They use the variables of :func:`_preamble`."""
     if params.ensure == "absent":
         if not (params.remove_home and account.home_exists):
             return ['userdel -- "$name" || exit']
