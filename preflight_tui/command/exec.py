@@ -20,6 +20,7 @@ from preflight.system.terminal import stdin_has_data
 from preflight.warnings import Warn
 from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
+    COMMAND_WITHOUT_DASHES,
     add_run_flags,
     add_secret_variable_flag,
     add_target_flag,
@@ -66,7 +67,7 @@ def add_arguments(parser: ArgumentParser) -> None:
 def usage_error(args: Namespace) -> str:
     """Return an error message if the command is empty or does not follow ``--``."""
     if "--" not in args.argv or args.argv[args.argv.index("--") + 1 :] != args.command:
-        return "put the command after --, as in: exec -t lobby -- df -h"
+        return COMMAND_WITHOUT_DASHES
     if args.become_user is not None and not args.become_user.strip():
         return "--become-user is empty: name an account"
     return "" if args.command[0].strip() else "the command is empty"

@@ -12,7 +12,7 @@ from preflight.errors import EXIT_USAGE
 from preflight.parsing.suggest import did_you_mean
 from preflight_tui.command.registry import COMMANDS, GROUPS, ROOT, Command, resolve_command
 from preflight_tui.command.shared.flag_options import LAST, Flag, Group, group_flags
-from preflight_tui.command.shared.flags import EXIT_CODES, add_console_flags
+from preflight_tui.command.shared.flags import COMMAND_WITHOUT_DASHES, EXIT_CODES, add_console_flags
 from preflight_tui.command.spelling import SpellingError, ansible_hint, spell_out
 from preflight_tui.views.text.wording import first_few
 
@@ -129,7 +129,8 @@ def parse(argv: list[str], prog: str) -> Namespace:
     args.argv = [*leading, *rest]
     _, unknown = parser.parse_known_args(rest, args)
     if unknown:
-        parser.error(_unknown_arguments_error(unknown, path, parser))
+        message = _misplaced_argument_error(unknown[0], rest, path, args)
+        parser.error(message or _unknown_arguments_error(unknown, path, parser))
     if getattr(args, "output", None) == "tui":  # a console's engine receives this too
         args.output = None
         args.no_ui = args.engine_ready_fd >= 0
@@ -230,6 +231,24 @@ def _format_usage(action: Action) -> str:
 
 def _import_command(command: Command) -> _CommandModule:
     return cast("_CommandModule", importlib.import_module(f"{__package__}.{command.module}"))
+
+
+def _misplaced_argument_error(word: str, argv: list[str], command: str, args: Namespace) -> str:
+    """Explain a second playbook, or a program's argument without ``--``. Else return ""."""
+    if command == "exec" and "--" not in argv:
+        program_and_arguments = argv[argv.index(args.command[0]) :]
+        if word in program_and_arguments:
+            return COMMAND_WITHOUT_DASHES
+    if (
+        getattr(args, "playbook", None)
+        and not word.startswith("-")
+        and word.endswith((".yml", ".yaml"))
+    ):
+        return (
+            f"{command} takes one playbook, but {word} is a second: "
+            "run them one at a time, or list both under 'import' in another playbook"
+        )
+    return ""
 
 
 def _unknown_arguments_error(unknown: Sequence[str], command: str, parser: Parser) -> str:

@@ -54,7 +54,7 @@ _BUNDLE = {"show": Command("show a bundle's contents and target", "bundle.show")
 GROUPS = {
     "get started": {
         "init": Command("create a starter project with a sample playbook", "init"),
-        "demo": Command("try preflight on 24 simulated kiosks on this computer", "demo"),
+        "demo": Command("try preflight on simulated kiosks on this computer", "demo"),
         "help": Command("search the manual", "help"),
     },
     "run playbooks": {

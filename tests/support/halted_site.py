@@ -7,7 +7,7 @@ import shutil
 from tests.support.site import Site, sh
 
 FLAGS = ["--waves", "1,1,rest", "--soak", "10ms"]
-HELD = f"held back: Player, which broke a (applied by {getpass.getuser()})"
+HELD = f"held back: Player, whose rollout failed on a (applied by {getpass.getuser()})"
 
 
 def halted_site(folder, *, has_record=False, old_page="home"):

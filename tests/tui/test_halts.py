@@ -8,7 +8,7 @@ from preflight_tui.console.app import ConsoleApp
 from tests.support.halted_site import FLAGS, halted_site
 from tests.tui.harness import open_app
 
-HELD = "held back: Player, which broke a"
+HELD = "held back: Player, whose rollout failed on a"
 
 
 @pytest.mark.tier("full", "False", "True")

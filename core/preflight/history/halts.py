@@ -8,9 +8,9 @@ from preflight.system.listing import first_few
 _MAX_TASKS = 3
 _COMMIT_CHARS = 7
 _SENTENCES = {
-    "held": "held back: {tasks}, which broke {machine}",
-    "edited": "not held: the change with {tasks} was edited since it broke {machine}",
-    "broken": "a rollout broke {machine}{with_tasks}",
+    "held": "held back: {tasks}, whose rollout failed on {machine}",
+    "edited": "not held: the change with {tasks} was edited after its rollout failed on {machine}",
+    "broken": "a rollout{with_tasks} failed on {machine}",
     "unproven": "a rollout changed {machine}{with_tasks}, but ended before confirming its health",
 }
 

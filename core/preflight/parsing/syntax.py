@@ -84,6 +84,9 @@ def syntax_problem(file: str, text: str, exc: yaml.MarkedYAMLError) -> Problem:
         message = f"a comma or quotes are missing here, or {unclosed}"
     elif "expected key" in message and line[: mark.column].rstrip()[-1:] in ("'", '"'):
         message = "text follows the closing quote: wrap the whole value in the other kind of quotes"
+    elif "expected '-' indicator" in message and start and start.column == mark.column:
+        # The line is aligned with the dashes of the list, but has no dash.
+        message = "add '- ' if this line starts a new list item, or else correct its indentation"
     elif "mapping values" in message and _FIRST_KEY.fullmatch(line, 0, mark.column):
         # The line above was read as the start of a string, perhaps because its key is malformed.
         above = lines[mark.line - 1] if mark.line else ""

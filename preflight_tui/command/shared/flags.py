@@ -27,9 +27,11 @@ _OUTPUTS = {
     "prometheus": "metrics for Prometheus",
     "tui": "the console",
 }
+COMMAND_WITHOUT_DASHES = "put the command after --, as in: exec -t lobby -- df -h"
 EXIT_CODES = """\
-Exit codes: 0 success; 1 a task or target failed; 2 usage or configuration error;
-3 refused; 4 changes pending (check --exit-code); 70 a bug; 130 cancelled."""
+Exit codes: 0 success; 1 a task or target failed;
+2 usage or configuration error; 3 refused;
+4 changes pending (check --exit-code); 70 a bug; 130 cancelled."""
 
 
 def settings(args: Namespace) -> dict[str, float | int | bool]:

@@ -153,13 +153,16 @@ class Waves:
         text = "nothing to change"
         if count:
             text = f"{count} to change in {pluralize(len(planned.waves), 'wave')}"
-        in_order = set(planned.in_order) - self.passed_earlier - self._held_back
+        passed_earlier = self.passed_earlier.intersection(planned.in_order)
+        held_back = self._held_back.intersection(planned.in_order) - passed_earlier
+        in_order = set(planned.in_order) - passed_earlier - held_back
         verdicts = [self.after[name].verdict for name in in_order if name in self.after]
         unwell = verdicts.count("unhealthy") + verdicts.count("unknown")
         others = {
             "up to date": len(in_order) - unwell,
-            "left as they are": len(planned.in_order) - len(in_order),
-            "with no change but a failing health check": unwell,
+            "up to date but not passing a health check": unwell,
+            "finished in an earlier run": len(passed_earlier),
+            "with a change held back": len(held_back),
             "offline": len(planned.offline),
             "left out": len(self._left_out(planned)),
         }

@@ -30,7 +30,7 @@ def test_a_check_and_then_the_status_say_what_is_held(site):
     assert offer(output) == ["apply", "site.yml", *FLAGS]
     table = site.run("status", "--exit-code", code=4)
     assert table.count(HELD) == 2
-    assert "a rollout broke a with Player" in table
+    assert "a rollout with Player failed on a" in table
     row = status(site)["b"]
     assert (row["state"], row["configuration"], row["pending"]) == ("pending", "pending", 1)
     assert [(each["kind"], each["broke"]) for each in row["halts"]] == [("held", "a")]
@@ -158,7 +158,7 @@ def test_a_broken_machine_goes_last_once_others_have_gone_on_and_is_still_named(
 def test_a_later_page_is_not_said_to_have_broken_the_machine(site):
     site.edit("site.yml", "home", "news")
     site.apply(code=1)
-    assert "a rollout broke a (applied by" in site.run("status")
+    assert "a rollout failed on a (applied by" in site.run("status")
 
 
 def test_a_wrong_fix_that_halts_is_not_called_not_held(site):

@@ -296,7 +296,7 @@ def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
     assert "1 unhealthy" in site.run("status")
     output = site.run("retry", code=1)
     assert "before your edit" not in output
-    assert "1 left as they are" in output
+    assert "1 finished in an earlier run" in output
     assert "-t '!b'" in output
     log, report = output.split("\n\n", 1)
     assert log.count("b is unhealthy") == report.count("b is unhealthy") == 1
@@ -312,7 +312,7 @@ def test_before_the_change_a_check_is_retried_only_once(site):
     assert site.read("failures") == "x\nx\n"
     site.playbook(WRITE, health=[sh("false")], vars={"value": 1})
     output = site.apply("--waves", "1", "-t", "a", code=1)
-    assert "nothing to change, 1 with no change but a failing health check" in output
+    assert "nothing to change, 1 up to date but not passing a health check" in output
 
 
 def test_an_item_that_failed_before_does_not_halt(site):

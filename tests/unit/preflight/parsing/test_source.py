@@ -88,6 +88,8 @@ def test_scalar_keeps_its_literal_value(written: str, value: object) -> None:
         ("a: {b: c d: 1}", 1, 11, "a comma or quotes are missing here"),
         ("a: {b: x in [c], d: '{{ e }}'}", 1, 13, "a comma or quotes are missing here"),
         ("a:\n  - b: 1\n   c: 1", 3, 4, "indent this line like the other list items"),
+        ("tasks:\n  - name: a\n  name: b\n    c: 1", 3, 3, "add '- ' if this line starts a new"),
+        ("- name: a\nname: b", 2, 1, "add '- ' if this line starts a new"),
         ("a:\n\u00a0 b: 1", 2, 1, "only looks like a space"),
         ("a:\n  b: |\n  some text\n", 3, 3, "belongs to the value above: indent it more"),
         ("a: 0\n<<<<<<< HEAD\nb: 1\n=======\nb: 2\n>>>>>>> b\n", 2, 1, "remove the lines <<<<<<<"),

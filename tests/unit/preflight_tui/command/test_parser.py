@@ -183,3 +183,20 @@ def test_a_long_help_has_every_flag_and_the_common_ones_first(name):
     first_group = text.partition("common options:")[2].partition("\n\n")[0]
     assert "--target" in first_group
     assert "--cluster" not in first_group
+
+
+@pytest.mark.parametrize(
+    ("command_line", "expected"),
+    [
+        ("apply a.yml b.yml", "apply takes one playbook, but b.yml is a second"),
+        ("check a.yml -t k1 b.yaml", "check takes one playbook, but b.yaml is a second"),
+        ("apply a.yml lobby", "unrecognized arguments: lobby"),
+        ("exec -t k1 ls -l", "put the command after --"),
+        ("exec -t k1 rsync --checksum-seed a b", "put the command after --"),
+        ("exec -t k1 --nonsense -- ls", "unrecognized arguments: --nonsense"),
+    ],
+)
+def test_misplaced_argument_is_explained(command_line: str, expected: str, capsys) -> None:
+    with pytest.raises(SystemExit):
+        parse(command_line.split(), "preflight")
+    assert expected in capsys.readouterr().err

@@ -40,7 +40,7 @@ def test_one_halt_is_one_line_with_the_tasks_held_anywhere():
         for kind, name in [("broken", "Font"), ("held", "Page"), ("held", "Player")]
     ]
     assert halt_lines(halts) == [
-        "held back: Page, Player, which broke a (applied by anna, commit 3f2a91c+edits)"
+        "held back: Page, Player, whose rollout failed on a (applied by anna, commit 3f2a91c+edits)"
     ]
 
 
@@ -53,9 +53,9 @@ def test_a_targets_note_cannot_control_the_terminal():
     ("met", "expected"),
     [
         ("edited:old", []),
-        ("edited:old broken:new", ["a rollout broke a (applied by new)"]),
+        ("edited:old broken:new", ["a rollout failed on a (applied by new)"]),
         ("edited:old edited:new broken:new", ["not held: "]),
-        ("edited:old broken:old held:new", ["held back: ", "a rollout broke"]),
+        ("edited:old broken:old held:new", ["held back: ", "a rollout failed on"]),
     ],
 )
 def test_not_held_is_said_neither_of_a_repaired_halt_nor_beside_held(met, expected):
