@@ -145,6 +145,8 @@ def _spell_out(argv: list[str], command: str, parser: Parser) -> list[str]:
     try:
         return spell_out(argv, command, parser.flags)
     except SpellingError as exc:
+        if command == "exec" and "--" not in argv:  # the flag may be meant for the program
+            parser.error(f"{exc}; {COMMAND_WITHOUT_DASHES}")
         parser.error(str(exc))
 
 

@@ -1,4 +1,4 @@
-"""Fails unless your conditions are true.
+"""Stops with an error unless your conditions are true.
 
 ```yaml
 - name: Look for the videos

@@ -1,4 +1,4 @@
-r"""Writes, copies or removes a file.
+r"""Creates, copies or deletes a file.
 
 ```yaml
 - name: Player settings

@@ -1,4 +1,4 @@
-"""Runs a script or a program.
+"""Runs a shell command, a script or a program.
 
 ```yaml
 - name: List the videos

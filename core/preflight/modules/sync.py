@@ -1,4 +1,4 @@
-"""Makes a folder match a source folder, and sends only the files that differ.
+"""Copies a folder to the target, and sends only the files that differ.
 
 ```yaml
 - name: Videos

@@ -204,6 +204,29 @@ def test_archive_is_downloaded_and_unpacked(site: Site, server_url: str) -> None
     assert_nothing_to_do(site)
 
 
+def test_file_is_deleted(site: Site) -> None:
+    write_example(site, "Delete a file")
+    site.write("srv/player/intro.mp4", "video")
+
+    site.apply()
+    assert site.read("srv/player/intro.mp4") is None
+    assert_nothing_to_do(site)
+
+
+def test_script_runs_until_its_file_exists(site: Site) -> None:
+    write_example(site, "shell script")
+    site.write("srv/player/videos/day.mp4", "video")
+
+    site.apply()
+    assert site.read("srv/player/playlist") == "day.mp4\n"
+    assert_nothing_to_do(site)
+
+
+def test_package_example_is_valid(site: Site) -> None:
+    write_example(site, "Install a package")
+    site.run("validate", "site.yml", "--strict")
+
+
 def test_staging_and_production_are_applied_separately(site: Site) -> None:
     inventory = section_blocks("staging", "yaml")[0]
     local_inventory, hosts = re.subn(r"address: \S+ username: admin", "transport: local", inventory)

@@ -192,6 +192,7 @@ def test_a_long_help_has_every_flag_and_the_common_ones_first(name):
         ("check a.yml -t k1 b.yaml", "check takes one playbook, but b.yaml is a second"),
         ("apply a.yml lobby", "unrecognized arguments: lobby"),
         ("exec -t k1 ls -l", "put the command after --"),
+        ("exec -t k1 tail -n 5 log", "put the command after --"),
         ("exec -t k1 rsync --checksum-seed a b", "put the command after --"),
         ("exec -t k1 --nonsense -- ls", "unrecognized arguments: --nonsense"),
     ],
