@@ -11,6 +11,11 @@ A task treats the entries that are not in its source in one of three ways:
 - A *mirror* (``delete``) removes them.
 - An app's *build* removes only those that an earlier build has brought. The *manifest* on the
   target lists these; see ``apps/manifest.py``.
+
+For example, the source has only ``new.mp4``. The folder has ``old.mp4`` from the previous apply,
+and ``scores.txt``, which the app wrote. All three ways copy ``new.mp4``. A plain copy deletes
+nothing, a mirror deletes both other files, and a build deletes only ``old.mp4``.
+``_plan_removals`` has the whole rule for deletions.
 """
 
 from __future__ import annotations
@@ -325,56 +330,101 @@ async def compare(
     """Plan the update. ``installed`` is the manifest of the folder if the goal is a build.
 
     A comparison that ``verifies`` an update makes nothing executable, which a disk may refuse.
-    """
-    # Read what the listing does not tell. Only a file of the same size can have the same content.
-    all_items = goal.select(dest)
-    items = _without_kept(all_items, goal, dest)
-    owned = installed.found_in(dest) if installed else {}
-    old_digests = await fill_digests(dest, _same_size(items, dest), ctx)
-    links = [name for name, item in items.items() if item.entry.kind == "link"]
-    await fill_links(dest, dict.fromkeys([*links, *owned]), ctx)
 
+    The plan is built in five steps, and each step reads what the earlier ones have put in it. The
+    most important rule is that **every entry of the source is planned before the removals**,
+    because the plan regards an entry that it has not been told about as unwanted.
+    """
+    # A kept entry is in `source_items` but not in `to_write`. The task does not write it, but it
+    # still belongs to the source and to a build's manifest.
+    source_items = goal.select(dest)
+    to_write = _without_kept(source_items, goal, dest)
+    from_old_build = installed.found_in(dest) if installed else {}
+
+    # 1. Complete the listing, since the plan compares digests and links but cannot read the target.
+    # Only a file of the same size can have the same content.
+    old_digests = await fill_digests(dest, _same_size(to_write, dest), ctx)
+    links = [name for name, item in to_write.items() if item.entry.kind == "link"]
+    await fill_links(dest, dict.fromkeys([*links, *from_old_build]), ctx)
+
+    # 2. For a build, limit the removals to the old build's entries. This comes before step 3, which
+    # must already know the setuid programs whose permissions stay.
     plan = SyncPlan(goal.path, dest, permissions, goal.checkout)
     build = None
     if installed:
         unedited = await installed.unedited_in(dest, ctx)
-        build = BuildState(installed, Manifest.of(goal, all_items), unedited)
-        taken_over = _taken_over(owned.keys() - all_items.keys(), goal, ctx)
-        plan.treat_as_build(
-            owned.keys() - taken_over, unedited, is_recorded=installed.records(build.wanted, goal)
-        )
-    # Plan the source's entries, and their permissions.
-    overridden = set_by_others(goal, items, dest, permissions, ctx)
-    for name, item in items.items():
+        build = BuildState(installed, Manifest.of(goal, source_items), unedited)
+        dropped = from_old_build.keys() - source_items.keys()
+        owned = from_old_build.keys() - _taken_over(dropped, goal, ctx)
+        plan.treat_as_build(owned, unedited, is_recorded=installed.records(build.wanted, goal))
+
+    # 3. Plan the source's entries. `make_executable` amends the permissions that `add` has planned,
+    # so it comes second.
+    overridden = set_by_others(goal, to_write, dest, permissions, ctx)
+    for name, item in to_write.items():
         if name in overridden:
             plan.leave_content(name, overridden[name])
         else:
             plan.add(name, *item)
-    programs = not_executable(items, goal, dest, ctx) if permissions.mode is None else []
-    fixed = set[str]() if verifies else await may_become_executable(programs, dest, ctx)
-    for name in sorted(fixed):
+    programs = not_executable(to_write, goal, dest, ctx) if permissions.mode is None else []
+    made_executable = set[str]() if verifies else await may_become_executable(programs, dest, ctx)
+    for name in sorted(made_executable):
         plan.make_executable(name)
-    if installed and installed.is_empty:
-        for name in sorted(_to_hand_over(all_items, dest) - items.keys()):
+    is_first_deploy = installed and installed.is_empty
+    if is_first_deploy:
+        for name in sorted(_to_hand_over(source_items, dest) - to_write.keys()):
             plan.correct_access(name, dest.entries[name])
 
-    # Plan the removals.
-    if goal.delete:
-        plan.spare(managed_by_others(goal, all_items, dest, ctx) | goal.kept)
-    surplus = (
-        name for name in dest.entries.keys() - all_items if dest.entries[name].kind == "file"
-    )
-    plan.tolerate([name for name in surplus if goal.is_litter(name, dest.entries)])
-    plan.finish(goal.spared, delete=goal.delete or bool(build), postponed=goal.postponed)
+    # 4. Plan the removals. Nothing after this step adds a removal.
+    _plan_removals(plan, goal, source_items, dest, ctx, is_build=build is not None)
+
+    # 5. Refine the complete plan. Only now is it known which digests the diff shows, and which old
+    # files are to be removed and may therefore be renamed instead.
     plan.mark_private(await folders_of(ctx).private(dest, plan.names_with_digests))
     # Without disk space or the real content of a file, look for that content under an old name.
-    cannot_copy = is_short(dest, plan) or lacking_content(items, plan.steps)
+    cannot_copy = is_short(dest, plan) or lacking_content(to_write, plan.steps)
     moved = await find_moved(dest, plan, ctx) if cannot_copy else {}
     if moved and not goal.app:  # an app's old file may have to be saved, or change until it closes
         plan.rename_in_place(moved)
-    left = [name for name in programs if name not in fixed]
-    pointers = lacking_content(items, plan.steps)
-    return Comparison(goal, dest, permissions, plan, build, moved, old_digests, left, pointers)
+
+    return Comparison(
+        goal,
+        dest,
+        permissions,
+        plan,
+        build,
+        moved,
+        old_digests,
+        not_executable=[name for name in programs if name not in made_executable],
+        pointers=lacking_content(to_write, plan.steps),  # a renamed file no longer lacks content
+    )
+
+
+def _plan_removals(
+    plan: SyncPlan, goal: Goal, source_items: Items, dest: Tree, ctx: TaskContext, *, is_build: bool
+) -> None:
+    """Decide what the task deletes. ``plan`` must already have the source's entries.
+
+    An entry of ``dest`` is deleted if the task is a mirror or a build, the plan does not want the
+    entry, and nothing protects it. These are the protections:
+
+    - In both modes, the patterns of ``goal.spared`` protect what they match.
+    - A mirror leaves what other tasks manage, and ``goal.kept``, unless it is in the way.
+    - A build leaves what no earlier build has brought, unless it is in the way or is the journal
+      of a database that goes. ``compare`` has told the plan so with ``treat_as_build``.
+    - Finder's litter goes only together with its folder, or with the file that it describes.
+    - A folder stays as long as anything in it stays.
+
+    ``finish`` computes the removals, so **a new protection must be declared before that call**.
+    Afterwards it would silently have no effect.
+    """
+    is_mirror = goal.delete
+    if is_mirror:
+        plan.spare(managed_by_others(goal, source_items, dest, ctx) | goal.kept)
+    not_in_source = dest.entries.keys() - source_items
+    surplus_files = (name for name in not_in_source if dest.entries[name].kind == "file")
+    plan.tolerate([name for name in surplus_files if goal.is_litter(name, dest.entries)])
+    plan.finish(goal.spared, delete=is_mirror or is_build, postponed=goal.postponed)
 
 
 async def find_differing(goal: Goal, dest: Tree, ctx: TaskContext) -> dict[str, str]:
