@@ -4,12 +4,18 @@
 with the variables that all targets share, so a value that needs a fact is not checked.
 
 A *source* is a file or folder on the controller that a task reads. An *installer* is an optional
-source, which a target that already has the product does not need. A task is *selected* if the tags
-leave it in for at least one target. It *always runs* if it is selected, and neither it nor an
-action around it has a condition.
+source, which a target that already has the product does not need.
 
-A mistake is an error only if it is certain to fail the task. :func:`source_warnings` and
-:func:`conditional_param_problems` report the less certain mistakes, which become warnings.
+Four terms say how sure it is that a task runs:
+
+- It is *selected* if the tags leave it in for at least one target.
+- It is *unconditional* if neither it nor an action around it has a condition.
+- It is *enabled* if the variables alone make its conditions true.
+- It is *certain to run* if it is enabled, and its failure would count.
+
+A mistake is an error only if it would fail the task. :func:`source_warnings` and
+:func:`conditional_param_problems` report the other mistakes, which become warnings. For a missing
+source, ``_source_severity`` alone decides between an error and a warning.
 """
 
 from __future__ import annotations
@@ -19,6 +25,7 @@ import re
 import sys
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
+from enum import Enum, auto
 from functools import partial
 from itertools import islice
 from pathlib import Path
@@ -57,6 +64,38 @@ _NAME = re.compile(r"\b(?!vars\b)[A-Za-z_]\w*")
 _MAX_MISSING = 10  # sources reported per loop
 
 
+class _Severity(Enum):
+    """What a missing source leads to."""
+
+    ERROR = auto()
+    ERROR_IN_VALIDATE = auto()  # also a warning, because a run is not refused for it
+    WARNING = auto()
+
+
+# The checks below select problems with these sets, and have no rule of their own. The errors of a
+# run and the warnings must stay complementary, so that a run reports each problem exactly once.
+_ERRORS_OF_A_RUN = frozenset({_Severity.ERROR})
+_ERRORS_OF_VALIDATE = _ERRORS_OF_A_RUN | {_Severity.ERROR_IN_VALIDATE}
+_WARNINGS = frozenset(_Severity) - _ERRORS_OF_A_RUN
+
+
+def _source_severity(task: TaskSpec, *, is_needed: bool) -> _Severity:
+    """Decide how serious a missing source is. ``is_needed`` says that the task will read it.
+
+    For example, if ``film.mp4`` is missing, a task with ``src: film.mp4`` gives:
+
+    - ``ERROR`` without a condition;
+    - ``ERROR_IN_VALIDATE`` with ``when: has_film``, if that variable is true;
+    - nothing with a condition that needs a fact, since the source is then not checked.
+
+    A missing installer is always a ``WARNING``.
+    """
+    has_only_installers = not BUILTINS[task.module].sources
+    if has_only_installers or not is_needed:
+        return _Severity.WARNING
+    return _Severity.ERROR if _is_unconditional(task) else _Severity.ERROR_IN_VALIDATE
+
+
 @pause_collector()
 def known_param_problems(
     playbook: Playbook,
@@ -69,23 +108,25 @@ def known_param_problems(
     """Validate params against built-in and cached plugin schemas, and check source files.
 
     A plugin without a cached schema is skipped. A template that needs more than
-    variables matches any type. The sources of a task with a ``when`` count only with
-    ``conditional_sources``. Installers never do, since a target that has the product needs none.
+    variables matches any type. ``validate`` sets ``conditional_sources``, which makes the missing
+    source of an enabled task with a ``when`` an error too; see ``_source_severity``.
     """
     selected = _not_skipped(plans)
     plugins = discovery.names
     problems = _plugin_config_problems(playbook, discovery, schemas)
     needs_sources = {task.key for task in _source_readers(playbook, plugins, plans)}
+    source_errors = _ERRORS_OF_VALIDATE if conditional_sources else _ERRORS_OF_A_RUN
     renderer = OfflineRenderer.shared_by(plans)
     for written in playbook.tasks:
         is_selected = written.key in selected
-        runs = _always_runs(written, selected)
+        is_unconditional = _is_unconditional(written)
         earlier_problems = len(problems)
 
-        # From here on, `task` has its known values filled in if it is certain to run.
+        # From here on, `task` has its known values filled in if it is selected, and is
+        # either unconditional or certain to run. Otherwise it stays as it was written.
         task = written
         try:
-            if runs or (is_selected and is_certain_to_run(written, renderer)):
+            if is_selected and (is_unconditional or is_certain_to_run(written, renderer)):
                 task = prerender(written, renderer)
         except PreflightError as exc:
             problems.append(written.problem(exc.message))
@@ -93,7 +134,7 @@ def known_param_problems(
             problems += _share_problems(task, renderer)
 
         if not is_builtin(task.module, plugins):
-            if runs:
+            if is_selected and is_unconditional:
                 problems += _plugin_problems(task, discovery)
             errors = schemas.violations(task.module, "params_schema", task.params)
             problems += [task.problem(f"{task.module}: {message}") for message in errors]
@@ -105,12 +146,10 @@ def known_param_problems(
             if is_selected and len(problems) == earlier_problems:
                 problems += islice(_later_item_problems(written, renderer), 1)
 
-        if task.key in needs_sources and (runs or conditional_sources):
-            reader = task if runs else _certain_reader(written, renderer)
-            if reader is not None:
-                problems += _missing_sources(reader, playbook.path, installers=False)
-            found = _item_source_problems(written, playbook.path, plans, renderer, runs=runs)
-            problems += islice((each for each, is_error in found if is_error), _MAX_MISSING)
+        if task.key in needs_sources:
+            path = playbook.path
+            problems += _task_source_problems(written, path, renderer, source_errors, rendered=task)
+            problems += _item_source_problems(written, path, plans, renderer, source_errors)
     return problems
 
 
@@ -150,23 +189,10 @@ def source_warnings(
     playbook: Playbook, discovery: Discovery, plans: Sequence[TargetPlan]
 ) -> Iterator[Problem]:
     """Report missing installers and conditional sources, which a clone may lack on purpose."""
-    renderer, selected = OfflineRenderer.shared_by(plans), _not_skipped(plans)
+    renderer = OfflineRenderer.shared_by(plans)
     for task in _source_readers(playbook, discovery.names, plans):
-        reader, runs = None, _always_runs(task, selected)
-        found = _item_source_problems(task, playbook.path, plans, renderer, runs=runs)
-        # Leave out what known_param_problems reports as an error.
-        yield from islice(
-            (each for each, is_error in found if not (is_error and runs)), _MAX_MISSING
-        )
-        if not runs:
-            reader = _certain_reader(task, renderer)
-            if reader is None and _copies_a_template(task, playbook.path):
-                reader = task
-        elif not BUILTINS[task.module].sources:  # otherwise they are errors
-            with suppress(PreflightError):
-                reader = prerender(task, renderer)
-        if reader is not None:
-            yield from _missing_sources(reader, playbook.path, installers=True)
+        yield from _item_source_problems(task, playbook.path, plans, renderer, _WARNINGS)
+        yield from _task_source_problems(task, playbook.path, renderer, _WARNINGS)
 
 
 def sources_left_to_the_run(
@@ -177,8 +203,37 @@ def sources_left_to_the_run(
     renderer, unchecked = OfflineRenderer.shared_by(plans), _not_skipped(plans) - checked
     for task in playbook.tasks:
         is_due = task.key in unchecked and is_builtin(task.module, discovery.names)
-        if is_due and (reader := _certain_reader(task, renderer)):
+        if is_due and (reader := _enabled_reader(task, renderer)):
             yield from _missing_sources(reader, playbook.path, installers=True)
+
+
+def _task_source_problems(
+    task: TaskSpec,
+    playbook: Path,
+    renderer: OfflineRenderer,
+    wanted: Collection[_Severity],
+    *,
+    rendered: TaskSpec | None = None,
+) -> Iterator[Problem]:
+    """Report a task's missing sources if their severity is ``wanted``, without later loop items.
+
+    ``rendered`` saves rendering an unconditional task again.
+    """
+    if _source_severity(task, is_needed=True) not in wanted:
+        return
+    wants_warnings = _Severity.WARNING in wanted
+    reader = None  # the task whose params name the sources to check
+    if not _is_unconditional(task):
+        reader = _enabled_reader(task, renderer)
+        if reader is None and wants_warnings and _copies_a_template(task, playbook):
+            reader = task  # it may never run, but its source is in the wrong folder anyway
+    elif rendered is not None:
+        reader = rendered
+    else:
+        with suppress(PreflightError):  # reported with the params
+            reader = prerender(task, renderer)
+    if reader is not None:
+        yield from _missing_sources(reader, playbook, installers=wants_warnings)
 
 
 def _item_source_problems(
@@ -186,25 +241,29 @@ def _item_source_problems(
     playbook: Path,
     plans: Sequence[TargetPlan],
     renderer: OfflineRenderer,
-    *,
-    runs: bool,
-) -> Iterator[tuple[Problem, bool]]:
-    """Yield each missing source of a loop's items, and whether it is certain to fail the run.
-
-    ``runs`` says that the task has no condition. Its first item is then checked with its params.
-    """
+    wanted: Collection[_Severity],
+) -> Iterator[Problem]:
+    """Report the first few missing sources of a loop's items whose severity is ``wanted``."""
     if task.for_each is None:
         return
     builtin = BUILTINS[task.module]
+    # If the controller is itself a target, an item may create the source of a later item.
     may_create_sources = builtin.creates_files and _has_local_target(plans)
+    count = 0
     for item in source_items(task, (*builtin.sources, *builtin.optional_sources), renderer):
         is_first = item.number == 1
-        if (is_first and runs) or not (item.is_enabled or _copies_a_template(item.task, playbook)):
+        if is_first and _is_unconditional(task):
+            continue  # _task_source_problems checks this item
+        if not (item.is_enabled or _copies_a_template(item.task, playbook)):
             continue
-        is_error = item.is_certain and bool(builtin.sources)  # an installer may not be needed
-        is_error = is_error and (is_first or not may_create_sources)
+        is_needed = item.is_certain and (is_first or not may_create_sources)
+        if _source_severity(task, is_needed=is_needed) not in wanted:
+            continue
         for problem in _missing_sources(item.task, playbook, installers=True):
-            yield problem, is_error
+            yield problem
+            count += 1
+            if count == _MAX_MISSING:
+                return
 
 
 def _has_local_target(plans: Sequence[TargetPlan]) -> bool:
@@ -267,7 +326,9 @@ def unsupported_tasks(
     selected, plugins = _not_skipped(plans), discovery.names
     for task in playbook.tasks:
         may_be_empty = task.for_each == [] or isinstance(task.for_each, str)
-        if task.tolerates_failure or may_be_empty or not _always_runs(task, selected):
+        if task.key not in selected or not _is_unconditional(task):
+            continue
+        if task.tolerates_failure or may_be_empty:
             continue
         if not is_builtin(task.module, plugins):
             continue
@@ -325,17 +386,16 @@ def _not_skipped(plans: Sequence[TargetPlan]) -> set[str]:
     }
 
 
-def _always_runs(task: TaskSpec, selected: set[str]) -> bool:
-    conditions = [step.when for step in (task, *task.actions)]
-    return task.key in selected and all(when in (None, True) for when in conditions)
+def _is_unconditional(task: TaskSpec) -> bool:
+    return all(step.when in (None, True) for step in (task, *task.actions))
 
 
 def is_certain_to_run(task: TaskSpec, renderer: OfflineRenderer) -> bool:
     """Return whether the variables make a task's conditions true, and a failure would count."""
-    return failure_counts(task) and _decided(task, renderer) is True
+    return failure_counts(task) and _is_first_item_enabled(task, renderer) is True
 
 
-def _decided(task: TaskSpec, renderer: OfflineRenderer) -> bool | None:
+def _is_first_item_enabled(task: TaskSpec, renderer: OfflineRenderer) -> bool | None:
     """Return whether a task's first item runs, or ``None`` if the variables do not decide that."""
     items = renderer.for_each(task)
     if not items.is_known:
@@ -343,8 +403,8 @@ def _decided(task: TaskSpec, renderer: OfflineRenderer) -> bool | None:
     first = next(renderer.item_scopes(task, items.value), None)
     if first is None:
         return None
-    runs = renderer.runs(task, first)
-    return bool(runs.value) if runs.is_known else None
+    enabled = renderer.runs(task, first)
+    return bool(enabled.value) if enabled.is_known else None
 
 
 def conditional_param_problems(
@@ -353,7 +413,7 @@ def conditional_param_problems(
     """Report the bad values of tasks that may or may not run. They are no reason to refuse."""
     renderer, selected = OfflineRenderer.shared_by(plans), _not_skipped(plans)
     for task in playbook.tasks:
-        if task.key not in selected or _always_runs(task, selected):
+        if task.key not in selected or _is_unconditional(task):
             continue
         if not (has_template(task.params) and is_builtin(task.module, discovery.names)):
             continue
@@ -366,7 +426,7 @@ def conditional_param_problems(
 
 def _may_exclude_bad_values(task: TaskSpec, renderer: OfflineRenderer) -> bool:
     """Return whether a condition is false, or is about something that the params read."""
-    decided = _decided(task, renderer)
+    decided = _is_first_item_enabled(task, renderer)
     if decided is not None:
         return not decided
     if task.action is not None:  # an input has another name outside its action
@@ -451,15 +511,15 @@ def _subfolder_hint(source: str, path: Path) -> str:
     return ""
 
 
-def _certain_reader(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec | None:
+def _enabled_reader(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec | None:
     """Return a conditional task, rendered, if the variables show that it needs its sources."""
     builtin = BUILTINS[task.module]
     if task.params.keys().isdisjoint((*builtin.sources, *builtin.optional_sources)):
         return None
     if task.tolerates_failure or task.on_change or task.for_each is not None:
         return None
-    runs = renderer.runs(task, renderer.scopes.of(task))
-    if runs.is_known and runs.value:
+    enabled = renderer.runs(task, renderer.scopes.of(task))
+    if enabled.is_known and enabled.value:
         with suppress(PreflightError):  # reported when the task runs
             return prerender(task, renderer)
     return None
@@ -500,8 +560,8 @@ def _share_problems(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[Probl
     if "share" not in become or "enabled" in become:
         return
     scope = renderer.scopes.of(task)
-    share, runs = renderer.value(become["share"], scope), renderer.runs(task, scope)
-    if not (share.is_known and share.value) or (runs.is_known and not runs.value):
+    share, enabled = renderer.value(become["share"], scope), renderer.runs(task, scope)
+    if not (share.is_known and share.value) or (enabled.is_known and not enabled.value):
         return
     user, password = (str(become.get(name) or "") for name in ("user", "password"))
     if message := share_error(Become(share=str(share.value), user=user, password=password)):
