@@ -96,36 +96,39 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     # Find the files. Plugins run in the project's folder, and their sources may also be relative to
     # the current folder, so with plugins both folders need a place in the bundle.
     if config.plugins.keys() & modules:
-        start, plugin_folder = Path.cwd(), project_of(playbook.parent)
+        start_folder, plugin_folder = Path.cwd(), project_of(playbook.parent)
     else:
-        start = plugin_folder = playbook.parent
+        start_folder = plugin_folder = playbook.parent
     dependencies = Dependencies(
         plan,
         machine,
         playbook,
         config.sources,
         config.vault.entries,
-        start,
+        start_folder,
         plugin_folder,
         config.playbook.plugins,
         config.config_paths,
     )
-    directories = [playbook.parent, start, plugin_folder]
+    directories = [playbook.parent, start_folder, plugin_folder]
     directories += (file.parent for file in dependencies.files)
     layout = Layout(tasks, config.project.folder, directories)
     # Build the plan, with paths inside the bundle and only the variables that are read.
     configs = {name: value for name, value in config.playbook.plugins.items() if name in modules}
+    # Collect what the tasks read first, because with_only then drops the roles' other variables.
+    # `tasks` keeps the controller's paths, and `relocated` has the paths inside the bundle.
     texts = list(_templates(tasks, configs, dependencies))
     in_roles = _read_in_roles(plan, tasks, dependencies)
     tasks = with_only((name for variables in in_roles for name in variables), tasks)
     relocated = [
         relocate(task, lambda file: layout.name(Path(os.path.abspath(file)))) for task in tasks
     ]
+    has_own_plugin_folder = plugin_folder != start_folder
     bundled_plan = BundledPlan(
         name=config.playbook.name,
         playbook=layout.name(playbook).as_posix(),
-        start=layout.name(start).as_posix(),
-        plugin_folder="" if plugin_folder == start else layout.name(plugin_folder).as_posix(),
+        start=layout.name(start_folder).as_posix(),
+        plugin_folder=layout.name(plugin_folder).as_posix() if has_own_plugin_folder else "",
         vars=_variables(plan, [*texts, *map(Text, texts_in(in_roles))]),
         tasks=[task for task in relocated if not task.is_health],
         health=[task for task in relocated if task.is_health],
@@ -168,6 +171,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
             if links := dependencies.links.get(file):
                 writer.add(f"{name}/{BUNDLED_LINKS}", msgspec.json.encode(links, order="sorted"))
         _add_origins(writer, files, dependencies, SyncMemory(config.project.folder))
+        # This follows the files, so that a real preflight.yml among them wins over the empty one.
         _mark_project(writer, project_of(playbook.parent), layout)
         for name, content in secrets.items():
             writer.add(manifest.secrets[name], content, mode=0o600)
@@ -188,7 +192,10 @@ def _add_origins(
 
 
 def _format_version(tasks: Sequence[TaskSpec], dependencies: Dependencies) -> int:
-    """Return the oldest format that can hold the bundle."""
+    """Return the oldest format that can hold the bundle.
+
+    The first match wins, so the formats must be tested from the newest to the oldest.
+    """
     has_role_rules = any(task.is_in_role or task.hosts_file for task in tasks)
     if has_role_rules or dependencies.has_other_plugin_folder_in_0_7():
         return SHARED_ROLES_VERSION
