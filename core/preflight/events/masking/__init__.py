@@ -219,52 +219,61 @@ class Secrets:
         For each anchor in the text, this lines up every form that has the anchor with the text, and
         extends the match in both directions. Three rules keep the time linear:
 
-        - ``compared`` prevents a second comparison of a form in the same position.
-        - Anchors that are ``inside`` a long match are skipped, since that text is masked anyway.
+        - ``compared_to`` prevents a second comparison of a form in the same position.
+        - Anchors inside a long match are ``skipped``, since that text is masked anyway.
         - An anchor with too many places is ``ambiguous``. Its surroundings are masked without a
           comparison, unless a complete match of a form already covers the anchor.
+
+        None of these rules may leave a secret visible: a comparison is saved only if it has been
+        made already, or if its text is masked anyway.
+
+        For example, the text is ``pw=correct-horse``, and a form is ``correct-horse``. The form's
+        first anchor has ``offset`` 0 and is found at ``anchor_start`` 3, so ``form_start`` is 3.
+        The match extends from ``left`` 3 to ``right`` 16, which is complete and becomes a span.
+        The form's last anchor gives the same ``form_start``, so it needs no second comparison.
         """
         if (_ELLIPSIS in text or "..." in text) and not self._lacks_anchors(text):
             # Every offset in a mark, since a dot or space next to it may belong to the secret.
             marks = (range(mark.start(), mark.end() + 1) for mark in _CUT_MARK.finditer(text))
             bounds = sorted(set(bounds).union(*marks))
         spans: _Spans = []
-        compared: dict[tuple[str, int], int] = {}  # (form, alignment) -> end of the comparison
+        compared_to: dict[tuple[str, int], int] = {}  # (form, form_start) -> end of the match
         ambiguous: list[int] = []  # blocks with too many places to compare
-        inside = range(0)  # of a long match; near its edges, another place may match more
-        whole_end = 0  # the end of the furthest complete match
-        for base in range(0, len(text), _WINDOW_CHARS):
-            if base in inside and base + _WINDOW_CHARS in inside:
+        skipped = range(0)  # a long match without its edges, where another place may match more
+        complete_end = 0  # the end of the furthest complete match
+        for window_start in range(0, len(text), _WINDOW_CHARS):
+            if window_start in skipped and window_start + _WINDOW_CHARS in skipped:
                 continue
-            for anchor, start, end in self._find_anchors(text, base):
-                start += base
-                if start in inside:
+            for anchor, anchor_start, anchor_end in self._find_anchors(text, window_start):
+                anchor_start += window_start
+                if anchor_start in skipped:
                     continue
-                places, is_ambiguous = self._anchors.find(anchor, text, start)
+                places, is_ambiguous = self._anchors.find(anchor, text, anchor_start)
                 for form, offset in places:
-                    first = start - offset  # where the form would begin in the text
-                    is_new = compared.get((form, first), -1) < start
-                    if is_new and _may_match(text, start, form, offset, bounds):
-                        left, right = _matching_range(text, start, form, offset)
-                        compared[form, first] = right
+                    form_start = anchor_start - offset  # negative if the text begins within it
+                    is_new = compared_to.get((form, form_start), -1) < anchor_start
+                    if is_new and _may_match(text, anchor_start, form, offset, bounds):
+                        left, right = _matching_range(text, anchor_start, form, offset)
+                        compared_to[form, form_start] = right
                         # The lines of a multi-line secret are forms of their own, so the whole form
                         # need not count as cut at a line boundary.
-                        ends = () if form in self._multiline else bounds
-                        spans += _spans_to_mask(left, right, form, first, ends)
+                        cut_bounds = () if form in self._multiline else bounds
+                        spans += _spans_to_mask(left, right, form, form_start, cut_bounds)
                         # After a long match, start or extend the range that is skipped.
                         if right - left > 2 * FRAGMENT_CHARS:
-                            head = inside.start if left < inside.stop else left + FRAGMENT_CHARS
-                            inside = range(head, max(inside.stop, right - FRAGMENT_CHARS))
+                            head = skipped.start if left < skipped.stop else left + FRAGMENT_CHARS
+                            skipped = range(head, max(skipped.stop, right - FRAGMENT_CHARS))
                         # A complete match explains the ambiguous anchors within it.
                         if right - left == len(form) and form not in self._lines:
-                            whole_end = max(whole_end, right)
+                            complete_end = max(complete_end, right)
                             del ambiguous[bisect_left(ambiguous, left) :]
-                if is_ambiguous and base + end > whole_end:
-                    ambiguous.append(start)
+                # Unlike anchor_start, anchor_end is still relative to the window.
+                if is_ambiguous and window_start + anchor_end > complete_end:
+                    ambiguous.append(anchor_start)
         # Mask all that the comparisons could have added.
         spans += [
-            (max(0, start - BLOCK_CHARS), min(len(text), start + FRAGMENT_CHARS))
-            for start in ambiguous
+            (max(0, anchor_start - BLOCK_CHARS), min(len(text), anchor_start + FRAGMENT_CHARS))
+            for anchor_start in ambiguous
         ]
         if _ELLIPSIS in text:
             spans += self._before_ellipses(text)
