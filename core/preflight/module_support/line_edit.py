@@ -204,19 +204,19 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         ending = "\r\n" if is_mostly_crlf else "\n"
 
         # As in sed, there is no empty match after the last line, or right behind another match.
-        beyond = -1
+        after_last_line = -1
         if unix[-1:] in ("", "\n") and r"\Z" not in self.regex:
-            beyond = len(unix)
+            after_last_line = len(unix)
 
         pieces: list[str] = []
         copied = 0  # the offset in text up to which pieces is complete
         size = 0  # of all replacements
-        crossed = 0
+        first_joined_line = 0
         previous_end = -1
         pattern = compile_regex(self.regex, re.MULTILINE)
         for found in pattern.finditer(unix, timeout=_time_limit(len(text))):
             start, end = found.span()
-            if start == end and end in (beyond, previous_end):
+            if start == end and end in (after_last_line, previous_end):
                 continue
             previous_end = end
             try:
@@ -229,12 +229,12 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             size += len(new)
             if size > MAX_BYTES:
                 raise ValueError(TOO_LARGE)
-            if not crossed and found[0].count("\n") > new.count("\n"):
-                crossed = unix.count("\n", 0, start) + 1
+            if not first_joined_line and found[0].count("\n") > new.count("\n"):
+                first_joined_line = unix.count("\n", 0, start) + 1
             pieces.append(text[copied : start + bisect_left(crlf, start)])
             pieces.append(new.replace("\n", ending))
             copied = end + bisect_left(crlf, end)
-        return "".join(pieces) + text[copied:], crossed
+        return "".join(pieces) + text[copied:], first_joined_line
 
     def _set_block(self, lines: list[str]) -> None:
         begin, end = (self.marker.replace("{mark}", mark) for mark in ("BEGIN", "END"))
