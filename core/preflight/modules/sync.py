@@ -189,7 +189,7 @@ class SyncState(NamedTuple):
     source: Tree
     folder: Comparison
     ignored: IgnoredFiles | None  # if the source is a folder on the controller, and no app's build
-    is_held_back: bool = False
+    is_held_back: bool = False  # see IgnoredFiles.holds_back_build; the diff is then empty
 
 
 class SyncModule(StateModule[SyncParams, SyncState]):
@@ -232,7 +232,9 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         await asyncio.gather(reading, listing, return_exceptions=True)
         source, dest = reading.result(), listing.result()
         _refuse_dangerous(params, source, dest, ctx)
-        # Now that both sides are known, add to the goal what the task has to leave alone.
+        # Now that both sides are known, add to the goal what the task has to leave alone. A Goal is
+        # immutable, so whatever receives it sees only the fields that are set by then. All of them
+        # must be set before inspect_folder, which plans the deletions.
         if params.src and (names := list(filter(has_finder_name, dest.entries))):
             in_source = (name for name in names if is_finder_file(source.path_of(name)))
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
@@ -284,6 +286,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
     ) -> Applied[SyncState]:
         if state.ignored:
             await state.ignored.announce(state.folder, ctx)
+        # `revised` replaces the check's comparison if the update had to plan again.
         updated = await _update(params, state.source, state.folder, ctx)
         after, summary, revised, has_closed_app = updated
         if state.ignored:
@@ -302,32 +305,34 @@ async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: Task
     since the check are not deleted. After another run has updated the folder, this one continues
     only if that undoes none of the other run's changes.
     """
-    rereads = 0 if ctx.review.is_enforced else REREADS  # nobody has reviewed the new content
-    checked, revised = found.goal, None
+    restarts_left = 0 if ctx.review.is_enforced else REREADS  # nobody has reviewed the new content
+    # `found` is the comparison to carry out, and is replaced at each restart. Vanished files are
+    # always measured against `checked_goal`, so that no restart turns them into deletions.
+    checked_goal, revised = found.goal, None
     while True:
         try:
-            stage = partial(_stage, params, source, ctx, may_reread=rereads > 0)
+            stage = partial(_stage, params, source, ctx, may_reread=restarts_left > 0)
             updated = await update_folder(found, stage, ctx)
             return updated._replace(revised=updated.revised or revised)
         except FilesSavedError as saved:
             ctx.report_progress(
                 f"a file of {params.src} was saved during the upload: reading it again"
             )
-            source, rereads = saved.source, rereads - 1
-            goal = checked._replace(source=partial(_select, params, source))
-            vanished = checked.select(found.dest).keys() - goal.select(found.dest).keys()
+            source, restarts_left = saved.source, restarts_left - 1
+            goal = checked_goal._replace(source=partial(_select, params, source))
+            vanished = checked_goal.select(found.dest).keys() - goal.select(found.dest).keys()
             goal = goal._replace(kept=goal.kept | vanished)
             revised = found = await compare(
                 goal, found.dest, found.permissions, found.installed, ctx
             )
         except OvertakenError:  # as by a CI job, which may have the very same commit
-            if params.build or not rereads:
+            if params.build or not restarts_left:
                 raise
             dest = await scan_dest(found.goal, ctx)
             revised = await compare(found.goal, dest, found.permissions, None, ctx)
             if not revised.plan.is_rest_of(found.plan):
                 raise
-            found, rereads = revised, rereads - 1
+            found, restarts_left = revised, restarts_left - 1
 
 
 async def _stage(
