@@ -400,11 +400,13 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
     remove: list[str] = []
     upgrade: list[str] = []
     keep: dict[str, str] = {}  # the versions of the packages that autoremove must leave
-    moved: list[str] = []  # held packages that are released for the change, and then held again
+    held_again: list[str] = []  # held packages that are released only for the change
     release: list[str] = []
     hold: list[str] = []
 
     without_upgrades = replace(state, upgrades={})  # a newer version goes in upgrade, not install
+    # Each package gets two separate decisions: what happens to it, and what happens to its hold.
+    # For example, a held package with a new version is in `install` and in `held_again`.
     for package in params.entries:
         name = package.name
         differs = bool(_compare(package, params, without_upgrades))
@@ -425,7 +427,7 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
         elif package.hold is False:
             release.append(name)
         elif differs and (package.hold or _version(package)):
-            moved.append(name)
+            held_again.append(name)
 
     file = ""
     if params.remote_src and (install or remove):
@@ -437,8 +439,8 @@ def _transaction(params: SystemPackageParams, state: PackageState) -> Transactio
         upgrade=upgrade,
         keep=keep | state.spared,
         frozen=state.pinned if params.upgrade else [],
-        release=moved + release,
-        hold=moved + hold,
+        release=held_again + release,
+        hold=held_again + hold,
         newest=params.upgrade or any(package.ensure == "latest" for package in params.entries),
         upgrade_all=params.upgrade,
         purge=params.purge,
