@@ -119,6 +119,9 @@ def hidden_vars(
 ) -> Iterator[NamedWarning]:
     """Warn where an input's default wins over a variable of the same name and another value.
 
+    For example, a host has the variable ``volume: 30``, and a task uses an action whose input
+    ``volume`` defaults to 80, without passing it. The action then gets 80.
+
     A variable of the playbook itself counts only if nothing else uses it.
     """
     from_flags = {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
@@ -128,17 +131,17 @@ def hidden_vars(
         for name, default in action.inputs.defaults.items():
             if name in action.inputs.given or any(name in outer.inputs for outer in action.actions):
                 continue
-            hiding = [plan for plan in plans if _hides(action, name, plan)]
-            if not hiding:
+            affected = [plan for plan in plans if _hides(action, name, plan)]
+            if not affected:
                 continue
             # The project may have had this variable, for its own tasks, before the input existed.
             rules = rules_of(action.ref)
-            if rules.is_later_input(name) and reads_variable(playbook, hiding[0].vars, name):
+            if rules.is_later_input(name) and reads_variable(playbook, affected[0].vars, name):
                 continue
 
             if name in from_flags:
                 hidden = f"-e {name}"
-            elif owner := _host_with_variable(project, hiding, name):
+            elif owner := _host_with_variable(project, affected, name):
                 if name in rules.recipe_variables:
                     continue  # another playbook may still read the variable
                 hidden = f"the variable {name!r} of {owner.name}"
