@@ -9,7 +9,8 @@ certain to read it, without a default. A *lacking name* is a variable that Ansib
 preflight does not.
 
 Only a needed path can be an error. The other uses get at most a warning, so that a playbook that
-can succeed is not refused:
+can succeed is not refused. For example, ``{{ url }}`` in a task's params is needed, but
+``{{ url | default('') }}`` is not. These are the checks:
 
 - :func:`undefined_vars` reports the needed paths.
 - :func:`items_in_names` reports a task's name that reads the loop variable.
