@@ -176,7 +176,12 @@ class TextView:
         return described
 
     def _show(self, event: Event) -> None:
-        """Print the lines for one event. The first case that matches wins."""
+        """Print the lines for one event.
+
+        The first case that matches wins, so a case that hides an event (``pass``) must stay above
+        the case that prints the same type. For example, a folded step's output is hidden even
+        with ``-v``, because its case comes first.
+        """
         if isinstance(event, TargetFinished):
             if event.status == "ok":
                 self._ok_targets.add(event.target)
