@@ -374,20 +374,23 @@ def _path_keys(
     names_by_machine = own_names.patterns(name_texts)
 
     # Find the file names that most machines keep in a folder of their own.
-    users: dict[Pattern, Counter[Pattern]] = {}  # by file name, how often each folder has it
+    # By file name, how often each folder has it.
+    folder_counts: dict[Pattern, Counter[Pattern]] = {}
     machines_with: Counter[Pattern] = Counter()
     for folders, names in zip(folders_by_machine, names_by_machine, strict=True):
         machines_with.update(set(names))
         for folder, name in zip(folders, names, strict=True):
-            users.setdefault(name, Counter())[folder] += 1
-    scattered = {name for name in users if _is_scattered(users[name], machines_with[name])}
+            folder_counts.setdefault(name, Counter())[folder] += 1
+    scattered = {
+        name for name in folder_counts if _is_scattered(folder_counts[name], machines_with[name])
+    }
 
     # The key of such a file leaves out its folder, so that it is equal on all those machines.
     keys: dict[str, dict[str, Hashable]] = {machine: {} for machine in paths}
     own_folders: dict[str, dict[str, None]] = {machine: {} for machine in paths}
     for machine, folders, names in zip(paths, folders_by_machine, names_by_machine, strict=True):
         for path, folder, name in zip(paths[machine], folders, names, strict=True):
-            if name in scattered and users[name][folder] == 1:
+            if name in scattered and folder_counts[name][folder] == 1:
                 keys[machine][path] = None, name
                 folder_text, _ = paths[machine][path]
                 own_folders[machine][folder_text] = None
