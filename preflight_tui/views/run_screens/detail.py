@@ -294,6 +294,7 @@ def cell_lines(store: Store, number: int, column: int) -> list[Parts]:
         uses = plain(grid.actions[actions[-1]].uses)
         lines.append(label("action", [(names, ""), (f"  {uses}", "muted")]))
     if action := store.outline.folded_builtin_at(column):
+        # A folded action is shown as one task, so its state replaces that of the step.
         lines[0] = action_state_line(store, number, action)
         lines.append(label("step", [(grid.name_on(number, column), "")]))
     lines.append(label("machine", _target_parts(row)))
