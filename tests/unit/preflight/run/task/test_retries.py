@@ -72,7 +72,7 @@ class Context(Struct):
     after_failure: bool = False
     checked_state: object = None
 
-    def note(self, text: str) -> None:
+    def report_progress(self, text: str) -> None:
         """Discard the output."""
 
 
