@@ -20,6 +20,23 @@ The terms of this file:
 - An *absent* machine has given this rollout no note: it is *silent* (offline or refused), or it was
   not selected.
 
+An entry has two digests of the same tasks. ``digest`` uses the broken machine's variables, and
+``own_digest`` uses those of the waiting machine that stores the entry. ``digest`` is a hash, or
+else ``_ALREADY_EDITED`` or ``_OF_OTHER_RELEASE``. ``own_digest`` is empty if ``digest`` is, and in
+entries from releases before 0.9.
+
+For example, a task sets a kiosk's URL from a variable. It breaks ``a`` while ``b`` and ``c`` wait.
+``b`` was to get the same URL as ``a``, so its two digests are equal. ``c`` has a URL of its own.
+
+===================  ===========  ===========
+the user then edits  for ``b``    for ``c``
+===================  ===========  ===========
+nothing              still held   still held
+the task             edited       edited
+only the URL of a    still held   edited
+only the URL of b    edited       still held
+===================  ===========  ===========
+
 ``lifecycle.py`` creates one :class:`HaltedChanges` for each run. A rollout calls ``blame_absent``
 after its first check and ``tell_waiting_targets`` at its end. Checks and plain applies use
 ``recorded`` and ``are_edited``.
@@ -59,7 +76,13 @@ from preflight.run.sudo.asker import postpone_timeout
 from preflight.system.open_files import connections_that_fit
 
 _VISIT_TIMEOUT_S = 15.0
-_OF_OTHER_RELEASE = "unknown"  # in place of a digest that a record cannot give
+
+# Two values stand in for a hash in ``Halt.digest``. Neither matches any playbook.
+# The tasks were edited after they ran, so today's playbook cannot give the digest of what ran.
+_ALREADY_EDITED = ""
+# Another release wrote the record, and only the steps of built-in actions differ. The cause may be
+# the upgrade or an edit. Only ``_of_record`` returns such entries.
+_OF_OTHER_RELEASE = "unknown"
 
 
 class HaltedChanges:
@@ -67,15 +90,26 @@ class HaltedChanges:
 
     def __init__(self, prepared: Prepared, bases: BasisDigests | None) -> None:
         self._prepared = prepared
-        self._bases = bases  # with this checkout's key, as in its records
+        # Hashes tasks with this checkout's key, to compare them with this checkout's records.
+        self._bases = bases
+        # The plans by machine. ``_plan`` adds those of unselected machines on demand.
         self._plans = {plan.host.name: plan for plan in prepared.plans}
+        # Tells which tasks are steps of built-in actions.
         self._steps = BuiltinSteps.of(prepared.playbook.main_tasks)
+        # Hashes tasks without a key, so that every checkout gets the same digest for an entry.
         self._digests = ChangeDigests(prepared, self._steps)
-        self._notes: Mapping[str, EarlierRollouts] = {}  # as a rollout's first check found them
-        self._held: list[Halt] = []  # the entries among those that still hold a change
+
+        # Only ``_remember_notes`` sets the next two, when a rollout calls ``blame_absent``. They
+        # stay empty in a check, in a plain apply, and in a rollout that ends before that call.
+        # Every reader must therefore take "empty" to mean "no earlier halt is known".
+        self._notes: Mapping[str, EarlierRollouts] = {}  # by machine, as the first check found them
+        self._held_entries: list[Halt] = []  # the entries in those notes that still hold a change
 
     async def are_edited(self, name: str, halts: list[Halt]) -> list[bool | None]:
-        """Tell for each entry of the machine ``name`` whether today's change is another one."""
+        """Tell for each entry of the machine ``name`` whether today's change is another one.
+
+        ``_is_edited`` explains the three answers.
+        """
         return [await self._is_edited(name, halt) for halt in halts]
 
     async def blame_absent(
@@ -89,26 +123,22 @@ class HaltedChanges:
 
         Whether an absent machine is *awaited* depends only on the suspects, whether or not the
         digest still matches.
+
+        This also keeps the notes, which ``tell_waiting_targets`` needs at the end of the rollout.
         """
         prepared = self._prepared
-        self._notes = notes
-        # An entry holds its change if the machine still needs a suspect, and nothing was edited.
-        self._held = []
-        for name, note in notes.items():
-            for halt in note.halts:
-                if halt.suspects & needs[name] and not await self._is_edited(name, halt):
-                    self._held.append(halt)
+        await self._remember_notes(notes, needs)
 
         hosts = (*(plan.host for plan in prepared.plans), *prepared.unselected_hosts)
         absent = {host.name for host in hosts} - notes.keys()
-        halts = [halt for halt in self._held if halt.target in absent]
+        halts = [halt for halt in self._held_entries if halt.target in absent]
         noted = {halt.key for note in notes.values() for halt in note.halts}
         for name, run, outcome in last_changes(prepared.project.folder, prepared.playbook, silent):
             for halt in await self._of_record(run, outcome):
-                is_unedited = bool(halt.digest)
+                may_be_unedited = halt.digest != _ALREADY_EDITED
                 # Where the record cannot be compared, the notes know better.
                 notes_decide = halt.digest == _OF_OTHER_RELEASE and halt.key in noted
-                if halt.target == name and is_unedited and not notes_decide:
+                if halt.target == name and may_be_unedited and not notes_decide:
                     halts.append(halt)
 
         awaited = [halt for halt in open_entries(notes) if halt.target in absent]
@@ -117,6 +147,18 @@ class HaltedChanges:
             awaited=_suspects_by_target(awaited),
             stopped=self._still_stopped({*silent, *prepared.broken_but_left_out()}),
         )
+
+    async def _remember_notes(
+        self, notes: Mapping[str, EarlierRollouts], needs: Mapping[str, set[str]]
+    ) -> None:
+        """Keep the notes of the first check, and find the entries that still hold a change."""
+        self._notes = notes
+        self._held_entries = []
+        for name, note in notes.items():
+            for halt in note.halts:
+                # The machine must still need a suspect. If an edit is uncertain, the entry holds.
+                if halt.suspects & needs[name] and await self._is_edited(name, halt) is not True:
+                    self._held_entries.append(halt)
 
     def _still_stopped(self, names: set[str]) -> set[str]:
         """Leave out the machines whose recorded halt has ended, as the others' notes show."""
@@ -199,7 +241,8 @@ class HaltedChanges:
                 new = [halt for halt in new if self._has_known_sources(halt.target, outcome)]
                 late = await self._of_interrupted_soaks(context.notes.origin, outcome)
                 waiting -= {halt.target for halt in late}
-                halts = [*{halt.key: halt for halt in (*late, *self._held)}.values(), *new]
+                earlier_by_key = {halt.key: halt for halt in (*late, *self._held_entries)}
+                halts = [*earlier_by_key.values(), *new]
                 await asyncio.gather(*(visit(p, halts) for p in plans if p.host.name in waiting))
         if untold:
             context.emit(warning_event(halt_not_noted(untold)))
@@ -250,20 +293,33 @@ class HaltedChanges:
         for halt in halts:
             suspects = halt.suspects.difference(outcome.applied.get(name, ()))
             if suspects and halt.key not in known:
-                # ``own`` is the digest of the same tasks with this machine's variables.
-                own = halt.digest and await self._digest_to_store(name, halt.tasks)
-                is_old = self._digests.depends_on_release(halt.digest, halt.tasks)
-                if is_old or (own and await self._matches(halt.digest, name, halt.tasks)):
-                    own = halt.digest  # an older release's may differ from ours for the same values
+                own = await self._own_digest(name, halt)
                 entries.append(replace(halt, suspects=suspects, own_digest=own, has_gone_on=False))
         return entries
+
+    async def _own_digest(self, name: str, halt: Halt) -> str:
+        """Return the digest of the halt's tasks with the variables of the machine ``name``.
+
+        Invariant: if the machine was to get the broken machine's values, the result equals
+        ``halt.digest``, because ``_differs`` recognises that case by comparing the two strings.
+        """
+        if halt.digest == _ALREADY_EDITED:
+            return _ALREADY_EDITED
+        own_digest = await self._digest_to_store(name, halt.tasks)
+        # An older release hashed the steps of a built-in action, which this release cannot repeat.
+        if self._digests.depends_on_release(halt.digest, halt.tasks):
+            return halt.digest
+        # The values are the same, but an older release may have hashed them in another form.
+        if await self._matches(halt.digest, name, halt.tasks):
+            return halt.digest
+        return own_digest
 
     async def _of_record(self, started: RunStarted, outcome: RolloutOutcome) -> list[Halt]:
         """Return the halts of a recorded run. Other builds of its plugins count as an edit."""
         run, origin = Run(started.run_id, started.ts), recorded_origin(self._prepared, started)
         halts = await self._halts(run, origin, outcome, started.version)
         if halts and started.plugin_digests != self._digests.native_builds:
-            return [replace(halt, digest="") for halt in halts]
+            return [replace(halt, digest=_ALREADY_EDITED) for halt in halts]
         return halts
 
     async def _halts(
@@ -271,62 +327,82 @@ class HaltedChanges:
     ) -> list[Halt]:
         """Return a halt for each machine that ``run`` broke.
 
-        The digest of a halt is empty if its tasks were edited since. It is ``_OF_OTHER_RELEASE`` if
-        only the steps of built-in actions differ, because the run had another ``version`` of
-        preflight.
+        ``run`` is the current run or a recorded one, and ``version`` is the release that ran it.
         """
         handlers = {task.key for task in self._prepared.playbook.tasks if task.on_change}
         halts: list[Halt] = []
         for name, applied in outcome.applied.items():
-            if not (outcome.has_broken(name) and self._bases and (plan := self._plan(name))):
+            if not (outcome.has_broken(name) and self._bases):
                 continue
-            tasks, suspects = frozenset(applied), frozenset(outcome.tasks_to_blame(name, handlers))
+            plan = self._plan(name)
+            if not plan:  # the machine has left the inventory
+                continue
+            tasks = frozenset(applied)
+            suspects = frozenset(outcome.tasks_to_blame(name, handlers))
+
+            # If the machine was not healthy before this rollout, what broke it earlier is still on
+            # it, and may well be the cause again.
             if name in self._notes and name not in outcome.healthy_before:
-                # What broke it earlier is still on it, and may well be the cause again.
-                entries = entries_about(name, self._notes)
-                if not entries:  # its own note also lists unrelated tasks that have run since
+                earlier_entries = entries_about(name, self._notes)
+                # Its own note is the second choice, since it also lists unrelated later tasks.
+                if not earlier_entries:
                     tasks |= self._notes[name].breaking_tasks
-                for earlier in entries:
+                for earlier in earlier_entries:
                     tasks |= earlier.tasks
                     suspects |= earlier.suspects - plan.skipped_by_tag
-            if suspects:
-                tasks = self._digests.with_file_readers(plan, tasks)
-                suspects = self._steps.today(suspects) - handlers
-                if not await is_edited(self._prepared, plan, self._bases, applied):
-                    digest = await self._digest_to_store(name, tasks)
-                elif await is_edited(self._prepared, plan, self._bases, applied, version):
-                    digest = ""
-                else:
-                    digest = _OF_OTHER_RELEASE
-                halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
-                halts.append(replace(halt, origin=origin))
+            if not suspects:
+                continue
+            tasks = self._digests.with_file_readers(plan, tasks)
+            suspects = self._steps.today(suspects) - handlers
+
+            # Invariant: a hash describes what really ran. It is computed from today's playbook, so
+            # it is used only if the applied tasks are unedited. Otherwise it could hold the fix.
+            if not await is_edited(self._prepared, plan, self._bases, applied):
+                digest = await self._digest_to_store(name, tasks)
+            # With another ``version``, this second comparison leaves out the built-in steps.
+            elif await is_edited(self._prepared, plan, self._bases, applied, version):
+                digest = _ALREADY_EDITED
+            else:
+                digest = _OF_OTHER_RELEASE
+            halt = Halt(run=run, target=name, tasks=tasks, digest=digest, suspects=suspects)
+            halts.append(replace(halt, origin=origin))
         return halts
 
     async def _is_edited(self, name: str, halt: Halt) -> bool | None:
-        """Return ``None`` if an upgrade may be the only difference, and the halt has not ended.
+        """Return whether the change in an entry of the machine ``name`` has been edited since.
 
-        An edit to a variable of only the waiting machine is an edit for that machine. An edit to a
-        variable of only the broken machine is an edit too, except for the machines that were to get
-        exactly the broken machine's values.
+        - ``False``: it is the same change, so it is held.
+        - ``True``: it is another change, so it is not held.
+        - ``None``: the digests differ, but an upgrade of preflight may be the only cause. The
+          change is held as for ``False``, but ``halt_guard.py`` tells the operator of the doubt.
         """
         if not await self._differs(name, halt):
             return False
-        if halt.is_repaired or halt.has_gone_on:
-            return True
-        return None if self._digests.depends_on_release(halt.digest, halt.tasks) else True
+        has_ended = halt.is_repaired or halt.has_gone_on
+        if not has_ended and self._digests.depends_on_release(halt.digest, halt.tasks):
+            return None
+        return True
 
     async def _differs(self, name: str, halt: Halt) -> bool:
-        """Return whether today's playbook would give the machine ``name`` another change.
+        """Return whether today's playbook would give the waiting machine ``name`` another change.
 
-        If the machine was to get exactly the broken machine's values, only its own variables count.
-        A variable that repairs only the broken machine then releases no other machine.
+        Invariant: a variable that repairs only the broken machine never releases a machine that
+        would still get the values that broke it. The file's docstring has an example.
         """
-        if halt.own_digest and not await self._matches(halt.own_digest, name, halt.tasks):
-            return True
-        if halt.own_digest and (halt.own_digest == halt.digest or not self._plan(halt.target)):
-            return False
-        machine = halt.target if self._plan(halt.target) else name
-        return not await self._matches(halt.digest, machine, halt.tasks)
+        if halt.own_digest:
+            if not await self._matches(halt.own_digest, name, halt.tasks):
+                return True  # the tasks or this machine's variables were edited
+            if halt.own_digest == halt.digest:
+                return False  # it would still get exactly what broke the other machine
+
+        # Otherwise, an edit to the broken machine's variables counts too.
+        if self._plan(halt.target):
+            return not await self._matches(halt.digest, halt.target, halt.tasks)
+
+        # The broken machine has left the inventory, so only this machine's variables are known.
+        if halt.own_digest:
+            return False  # they matched above
+        return not await self._matches(halt.digest, name, halt.tasks)
 
     async def _matches(self, digest: str, name: str, tasks: frozenset[str]) -> bool:
         return await self._digests.matches(digest, self._plans[name], tasks)
