@@ -106,7 +106,7 @@ class Rollout:
         self._group = asyncio.TaskGroup()
         self._watcher = Watcher(runs, self._group, concurrency, self._checked)
         self._turns: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
-        self._updated = asyncio.Event()
+        self._updated = asyncio.Event()  # set and replaced by ``_wake_all``
         self._sources: Sources = {}  # as each was first used
         self._unselected_halts: list[str] = []  # broken by a change that this rollout has too
         self._awaited: dict[str, set[str]] = {}  # the tasks of halted changes, by absent machine
@@ -114,14 +114,17 @@ class Rollout:
         has_fleet = context.notes is not None and context.notes.has_fleet
         # The record may add a wave for the broken machine, even to `--waves rest --soak 0`.
         as_asked = replace(plan, waves=[wave for wave in plan.waves if wave.kind != "resumed"])
-        self._may_wait = has_fleet and not is_all_at_once(as_asked)
+        # Whether a change is linked at all to the absent machine that should try it first.
+        self._tracks_awaited = has_fleet and not is_all_at_once(as_asked)
         policy = context.run.warning_gate.policy
-        self._is_strict = has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
-        self._must_wait = policy.is_error(Warn.BROKEN_TARGET_ABSENT)
+        # Whether to halt, and not just warn, if this change broke a machine that is not selected.
+        self._halts_for_unselected = has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
+        # Whether to halt, and not just warn, if an absent machine should try a change first.
+        self._halts_for_absent = policy.is_error(Warn.BROKEN_TARGET_ABSENT)
         self._head_start: HeadStart | None = None  # until the first wave ends
         if is_all_at_once(plan) and not must_start_together:
             self._head_start = HeadStart(self._members, concurrency, plan.max_failed)
-        self._wave = 0
+        self._wave = 0  # the number of the current wave, or 0 before the first
         self._is_paused = False
         self._is_health_current = True  # no target has ended since all were last checked
         self._announced: tuple[RolloutState, str] = ("running", "")
@@ -149,6 +152,8 @@ class Rollout:
         members = self._members
         if not await self._call_ready_until(lambda: not members.count(State.CHECKING)):
             return
+
+        # Halt before any wave if the rollout cannot begin where an earlier one stopped.
         refused = sorted(m.name for m in members if m.status == "refused" and m.is_resumed)
         if refused and self._is_retry:  # rule 5: an apply can begin there
             names = first_few(refused, _MAX_NAMES)
@@ -157,7 +162,7 @@ class Rollout:
             return
         await self._recall_earlier_halts()
         self._emit_plan()
-        if self._is_strict and self._unselected_halts:
+        if self._halts_for_unselected and self._unselected_halts:
             names = first_few(self._unselected_halts, _MAX_NAMES)
             advice = self._judge.ways_on_without(self._unselected_halts)
             reason = f"this change broke {names}, which is not selected: {advice}"
@@ -172,10 +177,15 @@ class Rollout:
         while await self._until(self._can_choose) and (queue := self._queue()):
             needs = {member: member.first_check.needs for member in queue}
             held = self._held.among(needs)
-            awaited = {m: self._awaited_by(m, needs[m]) for m in queue if self._must_wait}
-            if ready := [m for m in free_to_change(queue, held) if not awaited.get(m)]:
+            # For each member, the absent machines that must try its changes first.
+            awaited: dict[Member, set[str]] = {}
+            if self._halts_for_absent:
+                awaited = {member: self._awaited_by(member, needs[member]) for member in queue}
+            absent = set(chain(*awaited.values()))
+            ready = [member for member in free_to_change(queue, held) if not awaited.get(member)]
+            if ready:
                 await self._run_wave(former.next_wave(ready))
-            elif absent := set(chain(*awaited.values())):
+            elif absent:
                 self._halt_for(absent)
             else:
                 self._halt(self._judge.describe_held(held, chain(*needs.values())))
@@ -229,7 +239,8 @@ class Rollout:
             needs = {name: {c.task for c in members[name].first_check.needs} for name in notes}
             blame = await self._halted_changes(sorted(self._stopped), notes, needs)
             self._stopped = blame.stopped
-            blamed, self._awaited = blame.unedited, blame.awaited if self._may_wait else {}
+            self._awaited = blame.awaited if self._tracks_awaited else {}
+            blamed = blame.unedited
             self._held.absent = {each: blamed[each.name] for each in members if each.name in blamed}
             self._unselected_halts = sorted(blamed.keys() - {each.name for each in members})
 
@@ -410,7 +421,7 @@ class Rollout:
         if not self._are_unedited(sources):
             return "stop"
         self._proof.record(member, [change])
-        if self._must_wait and (absent := self._awaited_by(member, [change])):
+        if self._halts_for_absent and (absent := self._awaited_by(member, [change])):
             self._halt_for(absent)
             return "stop"
         # The first check did not show every change, so a held change may turn up only now.
@@ -548,7 +559,7 @@ class Rollout:
             names = first_few(waves[0].targets, _MAX_NAMES)
             summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
             self._emit(Diagnostic(level="info", summary=summary))
-        if waves and not (self._is_strict and self._unselected_halts):
+        if waves and not (self._halts_for_unselected and self._unselected_halts):
             self._warn_of_absent()
 
     def _warn_of_absent(self) -> None:
@@ -556,7 +567,7 @@ class Rollout:
         held = {member.name for member in self._held.absent}
         awaited = {name for m in self._queue() for name in self._awaited_by(m, m.first_check.needs)}
         stopped = self._stopped.union(self._unselected_halts) - held
-        if self._must_wait:
+        if self._halts_for_absent:
             stopped -= awaited
         elif edited := awaited.difference(held, self._unselected_halts):
             stopped -= edited
