@@ -7,6 +7,21 @@ Otherwise ``_allow`` stores what the task may do, and ``enforcing.py`` holds the
 
 A task *waits* if earlier tasks can alter what its check finds. It *builds* on earlier tasks if its
 diff assumes their changes to the same file. The package's docstring describes the whole process.
+
+**The guarantee: a task may change only what the operator approved.** A task gets that permission
+only through ``_allow``. ``_compare_with`` calls ``_allow`` last, after three tests: of the inputs,
+of the findings, and of the folders that the task deletes from. Removing a ``raise`` there, or
+widening ``is_harmless``, weakens the guarantee.
+
+For example, the review approved a task that changes a file from A to B. In the rehearsal:
+
+- The file holds A. The findings match, so the task is allowed.
+- The file holds C. The findings differ, so the target is refused.
+- The file holds B. The findings differ, but nothing is left to overwrite. The task is allowed with
+  the rehearsal's findings, which contain no change.
+
+The hooks run in this order: ``bind``, ``record_check`` for each item, ``conclude`` (which calls
+``_complete``), and ``compare``. The inherited attributes are explained in ``recording.py``.
 """
 
 from __future__ import annotations
@@ -34,7 +49,7 @@ class ComparingReview(RecordingReview):
     def __init__(self, context: TargetContext, inputs: TaskInputs, target: TargetReview) -> None:
         self.expected = expected = Fingerprint.parse(context.approval(inputs.spec.key) or "")
         super().__init__(context, inputs, target.pending, expected.format if expected else CURRENT)
-        self._target = target
+        self._target = target  # shared by the target's tasks, and later read by ``enforcing.py``
         self.may_run_after_all |= expected is not None
 
     async def bind(self, ctx: TaskContext) -> None:
@@ -53,7 +68,8 @@ class ComparingReview(RecordingReview):
             try:
                 self._compare_with(expected)
             except ReviewError:
-                # A task that has become unnecessary is no obstacle, but loses its approval.
+                # A task that has become unnecessary is no obstacle, but loses its approval:
+                # ``_allow`` was not reached. The error stands if the task may still have work.
                 may_get_work = self._waits_for or self._forecast.builds_on
                 if findings.changing or findings.has_failed or may_get_work:
                     raise
@@ -63,18 +79,29 @@ class ComparingReview(RecordingReview):
         elif not was_seen and self._forecast.changing:
             raise difference(findings.changed_names(), UNSEEN, findings.effects)
         elif not was_seen and self._waits_for and not (spec.read_only or spec.tolerates_failure):
-            self._require_checked()
+            self._refuse_failed_check()
 
     async def _complete(self, ctx: TaskContext) -> None:
-        """List the same paths as the review, even if more can be checked now."""
+        """List the same paths as the review, even if more can be checked now.
+
+        This only collects the findings that ``_compare_with`` judges. It goes by ``expected.waits``
+        and ``expected.unchecked``, since the digests can match only if they cover the same paths.
+        """
         findings, expected = self._findings, self.expected
-        if expected is None or not self._binds.consequences:
+        if expected is None or not self._binds.consequences:  # older formats listed no such paths
             return
-        has_work = self._forecast.changing or findings.has_failed
+
+        # If the approved change is already made, its handlers may still be pending. This goes by
+        # the forecast, because an earlier task may give the task work again.
+        may_change_in_its_turn = self._forecast.changing or findings.has_failed
+        is_found_done = bool(findings.checked) and not may_change_in_its_turn
         # Whoever made an earlier change may also have needed an "only if needed" task.
-        if (expected.showed_change or self._target.was_begun) and findings.checked and not has_work:
+        was_due_to_change = expected.showed_change or self._target.was_begun
+        if was_due_to_change and is_found_done:
             self._target.was_begun = True
             await self._report_done(expected)
+
+        # Where no diff shows what the task will do, bind its text and the stamps of its paths.
         if expected.waits or expected.unchecked or findings.has_failed or self._bound is None:
             links = self._pending.links if self._binds.indirect_names else {}
             await self._bind_as_written(ctx)
@@ -94,26 +121,34 @@ class ComparingReview(RecordingReview):
 
     def _compare_with(self, expected: Fingerprint) -> None:
         """Raise :class:`ReviewError` unless the task matches its fingerprint, and else allow it."""
-        inputs, findings, unchecked = self._inputs, self._findings, expected.unchecked
-        # First compare the inputs on the controller.
-        if self._bound is None and not unchecked:
-            self._require_checked()
+        inputs, findings = self._inputs, self._findings
+        approved_without_diff = expected.unchecked  # the items that the review could not check
+
+        # Test 1: the inputs on the controller are as reviewed. No task is exempt from this.
+        if self._bound is None and not approved_without_diff:
+            self._refuse_failed_check()
         key = require_same_inputs(expected, self._bound, self._context)
         if self._as_written:
             self._as_written.require_same_config(expected, key)
 
-        # Then compare the findings. Each item that the review could check must be checked now.
-        is_checked = findings.unchecked <= unchecked
-        if not is_checked:
-            self._require_checked()
-        # If its work is done, as after an interrupted apply, it has nothing to overwrite.
-        has_work = findings.changing or findings.failure or findings.deleted
-        is_done = findings.was_checked and not (has_work or findings.behind_links)
-        is_harmless = (is_done or inputs.module.only_waits) and not inputs.spec.reads
-        if not (is_harmless or (is_checked and self._finds_the_expected(expected, key))):
+        # Test 2: the findings are as reviewed, unless the task is harmless. Each item that the
+        # review could check must have been checked now.
+        covers_reviewed_items = findings.unchecked <= approved_without_diff
+        if not covers_reviewed_items:
+            self._refuse_failed_check()
+        # If its work is done, as after an interrupted apply, it has nothing to overwrite. This goes
+        # by the target as it is now, and counts every file that the task may delete or reach.
+        may_touch_files = findings.deleted or findings.behind_links
+        finds_work_now = findings.changing or findings.has_failed or may_touch_files
+        has_nothing_to_do = findings.has_any_result and not finds_work_now
+        # A task that reads results is never exempt, since they may differ in the real run.
+        is_harmless = (has_nothing_to_do or inputs.module.only_waits) and not inputs.spec.reads
+        if not is_harmless and not (
+            covers_reviewed_items and self._finds_the_expected(expected, key)
+        ):
             raise self._describe_difference(expected, key)
 
-        # A folder from which a later result picks files to delete must have the same names in it.
+        # Test 3: a folder from which a later result picks files to delete has the same names in it.
         if findings.prunable and findings.prunable_digest(key) != expected.prunable:
             if not self._target.is_resumed:
                 names = changed_parts(key, findings.parts, expected.target_clues)
@@ -123,11 +158,12 @@ class ComparingReview(RecordingReview):
         # The task agrees with the review. Keep its check for the real task only if the module calls
         # the check reusable, and earlier tasks cannot alter what it found.
         check = self._last_result.check
-        is_known = not (expected.waits or expected.builds) and findings.effects.reach == "declared"
-        is_lasting = is_known and check and check.needs_change and check.reusable
+        follows_others = expected.waits or expected.builds
+        is_independent = not follows_others and findings.effects.reach == "declared"
+        is_lasting = is_independent and check and check.needs_change and check.reusable
         if check and not inputs.effects(inputs.spec.params).only_adds:
             check = replace(check, state=None)  # its change begins with an inspection
-        self._allow(unchecked, check if is_lasting else None)
+        self._allow(approved_without_diff, check if is_lasting else None)
 
     def _describe_difference(self, expected: Fingerprint, key: bytes) -> ReviewError:
         """Return the refusal for findings that differ. The clues tell which inputs or files do."""
@@ -168,7 +204,7 @@ class ComparingReview(RecordingReview):
             check=check,
         )
 
-    def _require_checked(self) -> None:
+    def _refuse_failed_check(self) -> None:
         """Raise :class:`ReviewError` if the task's check has failed."""
         if (failure := self._findings.failure) is not None:
             raise not_as_reviewed(f"its check now fails ({failure.message})")

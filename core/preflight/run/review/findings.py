@@ -56,12 +56,12 @@ class Findings:
         self._links: list[tuple[Resource, str]] = []
         self.parts: dict[str, object] = {}  # what was found, under the names for a refusal
         self.as_written: list[str] = []  # digests of a task that cannot be rendered yet
-        # The checks, by the index of their item:
-        self.was_checked = False
+        self.has_any_result = False  # the check of at least one item has ended, even by failing
         self.failure: PreflightError | None = None  # the first
-        self.checked: set[int] = set()
-        self.unchecked: set[int] = set()
-        self.changing: dict[int, ChangingItem] = {}
+        # The checks, by the index of their item:
+        self.checked: set[int] = set()  # the check succeeded, whether or not a change is needed
+        self.unchecked: set[int] = set()  # the check failed, or has not run
+        self.changing: dict[int, ChangingItem] = {}  # needs a change on the target as it is now
         self.copied: dict[int, dict[str, str]] = {}  # a plugin's sources, by destination
         # The files:
         self.places: set[Resource] = set()  # the task's paths as the target resolves them
@@ -89,7 +89,7 @@ class Findings:
     def add(self, result: ItemResult) -> Effects:
         """Record the check of an item, and return the item's effects."""
         index = result.index
-        self.was_checked = True
+        self.has_any_result = True
         effects = self._inputs.effects(self._inputs.items.known_args_of(index))
         paths = [touch.path for touch in effects.changes if touch.path]
         effects = effects.with_resources(result.resources)
@@ -152,7 +152,7 @@ class Findings:
 
     def add_unchecked_effects(self) -> None:
         """Add the effects of a task that was not checked at all, as far as they are known."""
-        if not self.was_checked:
+        if not self.has_any_result:
             for args in self._inputs.items.known_args().values():
                 self._add_effects(self._inputs.effects(args))
             self.places.update(touch.resource for touch in self.effects.changes)

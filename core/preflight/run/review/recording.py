@@ -44,15 +44,19 @@ class RecordingReview(TaskReview):
         self._context = context
         self._inputs = inputs
         self._pending = pending
-        self._binds = binds
+        self._binds = binds  # what a fingerprint covers in the review's format
         self._hasher = Hasher(context.mask)
+        # What the check finds on the target as it is now.
         self._findings = Findings(inputs, self._hasher, binds)
+        # What the check would find after the changes of the earlier tasks.
         self._forecast = TaskForecast(pending, inputs.spec)
+        # The digests of the rendered inputs, or None if ``bind`` has not hashed them.
         self._bound: BoundInputs | None = None
+        # The digests of the task's text, if its params are unknown or depend on results.
         self._as_written: BoundInputs | None = None
-        self._waits_for: set[str] = set()
-        self._last_result = ItemResult(index=0)
-        self._is_concluded = False
+        self._waits_for: set[str] = set()  # the earlier tasks that can alter what the check finds
+        self._last_result = ItemResult(index=0)  # of the item that was checked last
+        self._is_concluded = False  # makes ``conclude`` run only once
         self.awaits_results = self.may_run_after_all = bool(self._forecast.awaited_results)
 
     async def bind(self, ctx: TaskContext) -> None:
@@ -83,7 +87,7 @@ class RecordingReview(TaskReview):
         findings.failure = findings.failure or failure
         findings.add_unchecked_effects()
         self._waits_for = self._forecast.waits_for(
-            findings.effects, was_checked=findings.was_checked, has_failed=findings.has_failed
+            findings.effects, was_checked=findings.has_any_result, has_failed=findings.has_failed
         )
         if not self._inputs.spec.read_only:
             await self._complete(ctx)
