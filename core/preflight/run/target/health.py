@@ -146,7 +146,14 @@ def _combine(outcomes: Sequence[CheckOutcome]) -> tuple[Verdict | None, CheckOut
 async def _run_check(
     spec: TaskSpec, context: TargetContext, phase: HealthPhase
 ) -> CheckOutcome | None:
-    """Run one check without task events. Return ``None`` if it does not apply here."""
+    """Run one check without task events. Return ``None`` if it does not apply here.
+
+    The check runs as an ordinary task. Its ``status`` says how that task ended, and decides whether
+    the result is registered or ignored. Its ``verdict`` says what that means for the target. For
+    example, a command that exits with 1 and a template error both have the status ``failed``, but
+    the first is ``unhealthy`` and the second is ``unknown``.
+    """
+    # The task's one final event, unless its time runs out first.
     finished: list[TaskFinished] = []
     finished_items: dict[int, ItemFinished] = {}
 
@@ -178,10 +185,14 @@ async def _run_check(
         # A timeout is a fault of the target only if the user set it on a command or a wait.
         is_finding = spec.timeout is not None and (inputs.is_command or inputs.only_waits)
         status = "ignored" if spec.tolerates_failure else "failed"
-        verdict, message = "unhealthy" if is_finding else "unknown", f"no result in {limit_s:g} s"
+        verdict = "unhealthy" if is_finding else "unknown"
+        message = f"no result in {limit_s:g} s"
     else:
         (event,) = finished
-        verdict, message = _verdict_of(event, inputs.is_command), event.error or event.message
+        verdict = _verdict_of(event, inputs.is_command)
+        message = event.error or event.message
+
+    # Register the result for later checks, in which a check never counts as changed.
     if spec.register and status not in ("failed", "cancelled"):
         context.results[spec.key] = task_run.result("ok" if status == "changed" else status)
     if status == "skipped" or (status == "ok" and task_run.is_empty_loop):
@@ -198,11 +209,14 @@ async def _run_check(
         is_display_down=any(map(_is_display_down, finished)),
     )
     # Before the change, the command of a new check may not be installed yet.
-    if phase == "before" and isinstance(task_run.failure, NotStartedError):
+    lacks_command = isinstance(task_run.failure, NotStartedError)
+    if phase == "before" and lacks_command:
         return replace(outcome, message="its command is not on the target yet", is_premature=True)
-    outcome = replace(outcome, lacks_command=isinstance(task_run.failure, NotStartedError))
+    outcome = replace(outcome, lacks_command=lacks_command)
+
     # The check is closed if every failure, of its items or of itself, is due to screen_hours.
-    failures = [each for each in finished_items.values() or finished if each.error]
+    final_events = finished_items.values() or finished
+    failures = [each for each in final_events if each.error]
     if failures and all(each.error_parts and each.error_parts.is_dark for each in failures):
         return replace(outcome, is_closed=True)
     if spec.for_each is None:
@@ -211,8 +225,9 @@ async def _run_check(
     # Add the outcomes of the loop items. An unhealthy item outweighs an unknown verdict.
     entries = cast("list[Result]", task_run.result("ok").get("results", []))
     items = [*_item_outcomes(outcome, entries, finished_items, context.mask, inputs.is_command)]
-    if verdict == "unknown" and (bad := [item for item in items if item.verdict == "unhealthy"]):
-        outcome = replace(outcome, verdict="unhealthy", message=_describe_item(bad[0]))
+    unhealthy_items = [item for item in items if item.verdict == "unhealthy"]
+    if verdict == "unknown" and unhealthy_items:
+        outcome = replace(outcome, verdict="unhealthy", message=_describe_item(unhealthy_items[0]))
     return replace(outcome, items=items)
 
 

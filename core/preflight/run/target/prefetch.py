@@ -80,13 +80,14 @@ class CheckPrefetcher:
         self._prefetched: dict[int, list[CheckResult]] = {}  # by task, one for each item
         self._postponed: set[int] = set()  # tasks that the last batch could not check at all
         self._resolved = resolved or {}
+        # The keys of the tasks that register a result, and have not ended yet.
         self._awaited_results = {spec.key for spec in plan.tasks if spec.register}
         self._due_commands: set[int] = set()  # as earlier checks found them; only a forecast
-        self._batch_size = MAX_BATCH
-        self._max_batch_size = MAX_BATCH
-        self._used = 0  # results of the last batch
+        self._batch_size = MAX_BATCH  # how many later tasks the next batch may include
+        self._max_batch_size = MAX_BATCH  # 0 once a batch has failed, which ends prefetching
+        self._used = 0  # how many tasks have used their results from the last batch
         self._footprints: dict[int | None, list[Touch]] = {}  # of the task that was checked last
-        self._next_checks: NextChecks | None = None
+        self._next_checks: NextChecks | None = None  # the checks that travel with a change
         self._carrier = -1  # the task with whose change they travel
 
     def take_inputs(self, index: int) -> TaskInputs | None:
@@ -296,11 +297,18 @@ class CheckPrefetcher:
         A batch has at most 30 checks, and each item of a loop counts as one check. A skipped task
         costs no round trip unless it has ``barrier``. A task that reads a registered result can
         join a batch once that result exists.
+
+        Invariant: no check is fetched past a task that is expected to outdate it. In the loop,
+        ``return`` ends the batch, and ``continue`` passes over one task. For example, if the next
+        tasks are a file, a handler, a folder, a barrier and a file, the batch has the checks of
+        the first file and of the folder.
         """
         review = TaskReview()  # the task's own review comes in its turn
         review.is_enforced = ctx.review.is_enforced
         for position in range(index + 1, len(self._plan.tasks)):
-            if not count or position - 1 in self._due_commands:
+            # Decide from the plan alone whether the batch ends here, or passes over this task.
+            follows_due_command = position - 1 in self._due_commands
+            if not count or follows_due_command:
                 return
             spec = self._plan.tasks[position]
             if spec.barrier:  # even one that this target skips
@@ -308,6 +316,8 @@ class CheckPrefetcher:
             # If an on_change task does run, it discards all answers.
             if spec.key in self._plan.skipped_by_tag or spec.on_change:
                 continue
+
+            # Resolve the task's inputs, and keep them for its turn (``take_inputs``).
             if position not in self._resolved and self._has_its_results(spec):
                 self._resolved[position] = resolve_task(self._context, spec)
             # A marked step need not wait for the results that it reads: they are forecast.
@@ -324,10 +334,12 @@ class CheckPrefetcher:
                 if task_run.is_switched_off():  # if it runs after all, it discards all answers
                     continue
                 return
+
+            # Prepare one check more than fits, which is enough to tell that a loop is too long.
             try:
                 checks = list(islice(task_run.prepare_checks(ctx.scope), room + 1))
             except PreflightError:
-                if is_forecast:
+                if is_forecast:  # the error may come from the forecast, and not from the task
                     continue
                 return
             room -= len(checks)
