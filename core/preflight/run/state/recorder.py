@@ -249,6 +249,10 @@ class StateRecorder:
         The result maps each cause to the digests of its changed loop items. It is empty if only
         this run has made the handler due. ``noted`` is what the target's pending-work file says
         about the handler.
+
+        For example, a run changes a config file and dies before its handler restarts the service.
+        The next run finds the file unchanged, but finds the trigger without an owner. It adopts the
+        trigger and returns ``{key of the file's task: []}``, so the restart still happens.
         """
         self._files.done_elsewhere.setdefault(target, set()).update(noted.done)
         is_halted_on = target in self._halted_on and not noted.has_later_apply
@@ -257,6 +261,7 @@ class StateRecorder:
             state = self._files.read(target)
         except ConfigError:  # reported when the state is saved
             return {} if handler in progress.due else None
+        # The triggers of other runs, in the state of this playbook and in those of other playbooks.
         triggers, _ = self._files.foreign_triggers(state)
         for other in self._files.other_states(target):
             triggers.update(other.triggers_of(handler, self._is_alive))
@@ -264,33 +269,35 @@ class StateRecorder:
         # An earlier run can leave a handler due in three ways. First, a state file has a trigger
         # that no live run owns.
         if any(trigger.handler == handler and not trigger.owner for trigger in triggers):
+            # A read-only run adopts it only in memory. Any other run adopts it as it saves.
             if self._read_only:
                 progress.adopt(handler, triggers)
             else:
-                self._warn(
-                    target, progress, self._write(target, progress, handler_to_adopt=handler)
-                )
+                outcome = self._write(target, progress, handler_to_adopt=handler)
+                self._warn(target, progress, outcome)
         # Second, a rollout halted on this target, and the handler was edited since it last ran.
         elif is_halted_on and self._was_edited(state.tasks.get(handler)):
             progress.due.add(handler)
-            progress.adopted.setdefault(
-                handler, {key: [] for key in self._tasks[handler].on_change}
-            )
-            progress.triggers.update((handler, cause) for cause in progress.adopted[handler])
-            progress.maybe_changed.update(progress.adopted[handler])
+            all_causes: dict[str, list[str]] = {key: [] for key in self._tasks[handler].on_change}
+            causes = progress.adopted.setdefault(handler, all_causes)
+            progress.triggers.update((handler, cause) for cause in causes)
+            progress.maybe_changed.update(causes)  # keeps the triggers if the causes end ``ok``
         # Third, the pending-work file or the review implies a trigger that no state file has.
         elif handler not in progress.adopted and handler not in progress.due_items:
             task, done = self._tasks[handler], progress.found_done
             # These causes belong to other live runs, which will run the handler themselves.
             owned = {trigger.cause for trigger in triggers if trigger.handler == handler}
             causes = {key: done.get(key, []) for key in noted.causes or () if key not in owned}
-            if self._review and noted.causes is None:
+            if self._review and noted.causes is None:  # the pending-work file cannot tell
                 causes = approved_causes(self._review, task, state, done)
             if causes:
                 progress.due.add(handler)
                 progress.adopted[handler] = causes
                 progress.implied_triggers.update((handler, cause) for cause in causes)
-        return progress.adopted.get(handler, {}) if handler in progress.due else None
+
+        if handler not in progress.due:
+            return None
+        return progress.adopted.get(handler, {})
 
     def _was_edited(self, last: TaskState | None) -> bool:
         """Return whether the task, as it last ran, is no longer in the playbook."""
