@@ -173,8 +173,9 @@ class Engine:
         # A "resumed" wave has the targets at which an earlier rollout stopped.
         resumed = [wave for wave in rollout.waves if wave.kind == "resumed"] if rollout else []
         self._resumed = {name for w in resumed for name in w.targets if name not in w.passed}
+        # A run without waves has no such wave, so it looks those targets up directly.
         self._halted_at = [] if self._rollout else prepared.halted_at()
-        self._outcome = RolloutOutcome()
+        self._outcome = RolloutOutcome()  # follows the events; stays empty without a rollout
         if self._rollout is not None:
             self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
@@ -205,7 +206,33 @@ class Engine:
         if not request.bundle:
             remember_secrets(vault)
 
-        # Collect the warnings with which the run begins.
+        self._add_first_warnings(not_masked)
+
+        if not request.bundle:
+            addresses = {plan.host.name: plan.host.endpoint for plan in self._plans}
+            self.bus.add_sink(LastSeenRecorder(project, addresses))
+            self.bus.add_sink(LastKnownRecorder())
+
+        # Build the configuration, which workers also receive, and the context of this process.
+        self._state_key, recorder = self._open_state()
+        self._config = self._run_config(self._state_key, recorder)
+        _log.debug("recording in %s with %s", self.folder, self._config.settings)
+        self._context = self._config.create_context(
+            self.bus, self.control, self._trace, self.bus.hide, recorder
+        )
+        self._halts = HaltedChanges(prepared, self._config.bases)
+        self._inspector = Inspector(
+            prepared.discovery, emit=self.bus.emit, settings=prepared.settings
+        )
+        self._workers: WorkerPool | None = None  # started on entry, if the run uses workers
+        self._stack = AsyncExitStack()  # closes what ``__aenter__`` has opened
+
+    def _add_first_warnings(self, not_masked: str) -> None:
+        """Collect the warnings with which the run begins, in the order in which they are shown.
+
+        ``not_masked`` is the warning about secrets that could not be read for masking, if any.
+        """
+        prepared, request = self._prepared, self._request
         self._warnings += prepared.warnings()
         for warning in self._warnings:  # as errors, these fail their machines and not the run
             warning.is_advisory |= warning.name in FOR_ONE_MACHINE
@@ -238,25 +265,6 @@ class Engine:
                     "no longer among the playbook's targets"
                 )
             )
-
-        if not request.bundle:
-            addresses = {plan.host.name: plan.host.endpoint for plan in self._plans}
-            self.bus.add_sink(LastSeenRecorder(project, addresses))
-            self.bus.add_sink(LastKnownRecorder())
-
-        # Build the configuration, which workers also receive, and the context of this process.
-        self._state_key, recorder = self._open_state()
-        self._config = self._run_config(self._state_key, recorder)
-        _log.debug("recording in %s with %s", self.folder, self._config.settings)
-        self._context = self._config.create_context(
-            self.bus, self.control, self._trace, self.bus.hide, recorder
-        )
-        self._halts = HaltedChanges(prepared, self._config.bases)
-        self._inspector = Inspector(
-            prepared.discovery, emit=self.bus.emit, settings=prepared.settings
-        )
-        self._workers: WorkerPool | None = None
-        self._stack = AsyncExitStack()
 
     async def __aenter__(self) -> Engine:
         try:
