@@ -1,8 +1,25 @@
-"""The notes that a target keeps for controllers without a record, such as a fresh CI checkout.
+"""The tracking files, or *notes*, that preflight keeps on a target.
 
-A target has two notes for each playbook:
+A controller's *record* is the event log of its own runs. Notes tell a controller what its record
+cannot, for example in a fresh CI checkout or after a colleague's apply. There are three kinds:
 
-- The *note* is about handlers and rollouts. ``storage.py`` has its format, ``keeper.py`` reads and
-  writes it by the rules in ``halts.py`` and ``restarts.py``, and ``answers.py`` has what it tells.
-- The *change note* says who last changed the target, and from which commit: see ``changes.py``.
+- The *note*, or pending-work file, of a playbook is about handlers and rollouts. ``storage.py`` has
+  its format, ``keeper.py`` reads and writes it by the rules in ``halts.py`` and ``restarts.py``,
+  ``settings.py`` has their input, and ``answers.py`` has their output.
+- The *change note*, or last-change file, of a playbook says who last changed the target, and from
+  which commit: see ``changes.py``.
+- The *folder note* says which checkouts have applied a folder's Git-ignored files: see
+  ``folders.py``.
+
+The terms for rollouts:
+
+- A *soak* is the time for which a changed target must stay healthy before the rollout continues.
+- A target is *broken* if a rollout found it healthy and left it failing. It is *unproven* while it
+  still has to pass a soak.
+- When a rollout halts, each target that was still waiting for the change gets an *entry* (a
+  ``Halt``) in its note. The entry's *suspects* are the tasks that may have caused the failure.
+- A waiting target has *gone on* once an apply has passed there without waiting for the broken one.
+
+Controllers with different releases share these files. Stored names and meanings must not change,
+and an older release drops the fields that it does not know when it rewrites a note.
 """

@@ -1,7 +1,8 @@
-"""The change notes of a target: who last changed it with each playbook, and from which commit.
+"""A target's change notes (last-change files): who last applied each playbook, from which commit.
 
-Each is one short line in a file of its own, because a run compares its commit with those of all
-playbooks. The login brings them, in ``Account.change_notes``.
+They let a run warn (``Warn.NEWER_COMMIT``) before it undoes work that its checkout does not have.
+Each note is one short line in a file of its own, because a run compares its commit with those of
+all playbooks. The login fetches them into ``Account.change_notes``.
 """
 
 from __future__ import annotations
@@ -114,14 +115,17 @@ class ChangeTracker:
         return _warning(account, settings)
 
     async def overrule_note(self, target: Target) -> None:
+        """Write this run's note even though nothing changed. See ``overrules_note``."""
         if self._settings:
             await self._write(target, self._settings.note)
 
     async def before_change(self, target: Target, task: str, *, is_late: bool = False) -> None:
+        """Write the note, unless it was tried before or only ``changed_when`` tells of a change."""
         if self._settings and task in self._settings.certain_tasks:
             await self._write(target, self._settings.note, is_late=is_late)
 
     async def after_tasks(self, target: Target, statuses: Mapping[str, str]) -> None:
+        """Write the note if a task with ``changed_when`` has turned out to change the target."""
         settings = self._settings
         if settings and any(statuses.get(task) == "changed" for task in settings.uncertain_tasks):
             await self._write(target, settings.note)
@@ -148,6 +152,10 @@ class ChangeTracker:
     async def _write(
         self, target: Target, note: ChangeNote, *, again: bool = False, is_late: bool = False
     ) -> None:
+        """Try to write the note, but only once in a run unless ``again`` is set.
+
+        If it ``is_late``, first read the file, and keep a colleague's newer note.
+        """
         async with self._writing:
             if self._has_tried and not again:
                 return
@@ -160,7 +168,10 @@ class ChangeTracker:
             self._has_tried = True
 
     def _name_unknown_commit(self) -> None:
-        """A shallow clone goes by the dates, and so may undo a commit that was never pushed."""
+        """Tell the operator if our note replaces one whose commit a shallow clone does not have.
+
+        A shallow clone compares dates instead, so it may undo a commit that was never pushed.
+        """
         account, settings = self._account, self._settings
         if not (account and settings and settings.checkout.shallow_history) or self._has_tried:
             return
@@ -200,7 +211,11 @@ def newer_commit(account: Account, project: str, checkout: Checkout) -> NewerCom
 
 
 def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
-    """A colleague's work takes precedence, since going back on one's own would undo it too."""
+    """Return a warning about applied work that this checkout is missing, if there is any.
+
+    The order is others' commits, colleagues' uncommitted edits, and then one's own commits. A
+    colleague's work comes first, because rolling back one's own work would undo it too.
+    """
     checkout = settings.checkout
     notes = _notes_to_compare(account, settings)
     others = [note for note in notes if note.run not in settings.own_runs]
@@ -232,9 +247,10 @@ def _notes_to_compare(account: Account, settings: ChangeSettings) -> list[Change
 
 
 def _is_overruled(account: Account, settings: ChangeSettings) -> bool:
-    """Return whether the note has work that this checkout lacks, and the target can do without.
+    """Return whether this run should replace the playbook's note even if it changes nothing.
 
-    That is so after an apply of all tasks. The work may never arrive, and would warn for ever.
+    It should if it runs all tasks, and the note has work that this checkout is missing. That work
+    may never reach the checkout, so the note would otherwise cause a warning for ever.
     """
     checkout = settings.checkout
     notes = _of_playbook(_notes_to_compare(account, settings), settings)
@@ -244,7 +260,10 @@ def _is_overruled(account: Account, settings: ChangeSettings) -> bool:
 
 
 def _of_playbook(notes: list[ChangeNote], settings: ChangeSettings) -> list[ChangeNote]:
-    """Unshared work counts only in this playbook's note, the one that this apply can replace."""
+    """Return the notes of this run's playbook, the only ones that this apply can replace.
+
+    Work that was never shared counts only in these notes.
+    """
     return [note for note in notes if note.playbook == settings.note.playbook]
 
 

@@ -1,6 +1,11 @@
 """The note on a folder: which checkouts have applied its Git-ignored files, and in which versions.
 
-It is kept with the other notes, because a player might pick up a file in its own folder.
+Git does not share ignored files, so two checkouts can have different ones. With this note, a task
+can tell that it would delete or roll back a file from another checkout. This file has the stored
+format. The rules are in ``modules/folders/``: ``ignored_files.py``, ``ignored_folder.py`` and
+``single_files.py``.
+
+The note is kept with the other notes, because a player might pick up a file in its own folder.
 """
 
 from __future__ import annotations
@@ -31,7 +36,10 @@ REMOVED = "-"
 
 
 class FileHistory(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
-    """A file's ``version``, the checkout that made it so, and its ``former`` ones, latest first."""
+    """A file's ``version``, the checkout that applied it, and its ``former`` ones, latest first.
+
+    It is stored as an array, so the order of the fields is part of the format.
+    """
 
     version: str = UNKNOWN
     checkout: str = ""
@@ -50,7 +58,11 @@ class FileHistory(msgspec.Struct, frozen=True, array_like=True, omit_defaults=Tr
         return replace(self, version=version, checkout=checkout, former=former, unused=0)
 
     def is_undone_by(self, version: str, checkout: str, applied: str | None) -> bool:
-        """Return whether ``checkout``, which last ``applied`` that, would undo another's work."""
+        """Return whether applying ``version`` would roll back another checkout's work.
+
+        ``applied`` is the version that ``checkout`` last applied. If that checkout has itself
+        applied the current version, returning to a former one is its own decision.
+        """
         is_own = applied == self.version or (checkout and checkout == self.checkout)
         return version in self.former and not is_own
 
@@ -96,8 +108,9 @@ class Latest(msgspec.Struct, frozen=True):
 
 
 class FolderNote(msgspec.Struct, frozen=True, kw_only=True):
-    """If the note ``is_complete``, whatever its ``histories`` lack was written on the target.
+    """A folder's note in memory. ``_Stored`` is its form on the target.
 
+    If the note ``is_complete``, a file without an entry in ``histories`` was written on the target.
     ``groups`` and ``latest`` are about a source that Git ignores as a whole.
     """
 
@@ -129,6 +142,7 @@ def note_key(name: str) -> str:
 
 
 def name_key(name: str) -> int:
+    """Return a four-byte checksum of a path, for :class:`Keys`."""
     return zlib.crc32(name.encode(errors="surrogatepass"))
 
 
@@ -138,7 +152,11 @@ def version_of(sha256: str) -> str:
 
 
 def after_apply(groups: list[Group], checkout: str, source: Keys, others: Keys) -> list[Group]:
-    """Return the groups once ``checkout`` has applied ``source``, and left ``others`` in place."""
+    """Return the groups once ``checkout`` has applied ``source``, and left ``others`` in place.
+
+    The checkout joins those that have applied each file of ``source``. A file of ``others`` keeps
+    its checkouts, and any other file is forgotten.
+    """
     if not groups:
         return [Group((checkout,), source)]
     files = defaultdict[tuple[str, ...], "array[int]"](lambda: array("I"))

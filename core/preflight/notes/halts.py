@@ -1,4 +1,8 @@
-"""The rules for the halts and the soak in a note. ``found`` is the note before this run's changes.
+"""The rules by which a note tracks halts and unfinished soaks. ``__init__.py`` defines the terms.
+
+``keeper.py`` and ``engine/halted_changes.py`` call these pure functions. ``found`` is the note
+before this run's changes, and ``note`` is the note as it is now. Each row below has an event, and
+its effect on the note of the target ("it"):
 
 =============================================  ===========================================
 a rollout is about to change a healthy target  its soak is noted as unfinished
@@ -38,6 +42,7 @@ MAX_HALTS = 20
 
 
 def earlier_rollouts(note: Note, handlers: Mapping[str, list[str]]) -> EarlierRollouts:
+    """Summarise a note for the rollout. ``handlers`` maps each handler's key to its causes."""
     broke, starts = _breaking_run(note), [run.started_at for run in note.runs]
     since = note.runs[note.runs.index(broke) :] if broke in note.runs else note.runs
     suspect_runs = {broke, *since} if broke else note.runs[-1:]
@@ -62,7 +67,10 @@ def earlier_rollouts(note: Note, handlers: Mapping[str, list[str]]) -> EarlierRo
 
 
 def with_todays_steps(settings: NoteSettings, note: Note) -> Note:
-    """Let a suspect that is another release's step stand for its built-in action."""
+    """Replace each suspect step that this release does not have with today's steps of its action.
+
+    Only steps that can make a change are added, and no handlers.
+    """
     entries: list[Halt] = []
     for halt in note.halts:
         steps = settings.builtin_steps.today(halt.suspects)
@@ -85,7 +93,7 @@ def _breaking_run(note: Note) -> Run | None:
 
 
 def with_halts(halts: Iterable[Halt], note: Note) -> Note:
-    """Add the entries that a note lacks. To make room, those without suspects go first."""
+    """Add the missing entries. Above the limit, drop those without suspects first."""
     known = {halt.key for halt in note.halts}
     entries = [*note.halts, *(halt for halt in halts if halt.key not in known)]
     kept = sorted(entries, key=lambda halt: bool(halt.suspects))[-MAX_HALTS:]
@@ -93,18 +101,21 @@ def with_halts(halts: Iterable[Halt], note: Note) -> Note:
 
 
 def without_suspects(halts: Collection[Halt], tasks: Collection[str], note: Note) -> Note:
+    """Remove ``tasks`` from the suspects of these entries. The entries themselves stay."""
     keys, gone = {halt.key for halt in halts}, set(tasks)
     entries = (replace(h, suspects=h.suspects - gone) if h.key in keys else h for h in note.halts)
     return replace(note, halts=tuple(entries))
 
 
 def with_repairs(halts: Collection[Halt], note: Note) -> Note:
+    """Mark these entries as repaired, so that the target no longer waits for the broken one."""
     keys = {halt.key for halt in halts}
     entries = (replace(h, is_repaired=True) if h.key in keys else h for h in note.halts)
     return replace(note, halts=tuple(entries))
 
 
 def healthy(settings: NoteSettings, found: Note, note: Note, *, in_rollout: bool) -> Note:
+    """Return the note after a healthy check. A broken target becomes unproven."""
     if in_rollout and not settings.has_tags:
         note = replace(note, passed_at=settings.started_at)
     halts = (_after_pass(settings, found, halt, in_rollout=in_rollout) for halt in note.halts)
@@ -113,6 +124,10 @@ def healthy(settings: NoteSettings, found: Note, note: Note, *, in_rollout: bool
 
 
 def broken(settings: NoteSettings, found: Note, note: Note) -> Note:
+    """Return the note after a rollout has left a previously healthy target failing.
+
+    This also takes back what ``healthy`` has noted earlier in the same run.
+    """
     gone_on = {halt.key for halt in found.halts if halt.has_gone_on}
     run, origin = settings.run, settings.origin
     earlier = next((each for each in note.runs if each.id == note.broken_by), None)
@@ -130,11 +145,16 @@ def broken(settings: NoteSettings, found: Note, note: Note) -> Note:
 
 
 def proven(note: Note) -> Note:
+    """Return the note of a target that is not broken and has no soak left to pass."""
     return replace(note, broken_at="", broken_by="", broken_origin=None, unproven_at="")
 
 
 def _after_pass(settings: NoteSettings, found: Note, halt: Halt, *, in_rollout: bool) -> Halt:
-    """Note if the broken target was left out, or a suspect has proved harmless without it."""
+    """Return an entry after a healthy check, with ``has_gone_on`` set if its wait is over.
+
+    The wait is over if this run gave the target a suspect, which has thus proved harmless, or if a
+    rollout excluded the broken target by name. With tags, no suspect may be left.
+    """
     before = next((each for each in found.halts if each.key == halt.key), halt)
     has_got_suspect = halt.suspects != before.suspects
     if settings.has_tags:  # they may have left out the bad task

@@ -1,10 +1,13 @@
-"""Keep one target's note during a run.
+"""Read and update one target's note (its pending-work file) during a run.
 
-The note says what last happened on the target, and comes with the login. It beats the controller's
-record only where it names the recorded run and shows what followed, so a note that could not be
-written cancels nothing. An apply without waves or handlers starts no note, but updates one.
+The login fetches the note, which says what last happened on the target. The note overrides the
+controller's record only where it names the recorded run and shows what followed, so a note that
+could not be written cancels nothing. An apply without waves or handlers creates no note, but it
+updates an existing one.
 
-This file reads and writes the note. Its rules are in ``halts.py`` and ``restarts.py``.
+The usual order of calls is ``attach`` before the login, ``open`` after it, ``before_change`` before
+each change, ``settle`` after the tasks, and ``note_health`` after each health check. The rules for
+the note's content are in ``halts.py`` and ``restarts.py``, and its terms in ``__init__.py``.
 """
 
 from __future__ import annotations
@@ -37,7 +40,12 @@ from preflight.warnings import NamedWarning, Warn
 
 
 class NoteKeeper:
-    """Other runs may write the note too, so a write takes over what they have noted meanwhile."""
+    """Keeps the note of one target for one run.
+
+    Other runs may write the same note. Each update is therefore a function from note to note, which
+    ``_update`` applies again to the other run's version. Such a function must be safe to call
+    twice.
+    """
 
     def __init__(
         self,
@@ -50,10 +58,11 @@ class NoteKeeper:
         self._target: Target | None = None
         self._found = self._note = Note()  # before this run's first change, and now
         self._stored: Note = Note()  # as last read or written
-        self._stored_text = msgspec.json.encode(self._stored)  # its sets may be in any order
+        # The exact text is kept for comparisons, since encoding again may reorder the note's sets.
+        self._stored_text = msgspec.json.encode(self._stored)
         self._has_changed = False
         self._was_healthy = False  # in a rollout's first check
-        self._changed_by = ""  # another run, since this one's first change
+        self._changed_by = ""  # the id of another run that changed the target after this one did
         self._handlers_asked: set[str] = set()  # the handlers that the state has been told about
         self._writing = asyncio.Lock()  # background tasks share the note
 
@@ -124,6 +133,7 @@ class NoteKeeper:
         return {task: run for task, run in self._found.changed_by.items() if run in others}
 
     def about_handler(self, handler: str) -> NotedHandler:
+        """Return what the note says about a handler, and remember the question for ``settle``."""
         self._handlers_asked.add(handler)
         return NotedHandler(
             causes=restarts.causes_of(self._settings, self._found, handler),
@@ -132,12 +142,16 @@ class NoteKeeper:
         )
 
     async def before_change(self, task: str) -> None:
+        """Note a change by ``task`` in advance, in case the run dies during that change."""
         if task in self._settings.changing_tasks:
             await self._update(partial(self._with_change, task))
             self._has_changed = True
 
     async def settle(self, left: Collection[Due], statuses: Mapping[str, str]) -> None:
-        """Keep what the state has ``left`` as due, after tasks with these ``statuses``."""
+        """Update the note after the tasks, whose results are in ``statuses`` by key.
+
+        ``left`` has the restarts that this controller's state still lists as pending.
+        """
         await self._update(partial(self._settled, left, statuses))
 
     async def store(self, edit: Callable[[Note], Note]) -> bool:
@@ -146,7 +160,7 @@ class NoteKeeper:
         return self._note == self._stored
 
     async def release(self, entries: Collection[Halt], tasks: Collection[str]) -> None:
-        """Take ``tasks`` out of these entries, although they have made no change."""
+        """Lift the hold on ``tasks`` in these entries, although the tasks have made no change."""
         released = partial(halts.without_suspects, entries, tasks)
         self._found = released(self._found)  # so that a pass does not count as their proof
         await self._update(released)
@@ -158,7 +172,11 @@ class NoteKeeper:
         *,
         ends_soak: bool,
     ) -> HealthChecked:
-        """Note a result, unless it is about another run's change. Return it with that run."""
+        """Store a health result, unless another run has changed the target since this one did.
+
+        Return the result with that other run's id, if any, in ``changed_by``. ``earlier`` has this
+        run's previous results by phase, and ``ends_soak`` marks the soak's last check.
+        """
         if health.phase == "soak":  # the checks take time, so the login's note may be outdated
             await self._read()
         await self._update(partial(self._with_health, health, earlier, ends_soak=ends_soak))
@@ -182,7 +200,7 @@ class NoteKeeper:
             kept = {task: run for task, run in note.changed_by.items() if run in runs}
             note = replace(note, changed_by=kept | own)
         if self._name in self._settings.unchecked and not self._settings.has_tags:
-            note = halts.proven(note)  # no check ever would
+            note = halts.proven(note)  # it has no health check that could ever prove it
         asked = self._handlers_asked
         return restarts.settled(
             self._settings, self._found, note, asked=asked, left=left, statuses=statuses
@@ -196,7 +214,10 @@ class NoteKeeper:
         *,
         ends_soak: bool,
     ) -> Note:
-        """Only a target that a rollout changes has a result from before."""
+        """Return the note after a health result, by the table in ``halts.py``.
+
+        Only a target that a rollout changes has a ``before`` result in ``earlier``.
+        """
         if self._changed_by or health.closed_check:  # a dark screen proves no repair
             return note
         in_rollout = health.phase != "before" and "before" in earlier
@@ -213,7 +234,10 @@ class NoteKeeper:
         return halts.healthy(self._settings, self._found, note, in_rollout=in_rollout)
 
     def _passes_wave(self, last_check: HealthChecked) -> bool:
-        """A failed task ends the wave for its target before the soak."""
+        """Return whether this check completes the target's wave, in a run that may end a halt.
+
+        It does not if the soak was skipped, as happens after a failed task.
+        """
         has_skipped_soak = self._settings.has_soak and last_check.phase != "soak"
         return self._settings.can_end_halts and not has_skipped_soak
 
@@ -222,7 +246,10 @@ class NoteKeeper:
         return stop is not None and stop.run.id in [run.id for run in self._found.runs[:-1]]
 
     def _runs_since_retried(self) -> list[str]:
-        """Return the unknown runs since. Clocks decide if the retried run left no trace here."""
+        """Return the ids of other checkouts' runs that changed the target after the retried run.
+
+        The note's order decides. If the note does not list the retried run, the start times do.
+        """
         retried = self._settings.retried.get(self._target.name) if self._target else None
         runs = self._found.runs
         if retried is None or self._run in runs:
@@ -252,6 +279,12 @@ class NoteKeeper:
         return stored
 
     async def _update(self, edit: Callable[[Note], Note]) -> None:
+        """Apply ``edit`` to the note, and write the result if it differs and this run may write.
+
+        If another run has written the file meanwhile, edit that version and write once more,
+        without comparing again. After a failed write, ``_note`` has the edit and ``_stored`` does
+        not.
+        """
         async with self._writing:
             if not (self.may_write and self._target) or (note := edit(self._note)) == self._note:
                 return

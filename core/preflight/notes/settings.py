@@ -1,4 +1,4 @@
-"""What a run tells the keepers of its targets' notes."""
+"""The facts about a run that each target's ``NoteKeeper`` needs."""
 
 from __future__ import annotations
 
@@ -11,24 +11,35 @@ from preflight.project.playbook.builtin_steps import BuiltinSteps
 
 
 class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
-    """What the keepers of one run share. Tasks are given by their keys."""
+    """What the keepers of one run share. Tasks are given by their keys.
+
+    ``engine/note_settings.py`` builds it. With the default value, no note is read or written.
+    """
 
     project: str = ""
     playbook: str = ""
     run_id: str = ""
     started_at: str = ""
+    # When the review that this run applies was checked, or empty without a review.
     reviewed_at: str = ""
+    # The ids of the other runs that this checkout has recorded.
     known_runs: frozenset[str] = frozenset()
-    retried: dict[str, Run | None] = {}  # by target that has tasks left
-    retried_bases: dict[str, Basis] = {}  # by task; a part that differed between targets is empty
+    # The run that a retry continues (or None), for each target that has tasks to run.
+    retried: dict[str, Run | None] = {}
+    # The basis of each task in that run. A part that differed between targets is empty.
+    retried_bases: dict[str, Basis] = {}
     recorded_stops: dict[str, Stop] = {}  # by target, as this controller has recorded them
     recorded_halts: dict[str, tuple[Halt, ...]] = {}  # by target, in case it has no note
-    left_out: frozenset[str] = frozenset()  # the targets that are excluded by name
+    # The inventory's targets that are excluded by name.
+    left_out: frozenset[str] = frozenset()
     unchecked: frozenset[str] = frozenset()  # the targets without health checks
     origin: Origin = Origin()  # of this run
+    # The run has --tags or --skip-tags, so it may leave out tasks.
     has_tags: bool = False
+    # The tasks that are not read-only.
     changing_tasks: frozenset[str] = frozenset()
-    handlers: dict[str, list[str]] = {}  # with their causes
+    # Maps each handler to its causes, the tasks in its `on_change`.
+    handlers: dict[str, list[str]] = {}
     definitions: dict[str, str] = {}  # the digest of each handler as it is written
     builtin_steps: BuiltinSteps = BuiltinSteps()
     has_waves: bool = False
@@ -38,7 +49,10 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def can_end_halts(self) -> bool:
-        """A rollout with tags and no soak may neither repair the bad change nor see it fail."""
+        """Whether a healthy result of this run may end a halt.
+
+        A rollout with tags and no soak might neither repair the bad change nor see it fail.
+        """
         return self.has_soak or not self.has_tags
 
     @property

@@ -47,7 +47,7 @@ END
 
 
 class Run(msgspec.Struct, frozen=True):
-    """The time tells apart the runs to which ``--run-id`` gave the same id."""
+    """Identifies a run. The start time tells apart runs to which ``--run-id`` gave the same id."""
 
     id: str
     started_at: str
@@ -73,13 +73,19 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 class Halt(msgspec.Struct, frozen=True, kw_only=True):
-    """The rollout ``run`` broke ``target``, and halted before it reached the note's own target."""
+    """An *entry*: ``run`` broke ``target``, and halted before it reached the note's own target.
+
+    ``engine/halted_changes.py`` creates entries, and explains their two digests.
+    """
 
     run: Run
     target: str
-    tasks: frozenset[str]  # that changed it
-    digest: str  # of all those tasks together, so that no single value can be guessed from it
-    suspects: frozenset[str]  # those that may be to blame, and have not run here since
+    # The keys of the tasks that changed `target`. See engine/change_digests.py for action keys.
+    tasks: frozenset[str]
+    # One digest of all those tasks together, so that no single value can be guessed from it.
+    digest: str
+    # The tasks that may be to blame, and have not run on the note's own target since.
+    suspects: frozenset[str]
     # Releases before 0.9 neither write nor keep the following.
     origin: Origin | None = None
     own_digest: str = ""  # with the variables of the note's own target
@@ -96,13 +102,17 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     """What a target remembers of one playbook. Each time is the start of a run, or empty."""
 
     version: Literal[1] = 1
-    runs: tuple[Run, ...] = ()  # the latest that began a change, in that order
+    # The latest runs that began a change here, oldest first.
+    runs: tuple[Run, ...] = ()
+    # The pending restarts.
     due: tuple[Due, ...] = ()
-    done: tuple[Due, ...] = ()  # by another controller than the one that left them due
+    # The restarts that another controller carried out than the one that left them pending.
+    done: tuple[Due, ...] = ()
     definitions: dict[str, str] = {}  # the digest of each handler as it last ran
     changed_by: dict[str, str] = {}  # by task, the last run that completed a change with it
     halts: tuple[Halt, ...] = ()
-    settled_at: str = ""  # that apply left no other handler due
+    # The last apply that brought `due` up to date.
+    settled_at: str = ""
     passed_at: str = ""  # that rollout left the target healthy
     broken_at: str = ""  # that rollout found it healthy, and left it unhealthy
     broken_by: str = ""  # the id of that run; since 0.11 it stays until a soak has passed
@@ -111,6 +121,7 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def latest(entries: Iterable[T]) -> tuple[T, ...]:
+    """Return the last ``_MAX_HISTORY`` distinct entries, in the order of their first occurrence."""
     return tuple(dict.fromkeys(entries))[-_MAX_HISTORY:]
 
 
@@ -123,7 +134,7 @@ def decode_note(text: str) -> Note:
 
 
 async def read_file(target: Target, name: str) -> str:
-    """Return a file in the folder of the notes, or nothing if it cannot be read."""
+    """Return the text of a file in the notes folder, or "" if it cannot be read."""
     return await exchange(target, name, b"") or ""
 
 
@@ -145,9 +156,13 @@ async def write_file(target: Target, name: str, content: bytes) -> bool:
 
 
 async def exchange(target: Target, name: str, content: bytes, known: bytes = b"") -> str | None:
-    """Write the file, or without ``content`` return its text. Return ``None`` if that fails.
+    """Write or read a file in the notes folder, in one round trip. Return ``None`` on failure.
 
-    A file with another text than the ``known`` one is not written, and that text is returned.
+    - Without ``content``, return the file's text.
+    - With ``content``, replace the file and return "".
+    - With ``known`` too, first compare the file with that text. If another run has written
+      something else, leave the file alone and return its text. A missing or empty file is always
+      written.
     """
     with suppress(PreflightError, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_S):
