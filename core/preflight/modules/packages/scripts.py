@@ -1,6 +1,22 @@
 """Build the shell scripts that query apt or dnf, plan a transaction and commit it.
 
-A check downloads apt's index into a temporary folder, and dnf's index into dnf's cache.
+``modules/system_package.py`` runs these scripts and parses their ``key=value`` lines. A check
+downloads apt's index into a temporary folder, and dnf's index into dnf's cache.
+
+Each script except the query starts with ``_preamble``, which lists the shared shell variables. A
+*backend* (``apt.py`` or ``dnf.py``) must define the Python functions ``spec(name, version)`` and
+``has_version(installed, requested)``, and three pieces of shell code:
+
+- ``FUNCTIONS`` ends the preamble, and has whatever the other two share. All three may use ``$work``
+  (a temporary folder), ``$fresh`` (initially empty, for the backend to set once it has refreshed
+  the index), and ``attempt`` and ``lock_timed_out`` from ``_COMMON``.
+- ``INSPECT`` defines three functions for ``_PLAN``, which must change no package, and fail with a
+  non-zero status. ``refresh`` downloads the index. ``upgrades NAME...`` prints ``upgrade=`` lines,
+  for all packages if it gets no name. ``preview PACKAGE...`` prints ``plan=`` lines.
+- ``CHANGE`` runs in a subshell, whose exit status is the result. Before it commits a transaction,
+  it must write the ``plan=`` lines to ``$work/plan``, and stop unless ``approve`` succeeds.
+  ``change_script`` also gives it ``$needs_repair``, ``$refresh`` and ``$file_package`` (the name of
+  the package in ``Transaction.file``), which only apt reads.
 """
 
 from __future__ import annotations
@@ -197,6 +213,39 @@ def has_version(manager: str, installed: str, requested: str) -> bool:
 
 
 def _preamble(transaction: Transaction) -> str:
+    """Return the start of a script: its variables, its arguments and the shared functions.
+
+    The arguments (``"$@"``) are the packages to install, each with its version if it has one, or
+    else the path of the package file. For apt, they include the packages to upgrade. A list is
+    separated by spaces, and a flag is ``True`` or empty. ``_PLAN`` is shared by both backends.
+
+    ===============  ================  =============================================================
+    variable         read by           value
+    ===============  ================  =============================================================
+    ``newest``       ``_PLAN``, apt    flag: refresh the index first
+    ``upgrade_all``  all               flag: upgrade every package that is not frozen
+    ``upgraded``     ``_PLAN``, dnf    the names to upgrade
+    ``removed``      all               the names to remove
+    ``kept``         apt, dnf          the packages that ``autoremove`` must spare; see below
+    ``unversioned``  dnf               the names to install without a version, which may be virtual
+    ``frozen``       apt, dnf          the names that an upgrade must leave at their version
+    ``released``     apt               the names to unhold before the change
+    ``held``         apt               the names to hold after a successful change
+    ``downgrades``   apt, dnf          allows the requested versions to be older; see below
+    ``purge``        apt               flag: remove configuration files too
+    ``autoremove``   all               flag: remove unused packages; dnf passes it on as a boolean
+    ``lock_s``       ``attempt``, dnf  the seconds to wait for another package manager's lock
+    ===============  ================  =============================================================
+
+    Two variables have a different form for each backend:
+
+    - ``downgrades`` (``pinned`` in Python) is empty unless a version is requested. For apt, it is
+      the option ``--allow-downgrades``. For dnf, it lists ``NAME-VERSION``, and dnf downgrades to
+      each one that is still not installed after the other steps.
+    - ``kept`` has plain names for dnf, which excludes them from removals. For apt, it has
+      ``NAME=VERSION`` with the installed version, except for names that are already arguments. With
+      ``upgrade_all``, apt gets plain names too.
+    """
     backend, file = _BACKENDS[transaction.manager], transaction.file
     install = transaction.install.items()
     requested = [backend.spec(name, version) if version else name for name, version in install]
