@@ -16,6 +16,18 @@ For example, the source has only ``new.mp4``. The folder has ``old.mp4`` from th
 and ``scores.txt``, which the app wrote. All three ways copy ``new.mp4``. A plain copy deletes
 nothing, a mirror deletes both other files, and a build deletes only ``old.mp4``.
 ``_plan_removals`` has the whole rule for deletions.
+
+Four attributes of the goal make a task leave something alone:
+
+- ``keep`` has the user's *patterns*. A matching entry that the target has is neither replaced nor
+  deleted, but one that the target is missing is still copied from the source.
+- ``kept`` has exact *names* that preflight has chosen during the task, such as Git-ignored files
+  that this checkout may not change, or rejected files. They are not written, even if missing, and
+  a mirror does not delete them unless they are in the way.
+- ``spared`` is derived: the patterns of ``exclude`` and ``keep`` together. Here it protects entries
+  from deletion. Despite its name, ``plan.spare`` takes names such as ``kept``, and not these.
+- ``postponed`` has names in the *staging folder*, and not in the destination. They are uploads that
+  stay there for a later update, so they do not count as leftovers to clean up.
 """
 
 from __future__ import annotations
@@ -158,10 +170,23 @@ class Comparison(NamedTuple):
 
 
 async def scan_dest(goal: Goal, ctx: TaskContext, installed: Manifest | None = None) -> Tree:
-    """List the folder, but skip the subfolders that cannot matter, since they may be huge."""
+    """List the folder, but skip the subfolders that cannot matter, since they may be huge.
+
+    The listing skips what ``goal.exclude`` matches, and each ``goal.keep`` pattern that matches
+    nothing in the source. For a build, ``installed`` also selects which top-level folders are
+    entered. The top level itself is always listed.
+
+    - ``None`` (the manifest is not known, or not needed): the folders that the new build has.
+    - A manifest of an earlier build: those, and the folders of that build, which may have to go.
+    - An empty manifest (a first deploy): all folders, since any may have files to take over.
+
+    A plain copy and a mirror ignore ``installed``. If ``goal.lists_by_source``, the source must
+    have been read before this call.
+    """
     items: Items = {}
     if goal.lists_by_source:
         items = goal.select(Tree(root=goal.path, naming="windows" if is_windows(ctx) else "posix"))
+    # If a pattern matches part of the source, the listing must show what the target already has.
     unlisted = [pattern for pattern in goal.keep if not _matches_any(pattern, items)]
 
     # A later build touches only the top-level entries that it or the installed build has.
@@ -306,7 +331,16 @@ def _is_closed_to(uid: str, dest: Tree) -> bool:
 async def _find_installed(
     goal: Goal, app: str, dest: Tree, ctx: TaskContext
 ) -> tuple[Tree, Manifest]:
-    """Return the manifest of the folder, with a listing that covers its entries too."""
+    """Return a listing that covers the installed build, and the manifest of that build.
+
+    ``dest`` was listed before the manifest was read, so it covers only the new build's top-level
+    folders. Unless the folder is empty, it is listed again in two cases:
+
+    - The manifest is missing or damaged. The whole folder is listed, so that a manifest can be made
+      from the files that an older release or a mirror has copied. It is empty if there are none.
+    - The installed build has a top-level entry that the new build does not have. If that is a
+      folder, its content has not been listed yet, and could not be removed.
+    """
     installed = await read_manifest(dest, app, ctx)
     if installed is None:
         if dest.entries:
