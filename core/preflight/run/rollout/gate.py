@@ -1,4 +1,10 @@
-"""The interface through which a target, in any process, talks to its rollout."""
+"""The interface through which a target, in any process, talks to its rollout.
+
+``turn.py`` is the target's side, and ``driver.py`` answers. A target first makes a dry run, its
+*first check*, and sends the result with ``report``. It then waits in ``admit`` until the rollout
+*calls* it for its *turn*. In its turn, it calls ``begin`` before its tasks, and ``ask`` before a
+change.
+"""
 
 from __future__ import annotations
 
@@ -35,10 +41,13 @@ class FirstCheckResult(msgspec.Struct, frozen=True, kw_only=True):
     """What the first check has found on a target."""
 
     is_up_to_date: bool = False
+    # The changes that an apply would make on the target.
     needs: list[TaskChange] = []
+    # The changes that the target already has.
     has: list[TaskChange] = []
     done: frozenset[str] = frozenset()  # the tasks that a retried run has completed
     checks: frozenset[str] = frozenset()  # digests of its health checks and of their variables
+    # What the target's note says about earlier rollouts.
     earlier: EarlierRollouts = EarlierRollouts()
 
 

@@ -2,7 +2,7 @@
 
 When a rollout halts, each machine that was still to get the bad change notes it as *held*. Only a
 rollout gives a machine a held change. An edit or a revert makes it another change, which is not
-held.
+held. ``notes/__init__.py`` defines the other terms.
 """
 
 from __future__ import annotations
@@ -15,7 +15,11 @@ from preflight.notes.storage import Halt
 
 
 class Decision(NamedTuple):
-    """To ``object`` is to give a warning that the project can make an error, unlike ``advise``."""
+    """What a run does about one entry of a machine's note.
+
+    ``kind`` says whether the halted change is still the same. The ``response`` ``object`` is a
+    warning that the project can turn into an error, which is not possible for ``advise``.
+    """
 
     kind: Literal["held", "edited"]
     response: Literal["none", "advise", "object"]
@@ -24,7 +28,11 @@ class Decision(NamedTuple):
 def decide(
     halt: Halt, changes: Collection[str], *, is_edited: bool, has_waves: bool, has_fleet: bool
 ) -> Decision | None:
-    """Decide about one entry of a machine's note, given the tasks that would change the machine."""
+    """Decide about one entry of a machine's note, given the tasks that would change the machine.
+
+    Return ``None`` if none of these ``changes`` is a suspect. ``has_waves`` means that the run is a
+    rollout, and ``has_fleet`` that it has several machines and so could be one.
+    """
     if halt.suspects.isdisjoint(changes):
         return None
     if has_waves:
@@ -35,7 +43,12 @@ def decide(
 
 
 def goes_first(name: str, notes: Mapping[str, EarlierRollouts]) -> bool:
-    """Rule 5: return whether a machine is broken or unproven, and the others have not gone on."""
+    """Return whether an earlier rollout stopped at ``name``, so that this one begins there.
+
+    This is rule 5 of a rollout. It applies if the machine is broken or unproven, and the others
+    have not gone on without it. ``notes`` has the note of each machine that answered, including
+    ``name``.
+    """
     own = notes[name]
     if not (own.broken_at or own.unproven_at):
         return False
@@ -48,7 +61,11 @@ def goes_first(name: str, notes: Mapping[str, EarlierRollouts]) -> bool:
 
 
 def open_entries(notes: Mapping[str, EarlierRollouts]) -> list[Halt]:
-    """Return the entries whose broken machine is still awaited. One copy can end that for all."""
+    """Return the entries that still have suspects, and still wait for their broken machine.
+
+    Each waiting machine has a copy of an entry. If any copy is marked as gone on or as repaired,
+    the wait is over for all of them.
+    """
     entries = [halt for note in notes.values() for halt in note.halts]
     ended = {halt.key for halt in entries if halt.has_gone_on or halt.is_repaired}
     return [halt for halt in entries if halt.suspects and halt.key not in ended]

@@ -1,8 +1,11 @@
-"""Who may change while others are still being checked, under ``--waves rest --soak 0``.
+"""Choose the targets that may start changing while others are still in their first check.
 
-A head start must not cost another target its change. Had all waited for the last check, as many as
-the concurrency allows would have begun before any could fail. So that many begin whatever happens,
-and failures hold back only the others.
+This *head start* exists only under ``--waves rest --soak 0``. ``driver.py`` asks ``ready`` whom to
+*call*, that is, whom to let begin.
+
+A head start must not cost another target its change. If all targets had waited for the last check,
+as many as the concurrency allows would have begun before any could fail. That many therefore begin
+whatever happens, and failures hold back only the targets after them.
 """
 
 from __future__ import annotations
@@ -21,8 +24,9 @@ class HeadStart:
         self.called: set[Member] = set()
 
     def ready(self) -> list[Member]:
-        """Return the checked targets that may begin now."""
+        """Return the checked targets that may begin now, the healthiest first."""
         count = self._members.count
+        # How many more targets are guaranteed to begin, even after failures.
         unused_slots = max(0, self._concurrency - len(self.called))
         has_trouble = count(State.FAILED) > self._max_failed or count(State.IN_DOUBT)
         room = unused_slots if has_trouble else self._concurrency - count(*IN_ROUND)

@@ -32,7 +32,11 @@ class _Need(NamedTuple):
 
 
 class HeldChanges:
-    """Finds the held changes. Unless it ``is_required``, only absent targets hold any."""
+    """Finds the changes that a rollout must hold back.
+
+    Without ``is_required``, unhealthy targets hold no change, and only absent ones do. The driver
+    fills in ``absent`` after the first check.
+    """
 
     def __init__(self, members: Members, versions: Versions, *, is_required: bool) -> None:
         self._members = members
@@ -48,6 +52,10 @@ class HeldChanges:
         return dict(held)
 
     def _held_by_absent(self, wanted: _Wanted) -> Iterator[tuple[str, Member]]:
+        """Yield each task that broke a target which is still absent, with that target.
+
+        A task is not held if every change that is wanted of it already works on another target.
+        """
         still_absent = {each: tasks for each, tasks in self.absent.items() if not each.has_reported}
         blamed = {task for tasks in still_absent.values() for task in tasks}
         needs = {
@@ -70,6 +78,7 @@ class HeldChanges:
         )
 
     def _held_by_unhealthy(self, wanted: _Wanted) -> Iterator[tuple[str, Member]]:
+        """Yield each wanted task with the unhealthy targets that its change may have broken."""
         if not self._is_required or not any(member.is_unhealthy for member in self._members):
             return
         holders = self._holders()
@@ -85,7 +94,10 @@ class HeldChanges:
             yield from ((task, member) for member in _broken_by(need, having))
 
     def _holders(self) -> defaultdict[Version | str, list[Member]]:
-        """Return who has each version. A task's key stands in where the version is not known."""
+        """Map each version of a change to its *holders*, the targets that already have it.
+
+        A task's key stands in where the version is not known.
+        """
         holders: defaultdict[Version | str, list[Member]] = defaultdict(list)
         for member in self._members:
             found = member.first_check

@@ -15,22 +15,29 @@ from preflight.run.rollout.members import Member
 
 
 class Version(NamedTuple):
+    """A task's key, with the digests of those of its values that several targets share."""
+
     task: str
     values: frozenset[str]
     item: str  # of a loop, or empty
 
 
 class Versions:
-    """Knows which targets use each value, by its digest."""
+    """Tracks which targets use each value, by the value's digest.
+
+    ``proof.py`` adds the users as targets report, so a change's version can differ between calls.
+    """
 
     def __init__(self) -> None:
         self._users: defaultdict[str, set[Member]] = defaultdict(set)
 
     def add_user(self, member: Member, digests: Iterable[str]) -> None:
+        """Record that a target uses the values with these digests."""
         for digest in digests:
             self._users[digest].add(member)
 
     def shared(self, digests: Iterable[str]) -> frozenset[str]:
+        """Return the digests that at least two targets use."""
         return frozenset(digest for digest in digests if len(self._users[digest]) > 1)
 
     def of(self, *changes: TaskChange) -> set[Version]:
