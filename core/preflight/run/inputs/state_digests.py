@@ -1,4 +1,9 @@
-"""The digests of a task's sources and items that the state stores."""
+"""Compute the digests of a task's source files and loop items for the state file.
+
+A run stores them, and later runs and ``status`` compare them with today's. The state identifies a
+loop's item by the digest of its value, while a run uses the item's index. The functions for items
+convert between the two.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +43,10 @@ def item_digests(inputs: TaskInputs, digests: Digests) -> dict[int, str]:
 
 
 def due_indexes(inputs: TaskInputs, digests: Digests, due_items: Iterable[str]) -> set[int]:
-    """Return the indexes of the due items that are in the list, and known to be enabled."""
+    """Return today's indexes of the loop items whose digests are in ``due_items``.
+
+    An item is left out if it is no longer in the list, or is not known to be enabled.
+    """
     indexes: set[int] = set()
     if due := set(due_items):
         for index, digest in item_digests(inputs, digests).items():
@@ -51,7 +59,10 @@ def due_indexes(inputs: TaskInputs, digests: Digests, due_items: Iterable[str]) 
 def registered_items(
     inputs: TaskInputs, digests: Digests | None, indexes: Set[int]
 ) -> dict[int, str]:
-    """Return the digests of some items of a loop, if a handler may read its result."""
+    """Return the digests of the items at ``indexes``, if the task is a loop with ``register``.
+
+    Only then can a handler read the loop's result.
+    """
     if digests is None or not inputs.items.is_loop or not inputs.spec.register:
         return {}
     items = enumerate(inputs.items.loop.values)

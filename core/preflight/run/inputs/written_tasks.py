@@ -1,4 +1,7 @@
-"""What a fingerprint takes from a task as it is written, which is the same for every target."""
+"""Extract the parts of an unrendered task that a review's fingerprint covers.
+
+These parts are the same for every target, so a run computes them only once for each task.
+"""
 
 from __future__ import annotations
 
@@ -45,4 +48,5 @@ def bound_texts(spec: TaskSpec) -> list[Text]:
 
 
 def become_as_written(spec: TaskSpec) -> dict[str, object]:
+    """Return a task's unrendered ``become`` settings, without the password."""
     return {name: value for name, value in (spec.become or {}).items() if name != "password"}

@@ -54,7 +54,11 @@ class HalfMadePaths:
         return {key: mark for key, mark in marks.items() if mark is not None}
 
     def _inherit(self, progress: TargetProgress, marks: Iterable[tuple[str, PartialApply]]) -> None:
-        """Take note of the half-made paths in one state file. A task's last mark there counts."""
+        """Add one state file's marks to ``progress``. A task's last mark in that file counts.
+
+        A mark is ignored if its task has no guard path any more, or its run is still going on. An
+        older release's mark lists no paths, and counts only if the guard path is still the same.
+        """
         usable = {
             key: partial
             for key, partial in marks
@@ -69,10 +73,10 @@ class HalfMadePaths:
     def untrusted(
         self, task: str, progress: TargetProgress, *, is_settled: bool = False
     ) -> PartialApply | None:
-        """Return the paths of a task that cannot be trusted, if there are any.
+        """Return a mark with the task's guard paths that may be half made, or ``None``.
 
-        The mark of an earlier release that names no paths holds until the task begins a change or
-        ``is_settled`` without one.
+        An older release's mark lists no paths. It holds until the task begins a change, or until
+        ``is_settled`` says that the task has ended without one.
         """
         if not is_settled and task not in progress.applying:
             for partial in reversed(progress.inherited.get(task, ())):
