@@ -56,14 +56,28 @@ class Denied(HandleError):
 class CommandFailed(HandleError):
     """A script that was run with ``check=True`` exited with another code than 0.
 
-    The message quotes the end of stderr, or else of stdout, where many tools report errors.
+    The message begins with the line that explains the failure, and then quotes the other last
+    lines. It quotes stderr as a terminal would show it, or else stdout, where many tools report
+    errors. ``result`` has the output unchanged.
     """
 
     def __init__(self, result: RunResult) -> None:
-        lines = (result.stderr.strip() or result.stdout.strip()).splitlines()[-_QUOTED_LINES:]
-        ended = f"the command ended with exit code {result.exit_code}"
-        super().__init__(ended + ": " + "\n".join(lines) if lines else ended)
+        super().__init__(_describe_failure(result))
         self.result = result
+
+
+def _describe_failure(result: RunResult) -> str:
+    # Imported late, because compiling its patterns would slow every plugin's start.
+    from preflight_sdk.failed_output import cause_index, terminal_lines
+
+    ended = f"the command ended with exit code {result.exit_code}"
+    lines = terminal_lines(result.stderr) or terminal_lines(result.stdout)
+    if not lines:
+        return ended
+    cause = cause_index(lines, result.exit_code)
+    last = range(len(lines))[-_QUOTED_LINES:]
+    others = [lines[at] for at in last if at != cause]
+    return "\n".join([f"{lines[cause].strip()} ({ended})", *others])
 
 
 class OpTimeout(HandleError):

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from preflight.errors import ModuleError, Reason
 from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.target import ExecResult
+from preflight.scripting.failed_output import without_decoration
 from preflight.scripting.posix import without_errno
 
 NO_TOOL = 124
@@ -99,14 +100,17 @@ def expect(result: ExecResult, context: str, *, prefer: Sequence[str] = ()) -> N
 
 
 def only_line(result: ExecResult, otherwise: str) -> str:
-    """Return the output if it is one short line, else ``otherwise``."""
+    """Return the output if it is one short line, else ``otherwise``.
+
+    Reviews hash this line, so it must keep every control sequence other than colours.
+    """
     lines = _COLOUR.sub("", result.text).strip().splitlines()
     return lines[0] if len(lines) == 1 and len(lines[0]) <= MAX_MESSAGE_CHARS else otherwise
 
 
 def error_lines(result: ExecResult) -> list[str]:
-    """Return the non-empty lines of stderr, without colour codes."""
-    lines = _COLOUR.sub("", result.error_text).splitlines()
+    """Return the non-empty lines of stderr, without colours and links."""
+    lines = without_decoration(result.error_text).splitlines()
     return [line.strip() for line in lines if line.strip()]
 
 

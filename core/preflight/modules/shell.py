@@ -38,6 +38,22 @@ filter `quote`, which adds the quotation marks for you, or pass the value in `en
     env: {SUBJECT: "{{ target.name }}"}
 ```
 
+## Find out why a command failed
+
+The task's error begins with one line of the command's stderr, which is the likely cause:
+
+```text
+main.c:2:3: error: 'x' undeclared (first use in this function) (gcc ended with exit code 1)
+```
+
+That line is the first of the last 20 lines that contains `error:` or `fatal:` in lower case, or
+else the last line. Exit codes 126 and 127 mean that a program could not start, so for these codes
+the error quotes the shell's message, such as `not found`.
+
+The line is quoted as a terminal would show it, without colours or other control sequences. Of a
+line that was redrawn with carriage returns, such as a progress bar, only the last state counts. A
+registered result has `stdout` and `stderr` unchanged.
+
 ## Run a command again after it has failed
 
 A command that fails or is interrupted may leave a half-written file at its `creates` path. For that
@@ -116,6 +132,12 @@ from preflight.module_support.trial import Machine, Trial
 from preflight.parsing.nested import as_list
 from preflight.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec, is_builtin_action
+from preflight.scripting.failed_output import (
+    CANNOT_RUN,
+    failure_cause,
+    terminal_lines,
+    without_decoration,
+)
 from preflight.scripting.posix import IS_MISSING
 from preflight.scripting.user_session import in_session, session_hint
 from preflight.warnings import NamedWarning, Warn, script_warning
@@ -126,8 +148,13 @@ _MAX_DISPLAY_CHARS = 60
 _COMMAND_LINE = re.compile(r"[^/]*\s(/.*|[^/]*)", re.DOTALL)
 # These markers distinguish our failures from a command's own exit code 126 or 127.
 _NOT_FOUND = "preflight: no such executable"
-# The errors of various shells for a missing interpreter, such as "/bin/sh\r".
-_NO_INTERPRETER = r": (not found|cannot execute: required file not found|.*: bad interpreter.*)$"
+# The errors for a missing interpreter, such as "/bin/sh\r". Dash and BusyBox name the program as it
+# was given, and Bash names its full path.
+_NO_INTERPRETER = r".*: exec: (?:line \d+: )?(?P<program>.+): not found"
+_NO_INTERPRETER_IN_BASH = (
+    r"(?P<speaker>[^:]+): (?:line \d+: )?(?P<program>.+?): "
+    r"(?:cannot execute: required file not found|[^:]*: bad interpreter.*)"
+)
 NO_FOLDER = "preflight: no such working_dir"
 _CANNOT_START = "preflight: cannot start: "  # on Windows, followed by the cause
 _PATH_EXISTS = """
@@ -143,7 +170,6 @@ _INTERPRETER = re.compile(
 )
 _WARNING = re.compile(rb"^preflight-(warning|missing): ([^\r\n]+)", re.MULTILINE)
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
-_SHELL_REFUSALS = ("not found", "Permission denied", "No such file or directory")
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?/")
 _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
@@ -360,16 +386,40 @@ def command_error(ended: str, result: ExecResult, cause: str = "", hint: str = "
 
 
 def _failure(params: ShellParams, result: ExecResult, ctx: TaskContext) -> ModuleError:
-    last = _refusal_line(result) or _last_line(result)
-    if params.cmd and re.search(re.escape(params.cmd) + _NO_INTERPRETER, last):  # cmd itself exists
+    if params.cmd and _lacks_interpreter(params.cmd, result):
         problem = "a script whose first line names a missing interpreter"
         fix = "install that, or save the script with LF line endings"
         return command_error(f"{params.cmd} is {problem}: {fix}", result)
     name = params.cmd or "the script"
-    if last and is_launcher(name):  # its exit code would be taken for the app's
-        return command_error(last, result)
+    last = "".join(terminal_lines(result.error_text, ctx.mask)[-1:]).strip()
+    is_our_script = is_launcher(name) or is_builtin_action(ctx.folder)
+    if is_our_script and result.exit_code not in CANNOT_RUN:
+        cause = last  # our scripts end with their own diagnosis
+    else:
+        cause = failure_cause(result, ctx.mask)
+    cause = excerpt(cause, MAX_MESSAGE_CHARS)
+    if cause and is_launcher(name):  # its exit code would be taken for the app's
+        return command_error(cause, result)
     ended = f"{name} ended with exit code {result.exit_code}{_signal_suffix(result)}"
-    return command_error(ended, result, last, session_hint(last, ctx.become))
+    hint = session_hint(cause, ctx.become) or session_hint(last, ctx.become)
+    return command_error(ended, result, cause, hint)
+
+
+def _lacks_interpreter(cmd: str, result: ExecResult) -> bool:
+    """Return whether the shell could not start ``cmd`` itself, although it has found the file.
+
+    A program that ``cmd`` has tried to start causes similar messages, which must not count.
+    """
+    if result.exit_code not in CANNOT_RUN:
+        return False
+    refusal = failure_cause(result, str)
+    if found := re.fullmatch(_NO_INTERPRETER, refusal):
+        return found["program"] == cmd
+    if found := re.fullmatch(_NO_INTERPRETER_IN_BASH, refusal):
+        name = posixpath.basename(cmd)
+        has_started = posixpath.basename(found["speaker"]) == name
+        return posixpath.basename(found["program"]) == name and not has_started
+    return False
 
 
 def _signal_suffix(result: ExecResult) -> str:
@@ -391,12 +441,6 @@ def _cmd_hint(cmd: str) -> str:
         args = ", and list the rest under args" if rest else ""
         return f"cmd must be a single executable: use cmd: {first}{args}"
     return "cmd must be a single executable: for a command line, write script instead of cmd"
-
-
-def _refusal_line(result: ExecResult) -> str:
-    """Find a command that could not start: the rest of its pipeline complains afterwards."""
-    lines = [line for line in error_lines(result) if line.endswith(_SHELL_REFUSALS)]
-    return excerpt(lines[-1], MAX_MESSAGE_CHARS) if lines and result.exit_code in (126, 127) else ""
 
 
 def _last_line(result: ExecResult) -> str:
@@ -426,7 +470,7 @@ def result_of_run(
     result: ExecResult, quoted: MessageFacts, *, unquoted: str = "the script"
 ) -> ApplyResult:
     """Report a command's output if that is one short line, and otherwise what has run."""
-    if line := only_line(result, ""):
+    if line := without_decoration(only_line(result, "")):
         return ApplyResult(message=line)
     facts = replace(quoted, outcome="ran")
     return ApplyResult(message=f"ran {quoted.command or unquoted}", message_facts=facts)

@@ -100,7 +100,9 @@ class PluginConnection:
             pid = self.process.pid
             self._tap = trace.tap(plugin=plugin.name, target=target, pid=pid, task=self._task)
             self.peer.trace(self._tap)
-        self.ops = OperationServer(group, self.peer, on_bug=self.on_bug, activity=self.activity)
+        self.ops = OperationServer(
+            group, self.peer, on_bug=self.on_bug, activity=self.activity, hide=hide
+        )
         self._watcher = group.create_task(self._watch_exit())
 
     @property

@@ -76,6 +76,7 @@ from preflight.plugins.rpc.messages import (
 )
 from preflight.plugins.rpc.peer import Peer
 from preflight.plugins.rpc.state import describe_too_large
+from preflight.scripting.failed_output import lines_with_secret_parts
 from preflight.scripting.user_session import in_session
 from preflight.warnings import Warn
 
@@ -130,8 +131,10 @@ class OperationServer:
         *,
         on_bug: Callable[[Exception], None],
         activity: Activity,
+        hide: Callable[[str], None] | None = None,
     ) -> None:
         self._group = group
+        self._hide = hide
         self._activity = activity
         self._peer = peer
         self._on_bug = on_bug
@@ -391,6 +394,9 @@ class OperationServer:
                 completed = await ctx.exec(script, keep_bytes=keep_bytes)
         if completed.killed_children and completed.exit_code == 0:
             ctx.warn(Warn.BACKGROUND_PROCESS_KILLED.saying(KILLED_CHILDREN))
+        if completed.exit_code != 0 and self._hide is not None:
+            for line in lines_with_secret_parts(completed, ctx.mask):  # the plugin may quote it
+                self._hide(line)
         fields: dict[str, object] = {
             "stdout": completed.text,
             "stderr": completed.error_text,

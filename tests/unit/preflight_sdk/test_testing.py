@@ -198,8 +198,8 @@ def test_harness_has_become_copies_and_progress(tmp_path):
     [
         (RunResult("fine"), ""),
         (RunResult(exit_code=1), "the command ended with exit code 1"),
-        (RunResult("no licence\n", "", 2), "the command ended with exit code 2: no licence"),
-        (RunResult("noise", "no disk\n", 3), "the command ended with exit code 3: no disk"),
+        (RunResult("no licence\n", "", 2), "no licence (the command ended with exit code 2)"),
+        (RunResult("noise", "no disk\n", 3), "no disk (the command ended with exit code 3)"),
     ],
 )
 def test_checked_command_fails_the_task(result, error):

@@ -152,7 +152,7 @@ def test_failed_command_fails_the_example(folder: Path, plugin: str, call: str) 
     module = load(folder / f"preflight-plugin-{plugin.lower()}")
     harness = Harness(getattr(module, plugin), target)
     outcome = getattr(harness, call)({"service": "player", "path": "/a"})
-    assert outcome.error == "the command ended with exit code 1: no way"
+    assert outcome.error == "no way (the command ended with exit code 1)"
 
 
 def test_ini_editor_is_short_and_agrees_with_configparser(folder: Path) -> None:

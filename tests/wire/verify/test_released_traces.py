@@ -100,3 +100,27 @@ def test_only_the_params_that_the_sdk_adds_to_an_editor_are_ignored(tmp_path, ar
     plugin = tmp_path / "preflight-plugin-ini"
     plugin.write_text((RELEASED / plugin.name).read_text().replace("float)", f"float{arguments})"))
     assert first_difference(RELEASED / "5ddf4e9-ini.ndjson", plugin) == expected
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ("", "", None),
+        ("cannot install", "cannot remove", "/result/error"),
+        ("{error}", "{str(error).replace('code 3', 'code 30')}", "/result/error"),
+        ("{error}", "it failed", "/result/error"),
+    ],
+)
+def test_only_the_exit_code_of_a_failed_command_is_compared(tmp_path, old, new, expected):
+    plugin = tmp_path / "preflight-plugin-checked"
+    plugin.write_text((RELEASED / plugin.name).read_text().replace(old, new))
+    assert first_difference(RELEASED / "a2cfbba-checked.ndjson", plugin) == expected
+
+
+@pytest.mark.parametrize(("code", "expected"), [(3, None), (4, "/result/error")])
+def test_the_cause_of_a_failed_command_is_not_compared(tmp_path, code, expected):
+    old = "the command ended with exit code 3: 10%"
+    new = f"another cause (the command ended with exit code {code})"
+    trace = tmp_path / "wire.ndjson"
+    trace.write_text((RELEASED / "a2cfbba-checked.ndjson").read_text().replace(old, new))
+    assert first_difference(trace, RELEASED / "preflight-plugin-checked") == expected

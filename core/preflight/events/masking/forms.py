@@ -119,6 +119,7 @@ def _rewritten(text: str) -> Iterator[str]:
     yield re.escape(text)
     if "\n" not in text:  # otherwise each line is masked
         yield " ".join(text.split())
+    yield re.sub(r"\x1b\[[\d;:]*m", "", text)  # an error quotes output without its colours
     yield text.replace("%", "\\%")  # in a crontab
     yield text.replace("\\", "/")
     yield text.replace("/", "\\")

@@ -16,7 +16,8 @@ The order of some frames depends on timing, so a recording is divided in two way
 Some differences do not count: the plugin's request ids, its version, and anything in the handshake
 that was not negotiated. A masked secret matches any text. A trace that was recorded with an older
 SDK must still match, so the members that the SDK has added since are ignored, and an old SDK
-message matches its current wording.
+message matches its current wording. Of the SDK's message for a failed command, only the exit code
+is compared, because SDKs quote the command's output in different ways.
 """
 
 from __future__ import annotations
@@ -47,6 +48,8 @@ _MESSAGE_MEMBERS = ("/error", "/message", "/line")  # never a script, a path or 
 # The part of the path of a plugin's own file that differs in a bundle, or in another checkout.
 _PLUGIN_FOLDER = re.compile(r"^.*[/\\](?=preflight-plugin-[^/\\]+\.files\b)")
 _EDITOR_PARAM = "as for the module file"  # describes the params that FileEditor adds by itself
+# Up to release 0.15, the output followed these words. Now they are in parentheses after the cause.
+_COMMAND_FAILED = re.compile(r"the command ended with exit code (-?\d+)")
 _MIN_WAIT_S = 10.0  # timeout for a frame that was immediate in the trace
 _LISTEN_S = 0.2  # wait for unexpected frames at the end
 _SHOWN_CHARS = 1000
@@ -398,13 +401,26 @@ def _value_matches(recorded: object, actual: object, pointer: str) -> bool:
             recorded, actual = _PLUGIN_FOLDER.sub("", recorded), _PLUGIN_FOLDER.sub("", actual)
         if _text_matches(recorded, actual):
             return True
-        is_message = pointer.endswith(_MESSAGE_MEMBERS)
-        return is_message and _text_matches(with_current_wording(recorded), actual)
+        if not pointer.endswith(_MESSAGE_MEMBERS):
+            return False
+        reworded = with_current_wording(recorded)
+        return _text_matches(reworded, actual) or _is_same_command_failure(recorded, actual)
     if isinstance(recorded, str) and MASK in recorded and isinstance(actual, int | float):
         return _text_matches(recorded, str(actual))  # a secret that was sent as a number
     if isinstance(recorded, bool) != isinstance(actual, bool):  # in Python, True == 1
         return False
     return recorded == actual
+
+
+def _is_same_command_failure(recorded: str, actual: str) -> bool:
+    """Return whether both texts have the SDK's message for a command with the same exit code."""
+    found = _COMMAND_FAILED.search(recorded)
+    if found is None or found[1] not in _COMMAND_FAILED.findall(actual):
+        return False
+    if f" ({found[0]})" in recorded:  # the plugin's own words cannot be told from the cause
+        return True
+    plugins_own_words = recorded[: found.start()]
+    return _text_matches(plugins_own_words + MASK, actual)
 
 
 def _text_matches(recorded: str, actual: str) -> bool:

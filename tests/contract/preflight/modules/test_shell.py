@@ -3,6 +3,8 @@ from __future__ import annotations
 import pytest
 
 from preflight.errors import ModuleError, Reason
+from preflight.interfaces.target import ExecResult
+from preflight.modules.shell import _lacks_interpreter
 from tests.support.modules import Workbench
 
 
@@ -114,6 +116,55 @@ async def test_crlf_script_is_not_mistaken_for_missing_executable(
         await bench.apply("shell", cmd=str(script))
     with pytest.raises(ModuleError, match=r"exec: nosuch: not found \(sh ended"):
         await bench.apply("shell", cmd="sh", args=["-c", "exec nosuch"])
+
+
+@pytest.mark.parametrize("shell", ["sh", "bash"])
+@pytest.mark.parametrize("script", ["./update.sh", "exec ./update.bash", "/no/sh", "./crlf.sh"])
+async def test_a_shell_is_not_blamed_for_the_script_that_it_starts(
+    bench: Workbench, shell: str, script: str
+) -> None:
+    (bench.folder / "crlf.sh").write_bytes(b"#!/bin/sh\r\necho\r\n")
+    (bench.folder / "crlf.sh").chmod(0o755)
+    with pytest.raises(ModuleError, match=rf"\({shell} ended with exit code 12[67]\)$"):
+        await bench.apply("shell", cmd=shell, args=["-c", script], working_dir=str(bench.folder))
+
+
+@pytest.mark.parametrize(
+    ("cmd", "stderr", "is_blamed"),
+    [
+        ("./run", "sh: 3: exec: ./run: not found", True),
+        ("./run", "sh: exec: line 3: ./run: not found", True),
+        ("./run", "sh: line 3: /srv/run: cannot execute: required file not found", True),
+        ("run", "sh: /bin/run: /bin/sh^M: bad interpreter: No such file or directory", True),
+        ("run", "/bin/run: 2: exec: /opt/run: not found", False),
+        ("run", "/bin/run: line 2: /opt/run: cannot execute: required file not found", False),
+        ("bash", "bash: ./a.sh: /bin/sh^M: bad interpreter: No such file or directory", False),
+        ("make", "/bin/sh: 1: cmake: not found", False),
+    ],
+)
+def test_only_the_program_itself_lacks_an_interpreter(
+    cmd: str, stderr: str, is_blamed: bool
+) -> None:
+    assert _lacks_interpreter(cmd, ExecResult(exit_code=127, stderr=stderr.encode())) == is_blamed
+    assert not _lacks_interpreter(cmd, ExecResult(exit_code=1, stderr=stderr.encode()))
+
+
+async def test_only_the_message_that_a_review_hashes_keeps_its_sequences(bench: Workbench) -> None:
+    coloured = "\x1b[01;31m\x1b[Kok\x1b[m\x1b[K"
+    assert (await bench.apply("shell", cmd="echo", args=[coloured])).message == "ok"
+    check = await bench.check("shell", cmd="true", unless=["echo", coloured])
+    assert check.message == "\x1b[Kok\x1b[K"
+
+
+async def test_a_step_of_a_builtin_action_keeps_its_own_diagnosis(
+    bench: Workbench, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    script = "echo 'error: noise' >&2; echo 'install a desktop' >&2; exit 1"
+    with pytest.raises(ModuleError, match=r"^error: noise \("):
+        await bench.apply("shell", script=script)
+    monkeypatch.setattr("preflight.modules.shell.is_builtin_action", lambda folder: True)
+    with pytest.raises(ModuleError, match=r"^install a desktop \("):
+        await bench.apply("shell", script=script)
 
 
 async def test_a_signal_is_named(bench: Workbench) -> None:

@@ -1,0 +1,116 @@
+"""The engine and the SDK find the same cause in a failed command's output."""
+
+import random
+
+import pytest
+
+from preflight.events.masking import MASK, Secrets
+from preflight.interfaces.target import ExecResult
+from preflight.module_support.script_output import error_summary
+from preflight.scripting import failed_output
+from preflight.scripting.failed_output import failure_cause, lines_with_secret_parts
+from preflight_sdk import CommandFailed, RunResult
+from preflight_sdk import failed_output as sdk_output
+
+SECRET = "QZ7VKX92MWJ4LP8RB3NC"
+CONTROLS = [
+    *("\r", "\n", "\r\n", "\b", "\a", "\0", "\x1b", "\x1b[", "\x1b[K", "\x1b[2K", "\x1b[1G"),
+    *("\x1b[31m", "\x1b[?25l", "\x1b]8;;url\x1b\\", "\x1b(B", "\x9b1A", "\f"),
+]
+
+
+def sdk_message(stderr, exit_code=1, stdout=""):
+    return str(CommandFailed(RunResult(stdout, stderr, exit_code)))
+
+
+@pytest.mark.parametrize(
+    ("stderr", "exit_code", "cause"),
+    [
+        ("one\n  two\n\n", 1, "two"),
+        ("a.c: In main:\na.c:1: error: x\na.c:2: error: y\nmake: stop\n", 2, "a.c:1: error: x"),
+        ("fatal: no repository\nSee the manual.", 128, "fatal: no repository"),
+        ("ERROR: one\nKeyError: two\nthree", 1, "three"),
+        ("error: recent\n" + "line\n" * 19, 1, "error: recent"),
+        ("error: old\n" + "line\n" * 20, 1, "line"),
+        ("error: early\nsh: 1: x: not found\ntar: no archive", 127, "sh: 1: x: not found"),
+        ("error: early\nlast", 126, "last"),
+        ("\r10% ........\r20% ........\rno disk\r\n", 1, "no disk"),
+        ("error: 0\rdone\n", 1, "done"),
+        ("no disk\n10%\r\x1b[K", 1, "no disk"),
+        ("no disk\n10%\r   \r", 1, "no disk"),
+        ("10%\x1b[2K\x1b[1Gno disk\x1b[?25h\n\x1b[0m", 1, "no disk"),
+        ("\x1b[01;31m\x1b[Kerror\x1b[m\x1b[K: x\nlast", 1, "error: x"),
+        ("see \x1b]8;;http://a\x07this\x1b]8;;\x1b\\\x1b(B\a", 1, "see this"),
+        ("wait |\b/\b- 10\b\b20", 1, "wait - 20"),
+    ],
+)
+def test_the_cause_comes_first(stderr, exit_code, cause):
+    assert failure_cause(ExecResult(exit_code=exit_code, stderr=stderr.encode()), str) == cause
+    first_line = sdk_message(stderr, exit_code).partition("\n")[0]
+    assert first_line == f"{cause} (the command ended with exit code {exit_code})"
+
+
+def test_the_sdk_keeps_the_other_last_lines_and_falls_back_to_stdout():
+    output = "0\n1\n2\nerror: x\n  ^\n10%\r20%\n"
+    expected = "error: x (the command ended with exit code 1)\n1\n2\n  ^\n20%"
+    assert sdk_message(output) == sdk_message("\x1b[0m\n", stdout=output) == expected
+    assert CommandFailed(RunResult("", output, 1)).result.stderr == output
+
+
+def test_other_modules_quote_no_colours_or_links():
+    stderr = b"\x1b[1m\x1b[Kno \x1b]8;;http://a\x07disk\x1b]8;;\x07\x1b[m\x1b[K\n\x1b[?25h"
+    assert error_summary(ExecResult(exit_code=1, stderr=stderr)) == "no disk"
+
+
+def test_the_engine_and_the_sdk_agree():
+    pieces = [*CONTROLS, "error: x", "word", " ", "x: not found"]
+    for seed in range(1000):
+        rng = random.Random(seed)
+        output, code = "".join(rng.choices(pieces, k=rng.randint(0, 60))), rng.choice([1, 127])
+        lines = failed_output.terminal_lines(output)
+        assert lines == sdk_output.terminal_lines(output), seed
+        assert "".join(lines).isprintable(), seed
+        if lines:
+            assert failed_output.cause_index(lines, code) == sdk_output.cause_index(lines, code)
+
+
+@pytest.mark.parametrize(
+    "stderr",
+    [
+        f"key {SECRET}\rerror: x",
+        f"error: {SECRET[:9]}\n",
+        f"key {SECRET[:14]}\r{SECRET[14:]} is bad",
+        f"error: key {SECRET[:6]}\n{SECRET[6:14]}\n{SECRET[14:]} is bad",
+        f"key {SECRET[:14]}\n{SECRET[14:]} error: x",
+        f"error: {SECRET[:6]}\x1b[K{SECRET[6:14]}\n{SECRET[14:]}",
+        f"error: {SECRET[:17]}\x1b[31m{SECRET[17:]}",
+        f"error: {SECRET[:6]}#\b{SECRET[6:]}",
+        f"error: {SECRET}" + "\b" * 9 + "#",
+        f"error: {SECRET[:6]}\n10%\r{SECRET[6:]}",
+        *(f"error: {SECRET[:7]}{control}{SECRET[7:]}" for control in ("\a", "\0", "\x1b(B")),
+    ],
+)
+def test_no_part_of_a_secret_is_quoted(stderr):
+    secrets, result = Secrets([SECRET]), ExecResult(exit_code=1, stderr=stderr.encode())
+    assert set(SECRET).isdisjoint(failure_cause(result, secrets.mask))
+    for line in lines_with_secret_parts(result, secrets.mask):
+        secrets.add(line)
+    assert set(SECRET).isdisjoint(secrets.mask(sdk_message(stderr)))
+
+
+@pytest.mark.parametrize("control", CONTROLS)
+def test_a_secret_may_contain_a_control_character(control):
+    secret = SECRET[:7] + control + SECRET[7:]
+    secrets = Secrets([secret])
+    result = ExecResult(exit_code=1, stderr=f"error: {secret} is bad".encode())
+    assert set(SECRET).isdisjoint(failure_cause(result, secrets.mask))
+    for line in lines_with_secret_parts(result, secrets.mask):
+        secrets.add(line)
+    assert set(SECRET).isdisjoint(secrets.mask(sdk_message(result.error_text)))
+
+
+def test_a_whole_secret_does_not_hide_its_line():
+    secrets = Secrets([SECRET])
+    result = ExecResult(exit_code=1, stderr=f"10%\r\x1b[1merror: {SECRET} is bad\nbye".encode())
+    assert failure_cause(result, secrets.mask) == f"error: {MASK} is bad"
+    assert lines_with_secret_parts(result, secrets.mask) == []
