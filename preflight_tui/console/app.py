@@ -88,8 +88,9 @@ class ConsoleApp(RunConsole):
             await self.push_screen(self.home.enter())
             self.paint(None)
         else:
-            self.view = self.named_screen("run")
-            await self.push_screen(self.view)
+            screen = self.named_screen("run")
+            self._set_view(screen)
+            await self.push_screen(screen)
             self.follow_run()
         self.start_input()
 
@@ -181,8 +182,9 @@ class ConsoleApp(RunConsole):
         self.at_home = False
         self.crash_report = self.options.run_folder / REPORT_NAME
         self._on_open(self._open_folder)
-        self.view = self.named_screen(self.trail.current.screen)
-        self._switch_to(self.view)
+        screen = self.named_screen(self.trail.current.screen)
+        self._set_view(screen)
+        self._switch_to(screen)
 
     def action_home_screen(self) -> None:
         """Switch to the project. The run continues, and is kept as it is displayed."""

@@ -53,6 +53,7 @@ from preflight_tui.console.screens.base import ConsoleScreen
 from preflight_tui.console.screens.capabilities import CapabilitiesScreen
 from preflight_tui.console.screens.dialogs import Dialog, TextDialog
 from preflight_tui.console.screens.output import OutputScreen, StreamScreen
+from preflight_tui.console.screens.output_keys import ScreenWithOutput
 from preflight_tui.console.screens.plugins import PluginsScreen
 from preflight_tui.console.screens.review import ReviewScreen
 from preflight_tui.console.screens.run import RunScreen
@@ -84,6 +85,7 @@ _SEARCH_PAUSE_S = 0.002  # between two such ticks, for input and painting
 _RECENT_S = 10.0  # older diagnostics raise no notification when a console attaches
 
 _RUN_WORKERS = "open run"
+_TASK_OUTPUT_TABS = ("run", "output")  # these share the reader's place
 _SCREENS: dict[str, Callable[[], ConsoleScreen]] = {
     "run": RunScreen,
     "output": OutputScreen,
@@ -137,6 +139,8 @@ class RunConsole(BaseApp, Console):
         self.pending: dict[str, float] = {}
         """When each cancel was sent, by its path, until the engine acknowledges it."""
         self.quit_when_over = False
+        self._reading: ScreenWithOutput | None = None
+        """Whichever of Run and Output was open last, and so has the reader's place."""
         self.kill_requested = False
 
         # What is on the screen.
@@ -323,7 +327,7 @@ class RunConsole(BaseApp, Console):
         self._painted_at = self.monotonic()
         self._unpainted = None
         self.selection.refilter()
-        if self.view is None or not self.view.holds_cursor:
+        if not any(screen and screen.holds_cursor for screen in (self.view, self._reading)):
             self.selection.advance()
         self._update_notice()
         for screen in self.screen_stack:
@@ -437,13 +441,30 @@ class RunConsole(BaseApp, Console):
 
     def _switch_view(self, name: str) -> None:
         if (screen := self.named_screen(name)) is not self.view:
-            self.view = screen
+            self._set_view(screen)
             self.switch_screen(screen)  # pyright: ignore  # untyped in Textual
 
+    def _set_view(self, screen: ConsoleScreen) -> None:
+        """Make a screen the displayed one, and hand it the reader's place if it shares that."""
+        self.view = screen
+        if isinstance(screen, ScreenWithOutput) and screen.TAB in _TASK_OUTPUT_TABS:
+            if self._reading is not None and self._reading is not screen:
+                screen.output.take_over(self._reading.output)
+            self._reading = screen
+
     def action_filter_targets(self) -> None:
-        """Prompt for a target filter."""
+        """Prompt for a target filter, on the tab that lists the targets."""
+        from_tab = "run" if self.view is None else self.view.TAB
         self.action_go("run")
-        self.call_later(targets.ask, self)
+        go_back = cast("RunScreen", self.view).bookmark()
+
+        def undo() -> None:
+            go_back()
+            self.paint(None)
+            if from_tab != "run":
+                self.action_go(from_tab)
+
+        self.call_later(targets.ask, self, undo)
 
     def action_task_wire(self) -> None:
         """Open the wire screen, filtered to the task under the cursor."""

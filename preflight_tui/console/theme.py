@@ -141,6 +141,7 @@ STYLES: dict[str, tuple[str, str]] = {
     "in": ("secondary", ""),
     "bar-rest": ("faint", ""),
     "hit": ("warning", "reverse"),
+    "filter-word": ("warning", "bold underline"),
     "hit-now": ("accent", "bold reverse"),
     "tab": ("quiet", ""),
     "tab-now": ("foreground", "bold reverse"),

@@ -99,7 +99,7 @@ def main() -> int:
             _time_until(terminal, "", "FINISHED")
             results: list[bool] = []
             for key, tab in (("2", "Output"), ("8", "All machines")):
-                _time_until(terminal, key, "FOLLOW")
+                _time_until(terminal, key, "END")
                 results.append(_measure(terminal, tab, total))
         finally:
             terminal.process.terminate()

@@ -146,15 +146,19 @@ async def test_a_search_shows_matches_while_typing_and_escape_undoes_it(console:
 
 
 async def test_escape_returns_to_the_earlier_search_and_up_recalls(console: Opener) -> None:
-    keys = ("2", "/", *"e 12", "enter", "/", *"e 5", "enter", "N", "shift+up")
+    keys = ("2", "/", *"e 12", "enter", "/", *"e 5", "enter")
     async with console(long_scene(100).lines, size=SMALL, keys=keys) as ui:
+        # On a busy machine the scan outlasts the keys, and the border still says "so far".
+        await ui.sees("/e 5 1 of 11 ·")
+        await ui.press("N", "shift+up")
+        await ui.sees("/e 5 11 of 11 ·", "2 selected")
         before = ui.text
         await ui.press("/", "up")
         await ui.sees("find in the run: e 12", "/e 12 1 of 1")
         await ui.press("escape")
         await ui.until(lambda: ui.text == before)
         await ui.press("8", "/", "up")
-        await ui.sees("/e 5 11 of 11")
+        await ui.sees("All machines", "/e 5 11 of 11")
 
 
 async def test_a_slow_pattern_is_reported(console: Opener) -> None:

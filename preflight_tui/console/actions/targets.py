@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from preflight_tui.console.interface import Console
 from preflight_tui.console.screens.dialogs import Prompt
@@ -13,15 +13,11 @@ _MAX_NAMES = 8  # targets named in a dialog
 _HINT = "failed, changed, running, group:NAME, os:NAME, a machine, a task; !word excludes"
 
 
-def ask(app: Console) -> None:
-    """Prompt for a target filter, applying it while typing. Escape restores the previous one."""
-    previous = app.selection.query, app.selection.rows
+def ask(app: Console, undo: Callable[[], None]) -> None:
+    """Prompt for a target filter, applying it while typing. Escape calls ``undo``."""
     query = "" if app.selection.rows else app.selection.query
     prompt = Prompt("show only machines with", _HINT, query, lambda text: set_filter(app, text))
-    app.push_screen(
-        prompt,
-        lambda text: set_filter(app, *previous) if text == query else set_filter(app, text or ""),
-    )
+    app.push_screen(prompt, lambda text: undo() if text == query else set_filter(app, text or ""))
 
 
 def set_filter(app: Console, text: str, rows: Sequence[int] = ()) -> None:

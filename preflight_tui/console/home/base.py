@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import ClassVar, Protocol, cast
 
 from msgspec.structs import replace
@@ -17,6 +17,7 @@ from preflight_tui.console.keys.table import Key, bindings, by_id
 from preflight_tui.console.panes.bars import Tab
 from preflight_tui.console.panes.base import fit
 from preflight_tui.console.panes.list_pane import ListPane
+from preflight_tui.console.screens.dialogs import Prompt
 from preflight_tui.console.screens.frame import BaseScreen
 from preflight_tui.views.status import fleet
 from preflight_tui.views.store import Changes
@@ -104,6 +105,19 @@ class HomeScreen(BaseScreen):
         current = self.home.choices.cursors.pop(self.TAB, "") or self.selected
         self._row_ids = ids
         self.list_pane.show(lines, ids.index(current) if current in ids else 0)
+
+    def ask_filter(self, hint: str, query: str, set_query: Callable[[str], None]) -> None:
+        """Prompt for a filter, and apply it while the operator types. Escape changes nothing."""
+        selected = self.selected
+
+        def apply(text: str | None) -> None:
+            new_query = (text or "").strip()
+            set_query(new_query)
+            if new_query == query and self.selected != selected:  # typing had hidden that row
+                self.home.choices.cursors[self.TAB] = selected
+            self.show()
+
+        self.home.app.push_screen(Prompt("filter", hint, query, apply), apply)
 
     def show_title(self) -> None:
         home, width = self.home, self.console_app.size.width

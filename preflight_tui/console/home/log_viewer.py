@@ -21,7 +21,7 @@ from preflight_tui.console.panes.base import fit
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Dialog, Prompt
 from preflight_tui.console.screens.history_prompt import SearchPrompt
-from preflight_tui.views.logs.search import FILTER_HINT
+from preflight_tui.views.logs.search import FILE_FILTER_HINT
 from preflight_tui.views.logs.text_log import TextLog
 from preflight_tui.views.text.parts import Item, Part, clickable
 from preflight_tui.views.text.sanitize import one_line, plain
@@ -65,15 +65,19 @@ class LogViewer(Dialog[None]):
         self._text = TextLog()
         self._pane = _LogPane()
         self._title_bar = Bar(id="title")
+        self._key_bar = KeyBar()
         self._state: Part = ("", "")
         self._secrets: Secrets | None = None
 
     def compose(self) -> ComposeResult:
-        yield from (self._title_bar, self._pane, KeyBar())
+        yield from (self._title_bar, self._pane, self._key_bar)
 
     def hints(self) -> list[Key]:
-        ranked = enumerate(_HINTS.items())
-        keys = [by_id(name)._replace(hint=hint, rank=rank) for rank, (name, hint) in ranked]
+        labels = dict(_HINTS)
+        if self._pane.viewport.follow:
+            labels["viewer.follow"] = "" if self._pane.has_ended else "pause"
+        ranked = enumerate(labels.items())
+        keys = [by_id(name)._replace(hint=hint, rank=rank) for rank, (name, hint) in ranked if hint]
         return [*keys, by_id("help")]
 
     def on_mount(self) -> None:
@@ -82,7 +86,9 @@ class LogViewer(Dialog[None]):
 
     def on_resize(self) -> None:
         self._show_state(self._state)
-        self.query_one(KeyBar).show_keys(self.hints())
+
+    def on_output_pane_mode_changed(self) -> None:
+        self._key_bar.show_keys(self.hints())
 
     async def read(self) -> None:
         """Fill the viewer. Closing it cancels this."""
@@ -91,6 +97,7 @@ class LogViewer(Dialog[None]):
         except OSError as exc:
             self._fail(exc.strerror or str(exc))
         else:
+            self._pane.has_ended = True
             self._add(await asyncio.to_thread(self._masked, update), ("fetched copy", "muted"))
 
     def _masked(self, update: LogUpdate) -> LogUpdate:
@@ -113,6 +120,7 @@ class LogViewer(Dialog[None]):
 
     def _fail(self, error: str) -> None:
         self._text.add_note(one_line(error))
+        self._pane.has_ended = True
         state = f"not reading: {self._pane.key('viewer.reload')} tries again"
         self._show_state(clickable(state, "error", "viewer.reload"))
 
@@ -121,6 +129,7 @@ class LogViewer(Dialog[None]):
         title = [Item([(" Log ", "brand")]), Item([(plain(self._target), "bold")], elastic=True)]
         self._title_bar.show(0, fit(title, [Item([state])], self._home.app.size.width, "  "))
         self._pane.update_lines(force=True)
+        self._key_bar.show_keys(self.hints())
 
     def _scan(self) -> None:
         deadline = time.monotonic() + _SCAN_FOR_S
@@ -128,7 +137,7 @@ class LogViewer(Dialog[None]):
 
     def action_reload(self) -> None:
         """Read the file anew."""
-        self._secrets = None
+        self._secrets, self._pane.has_ended = None, False
         self._text, self._pane.empty = TextLog(), ""
         self._pane.open(self._text, plain(self._path))
         self._show_state(("reading…", "checking"))
@@ -159,7 +168,7 @@ class LogViewer(Dialog[None]):
 
     def action_filter(self) -> None:
         query = "" if self._pane.filter is None else self._pane.filter.text
-        prompt = Prompt("show only lines with", FILTER_HINT, query)
+        prompt = Prompt("show only lines with", FILE_FILTER_HINT, query)
         self._home.app.push_screen(prompt, lambda text: self._pane.set_filter(text or ""))
 
     def action_follow(self) -> None:

@@ -8,7 +8,6 @@ from typing import ClassVar
 from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import bindings
-from preflight_tui.console.screens.dialogs import Prompt
 from preflight_tui.console.screens.runs import run_table, without_follow_ups
 from preflight_tui.views.results.script_run import is_script
 from preflight_tui.views.status import fleet
@@ -71,13 +70,11 @@ class ProjectRunsScreen(HomeScreen):
     def action_filter_targets(self) -> None:
         """Prompt for machines or a playbook, and list their runs while the operator types."""
 
-        def apply(text: str | None) -> None:
-            self.home.choices.runs_query = (text or "").strip()
-            self.show()
+        def set_query(query: str) -> None:
+            self.home.choices.runs_query = query
 
         hint = "a machine, group:NAME or a playbook"
-        prompt = Prompt("filter", hint, self.home.choices.runs_query, apply)
-        self.home.app.push_screen(prompt, apply)
+        self.ask_filter(hint, self.home.choices.runs_query, set_query)
 
     def on_list_pane_opened(self) -> None:
         if self.selected:

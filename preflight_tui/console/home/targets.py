@@ -21,7 +21,7 @@ from preflight_tui.console.home.target_table import TargetTable
 from preflight_tui.console.keys.table import Key, bindings
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.panes.list_pane import ListPane
-from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog, Prompt
+from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
 from preflight_tui.views.text.parts import LazyLines, Parts
 from preflight_tui.views.text.sanitize import plain
 
@@ -211,13 +211,10 @@ class TargetsScreen(HomeScreen):
     def action_filter_targets(self) -> None:
         """Prompt for a filter and apply it while the operator types."""
 
-        def apply(text: str | None) -> None:
-            self.home.choices.query = (text or "").strip()
-            self.show()
+        def set_query(query: str) -> None:
+            self.home.choices.query = query
 
-        self.home.app.push_screen(
-            Prompt("filter", _FILTER_HINT, self.home.choices.query, apply), apply
-        )
+        self.ask_filter(_FILTER_HINT, self.home.choices.query, set_query)
 
     def action_mark(self) -> None:
         """Mark or unmark the selected target."""

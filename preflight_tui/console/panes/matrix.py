@@ -167,6 +167,7 @@ class Matrix(Pane, can_focus=True):
         self.store = store
         self.order: list[int] = []
         self.sorting: Order = "inventory"
+        self._sorted_by: Order = self.sorting
         self.filter_text = ""
         self.filtered_rows: Sequence[int] = ()
         self.marked: set[str] = set()
@@ -194,6 +195,8 @@ class Matrix(Pane, can_focus=True):
                 dirty = dirty | {cursor[0], self.cursor[0]}
             self.cursor = cursor
         old_view = self.order, self._top, self._left, self._widths
+        if self.sorting != self._sorted_by:  # show as much of the new order's start as possible
+            self._sorted_by, self._top = self.sorting, 0
         self.order = target_order(self.store, self.sorting)
         if self.filter_text:
             filtered_rows = set(self.filtered_rows)

@@ -54,6 +54,8 @@ class Hit(NamedTuple):
 
     spans: list[tuple[int, int]]
     style: str
+    filter_words: list[tuple[int, int]]
+    """The positions of the filter's words. A search match is painted over them."""
 
 
 class WrappedLine(NamedTuple):
@@ -123,6 +125,8 @@ def row_strips(
         Segment(text, plain if sgr == PLAIN else _legible(sgr_style(sgr), pane))
         for text, sgr in runs(row.text)
     ]
+    if hit.filter_words:
+        body = paint_spans(body, hit.filter_words, pane.named_style("filter-word"))
     if hit.spans:
         body = paint_spans(body, hit.spans, pane.named_style(hit.style))
     first = hit.spans[0][1] if hit.spans else 0

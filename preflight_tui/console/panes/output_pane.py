@@ -11,6 +11,12 @@ Three kinds of position are used:
   match of a search, are stored as origins, so that they survive changes in the filtered list.
 - A *row*, or ``y``, is a position on the screen. A wrapped line has a *piece* on each of its rows,
   and the viewport maps rows to pieces.
+
+Nothing moves the reader unless they ask for it. Before a change of the filter, the size or the
+wrapping, the pane chooses an *anchor*: the line that was last selected if it is in view, or else
+the top line of a paused log. Afterwards it scrolls that line back to its row, which may have to
+wait until the filter has scanned that far, or until the pane has a size. The anchor lasts until
+the operator moves, so that undoing a change restores the view exactly.
 """
 
 from __future__ import annotations
@@ -21,7 +27,9 @@ from copy import copy
 from datetime import UTC, tzinfo
 from typing import NamedTuple, Protocol
 
+from rich.segment import Segment
 from textual import events
+from textual.geometry import Size
 from textual.message import Message
 from textual.selection import Selection
 from textual.strip import Strip
@@ -62,21 +70,40 @@ class WiderSearch(Protocol):
     """A search that goes beyond the pane's lines, and so counts and steps in its place."""
 
     @property
-    def label(self) -> str: ...
+    def is_ready(self) -> bool: ...
 
-    def step(self, direction: int) -> None: ...
+    def label(self, pane: OutputPane) -> str: ...
+
+    def step(self, pane: OutputPane, direction: int) -> None: ...
+
+
+class Anchor(NamedTuple):
+    """A piece of a line, and the row at which to show it. Without a row, it is centred."""
+
+    origin: int
+    piece: int = 0
+    y: int | None = None
+    was_following: bool = False
 
 
 class SavedView(NamedTuple):
-    """What a search changes in the pane."""
+    """The reader's place: the position, the search, the filter and the selection."""
 
     reader: LogReader | None
+    filter: Filter | None
     viewport: Viewport
+    size: Size
+    anchor: Anchor | None
+    is_placing: bool
     x_offset: int
     find: Search | None
     wider: WiderSearch | None
+    is_seeking: bool
     hit: int
     selected: SelectedLines | None
+    last_selected: int
+    followed_at: list[Position]
+    mark: int
 
 
 class OutputPane(Pane, can_focus=True):
@@ -86,8 +113,8 @@ class OutputPane(Pane, can_focus=True):
     BINDINGS = bindings("log")
     ALLOW_SELECT = True
 
-    class SelectionToggled(Message):
-        """A selection has begun or ended, so other keys apply."""
+    class ModeChanged(Message):
+        """A selection or following has begun or ended, so other keys apply."""
 
     def __init__(self, *, zone: tzinfo | None = UTC, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -100,15 +127,23 @@ class OutputPane(Pane, can_focus=True):
         self.subject = "Output"
         self.empty = ""
         self.start_at = 0.0
+        self.has_ended = False
+        """Whether no more lines can arrive, so that there is nothing to follow."""
         self.reader: LogReader | None = None
         """The unfiltered source of lines."""
-        # These two have unfiltered numbers, since a rewritten line can renumber the filtered ones.
+        # These three are origins, since a rewritten line can renumber the filtered lines.
         self._hit = -1
         self._selected: SelectedLines | None = None
+        self._last_selected = -1  # outlasts the selection, which Escape ends before the filter
+        self._anchor: Anchor | None = None
+        self._is_placing = False  # the view has yet to settle on the anchor
+        self._fitted_size = Size(0, 0)
+        self._is_seeking = False  # a new search has yet to show its first match
+        self._early_steps: list[int] = []  # presses of n and N that wait for the scan
         self.margin: Callable[[LogRow, int], str] = lambda _row, _width: ""
         """Returns what stands between a line's time and its kind, in a pane of a given width."""
         self._followed_at: list[Position] = []  # the view when a selection ended its following
-        self._had_selection = False
+        self._mode = False, True  # whether there is a selection, and whether it follows
         self._zone = zone
         self._x_offset = 0
         self._mark = -1
@@ -131,14 +166,14 @@ class OutputPane(Pane, can_focus=True):
     @property
     def selected(self) -> SelectedLines | None:
         """The selected lines, if any."""
-        if self._selected is None or not self.lines:
+        if self._selected is None or not self.lines or self._awaits_filter:
             return None
         nearest = self.lines.nearest
         return SelectedLines(nearest(self._selected.anchor), nearest(self._selected.cursor))
 
     def unselect(self) -> None:
         """End the selection, but not the search."""
-        self._selected = None
+        self._selected, self._last_selected = None, -1
         self.update_lines(force=True)
 
     @property
@@ -156,53 +191,137 @@ class OutputPane(Pane, can_focus=True):
             self.reader = reader  # the bridge has dropped the old one from its cache
             return
         text = self.filter.text if self.filter is not None else ""
-        self.reader, self.find, self.filter = reader, None, None
-        self._mark = -1
-        self.set_filter(text)
+        self.reader = reader
+        self.filter = Filter(reader, text) if reader is not None and text else None
+        self._mark, self._mark_jump_pending, self._last_selected = -1, False, -1
+        self._drop_anchor()
+        self.viewport.edge(at_end=True)
+        self.search("")
 
     def set_filter(self, text: str) -> None:
-        """Filter the lines by a query. An empty query removes the filter."""
-        top = -1
-        if self.filter is not None and self._length and not self.viewport.follow:
-            top = self.filter.origin(self.viewport.first)  # keep the reading position
-        reader = self.reader if text.strip() else None
-        self.filter = Filter(reader, text) if reader is not None else None
-        self._mark_jump_pending = False
-        self.viewport.edge(at_end=True)
-        if self.filter is None and top >= 0:
-            self.viewport.go_to(top)
-        self.search(self.find.needle if self.find is not None else "")
+        """Filter the lines by a query, keeping the reader's place. "" removes the filter."""
+        text = text if text.strip() else ""
+        if self.reader is None or text == (self.filter.text if self.filter is not None else ""):
+            return
+        self._hold_place()
+        self.filter = Filter(self.reader, text) if text else None
+        if self._anchor and self._anchor.was_following and not self._shows(self._anchor.origin):
+            self._drop_anchor()
+            self.viewport.edge(at_end=True)
+        if self._selected is not None:  # a range would gain or lose lines
+            cursor = self._selected.cursor
+            self._selected = SelectedLines(cursor, cursor) if self._shows(cursor) else None
+        if not self._shows(self._hit):
+            self._hit = -1
+        if self.find is not None:
+            self.find = Search(
+                self.reader if self.filter is None else self.filter, self.find.needle
+            )
+        self.wider, self._is_seeking, self._mark_jump_pending = None, False, False
+        self._followed_at = []
+        self.redraw()
+
+    def _shows(self, origin: int) -> bool:
+        """Return whether a line passes the filter."""
+        return origin >= 0 and (self.filter is None or self.filter.shows(origin))
+
+    def _hold_place(self) -> None:
+        """Choose the anchor, before a change after which the rows will show other lines."""
+        shown, lines = self.viewport.shown, self.lines
+        if shown and lines and not self._is_placing:
+            origins = [lines.origin(line) for line, _ in shown]
+            if self._last_selected in origins:
+                if self._anchor is None or self._anchor.origin != self._last_selected:
+                    y = origins.index(self._last_selected)
+                    self._anchor = Anchor(self._last_selected, shown[y][1], y, self.viewport.follow)
+            elif self._anchor is None and not self.viewport.follow:
+                self._anchor = Anchor(origins[0], shown[0][1], 0)
+        self._is_placing = self._anchor is not None
+        if self._is_placing:
+            self.viewport.follow = False
+
+    def _drop_anchor(self) -> None:
+        self._anchor, self._is_placing = None, False
+
+    @property
+    def _awaits_filter(self) -> bool:
+        """Whether the filter has yet to reach the anchor. Until then, no line is shown."""
+        if not self._is_placing or self._anchor is None or self.filter is None:
+            return False
+        return not self.filter.done and self.filter.scanned_lines <= self._anchor.origin
+
+    def _place(self, anchor: Anchor, lines: Lines) -> None:
+        """Scroll the anchor to its row, or to the middle if the pane has no such row."""
+        line, (width, height) = lines.nearest(anchor.origin), self.size
+        strips = self._line(line).strips
+        piece = min(anchor.piece, len(strips) - 1) if lines.origin(line) == anchor.origin else 0
+        above = anchor.y
+        if above is None or line == self.hit:
+            hit_piece, start, end = find_styled(strips, self.named_style(HIT_NOW))
+            if start < self._x_offset or end > self._x_offset + width:
+                self._x_offset = max(0, start - width // 2)
+            above = None if above is None else above + hit_piece - piece
+            piece = hit_piece
+        if above is None or not 0 <= above < height:
+            above = height // 2
+        self.viewport.go_to(line, piece, above=above)
+        self.viewport.fit(self._length, height)
+        if self.filter is not None and not self.filter.done:
+            return
+        self._is_placing, self._anchor = False, anchor._replace(was_following=False)
+        if anchor.was_following and self.viewport.last == self._length - 1:
+            self._drop_anchor()
+            self.viewport.edge(at_end=True)
 
     def search(self, needle: str, *, wider: WiderSearch | None = None) -> None:
         """Find ``needle``; an empty one ends the search."""
         self._hit, self.wider, self._selected = -1, wider, None
         self.find = Search(self.lines, needle) if needle and self.lines is not None else None
+        self._is_seeking, self._early_steps = self.find is not None, []
         self.redraw()
 
     def save(self) -> SavedView:
         """Return what :meth:`restore` needs."""
         return SavedView(
             reader=self.reader,
+            filter=self.filter,
             viewport=copy(self.viewport),
+            size=self._fitted_size,
+            anchor=self._anchor,
+            is_placing=self._is_placing,
             x_offset=self._x_offset,
             find=self.find,
             wider=self.wider,
+            is_seeking=self._is_seeking,
             hit=self._hit,
             selected=self._selected,
+            last_selected=self._last_selected,
+            followed_at=self._followed_at,
+            mark=self._mark,
         )
 
     def restore(self, view: SavedView) -> None:
-        """Put the view back as it was. The filter must not have changed."""
-        self.reader, self.viewport, self._x_offset = view.reader, copy(view.viewport), view.x_offset
-        self.find, self.wider = view.find, view.wider
-        self._hit, self._selected = view.hit, view.selected
-        self.redraw()
+        """Put the view back as it was, in this pane or in another."""
+        self.reader, self.filter, self._x_offset = view.reader, view.filter, view.x_offset
+        self.viewport.assume(view.viewport)
+        self._fitted_size, self._anchor, self._is_placing = view.size, view.anchor, view.is_placing
+        self.find, self.wider, self._is_seeking = view.find, view.wider, view.is_seeking
+        self._hit, self._selected, self._last_selected = view.hit, view.selected, view.last_selected
+        self._followed_at, self._mark, self._early_steps = view.followed_at, view.mark, []
+        if self.is_mounted:
+            self.redraw()
+
+    def take_over(self, other: OutputPane) -> None:
+        """Continue where the operator was reading in another pane."""
+        self.wrap, self._chosen_time = other.wrap, other._chosen_time
+        self.restore(other.save())
 
     def select(self, line: int, *, extend: bool = False) -> None:
         """Select a line, or all up to it, and bring it into view."""
         if self.selected is None:
             self._followed_at = self.viewport.shown if self.viewport.follow else []
         line = max(0, min(line, self._length - 1))
+        self._drop_anchor()
         self.viewport.reveal(line, self.size.height)
         self._set_selection(line, extend=extend)
         self.update_lines(force=True)
@@ -212,6 +331,7 @@ class OutputPane(Pane, can_focus=True):
             return
         before, cursor = self._selected, self.lines.origin(line)
         self._selected = SelectedLines(before.anchor if before and extend else cursor, cursor)
+        self._last_selected = cursor
         if self.text_selection is not None:  # a drag, which the copy key would prefer
             self.screen.clear_selection()
 
@@ -222,12 +342,15 @@ class OutputPane(Pane, can_focus=True):
             and self._followed_at
             and self._followed_at[:1] == self.viewport.shown[:1]
         ):
+            self._drop_anchor()
             self.viewport.edge(at_end=True)
         self.search("")
 
     @property
     def is_busy(self) -> bool:
-        """Whether a filter or search still has lines to scan."""
+        """Whether a filter or search still has work to do."""
+        if self._early_steps:
+            return True
         return any(scan is not None and not scan.done for scan in (self.filter, self.find))
 
     def advance(self, more: Callable[[], bool]) -> None:
@@ -244,8 +367,23 @@ class OutputPane(Pane, can_focus=True):
             self.find.step(more)
             if self.find.done:  # painting each count on the way would take as long as the scan
                 self._update_border()
-            if self.hit < 0 and self.find.count:
-                self._step(-1)
+        if self._is_seeking and (line := self._first_match()) is not None:
+            self.show_hit(line)
+        steps, self._early_steps = self._early_steps, []
+        for direction in steps:
+            self.action_hit(direction)
+
+    def _first_match(self) -> int | None:
+        """Return the newest match if following, or else the first from the top row on."""
+        if (
+            self.find is None
+            or not self.find.count
+            or not (self.filter is None or self.filter.done)
+        ):
+            return None
+        if self.viewport.follow:
+            return self.find.next_match(0, newer=False)
+        return self.find.first_match_from(self.viewport.first)
 
     def redraw(self) -> None:
         """Discard the cached lines and repaint."""
@@ -254,20 +392,26 @@ class OutputPane(Pane, can_focus=True):
 
     def update_lines(self, *, force: bool = False) -> None:
         """Repaint the rows that changed since the last call."""
-        length = len(self.lines) if self.lines is not None else 0
+        if self.size != self._fitted_size:
+            self._fitted_size, force = self.size, True
+            if not self.viewport.follow:
+                self._hold_place()
+        length = 0 if self.lines is None or self._awaits_filter else len(self.lines)
         if self.lines is not None and self.lines.revision != self._revision:
             if self.lines.rewritten_since(self._revision):
                 self._strips.clear()
                 force = True
             self._revision = self.lines.revision
-        if length != self._length or force:
+        if length != self._length or force or self._is_placing:
             self._length = length
+            if self._is_placing and self._anchor and self.lines and length and self.size.area:
+                self._place(self._anchor, self.lines)
             self.viewport.fit(length, self.size.height)
-            if self.viewport.follow and not self._is_selection_visible:
+            if self.viewport.follow and self.viewport.shown and not self._is_selection_visible:
                 self._selected = None  # new output has pushed it away
-            if self._had_selection != (self._selected is not None):
-                self._had_selection = not self._had_selection
-                self.post_message(self.SelectionToggled())
+            if (mode := (self._selected is not None, self.viewport.follow)) != self._mode:
+                self._mode = mode
+                self.post_message(self.ModeChanged())
             width, painted = self.size.width, self._painted.items()
             self.repaint_rows([y for y, old in painted if self._visible(y, width) != old])
         self._update_border()
@@ -276,7 +420,8 @@ class OutputPane(Pane, can_focus=True):
         """Update the title and the counts in the border."""
         parts = _count_labels(self.reader, self.filter)
         if self.find is not None:
-            parts.insert(0, self.wider.label if self.wider else match_label(self.find, self.hit))
+            label = self.wider.label(self) if self.wider else match_label(self.find, self.hit)
+            parts.insert(0, label)
         if self.selected is not None and self.selected != (self.hit, self.hit):
             parts.append(f"{len(self.selected.lines)} selected")
         follow = self.viewport.follow
@@ -284,7 +429,8 @@ class OutputPane(Pane, can_focus=True):
             parts.append(f"{below} below")
         paused = clickable(f"paused, {self.key('log.follow')} follows", "", "log.follow")
         hints = [self.hint("run.unfold", "steps")] if isinstance(self.reader, ActionLog) else []
-        self.frame(self.subject, " · ".join(parts), [*hints, ("FOLLOW", "") if follow else paused])
+        following = ("END" if self.has_ended else "FOLLOW", "")
+        self.frame(self.subject, " · ".join(parts), [*hints, following if follow else paused])
 
     def action_vertical(self, direction: int) -> None:
         """Move the selection, or else the view, a line up or down."""
@@ -319,6 +465,8 @@ class OutputPane(Pane, can_focus=True):
     def action_edge(self, direction: int) -> None:
         """Go to the first line, or to the last one and follow. A selection goes along."""
         had_selection = self.selected is not None
+        self._drop_anchor()
+        self._last_selected = -1
         self.viewport.edge(at_end=direction > 0)
         self.update_lines(force=True)
         if had_selection:
@@ -329,23 +477,40 @@ class OutputPane(Pane, can_focus=True):
         self.update_lines(force=True)
 
     def action_hit(self, direction: int) -> None:
-        """Go to the next or previous match."""
-        if self.wider is not None:
-            self.wider.step(direction)
-        else:
-            self._step(direction)
-
-    def _step(self, direction: int) -> None:
+        """Go to the next or previous match, as soon as the scan can tell which one that is."""
         if self.find is None:
             return
-        start = self.hit if self.hit >= 0 else self.viewport.last + 1
-        hit = self.find.next_match(start, newer=direction > 0 and self.hit >= 0)
-        if hit is not None:
-            self.show_hit(hit)
+        is_filtered = self.filter is None or self.filter.done
+        is_scanned = self.find.has_reached_start and (self.filter is None or self.find.done)
+        if not (is_filtered and is_scanned and (self.wider is None or self.wider.is_ready)):
+            self._early_steps.append(direction)
+        elif self.wider is not None:
+            self.wider.step(self, direction)
+        elif (line := self.next_hit(direction)) is not None:
+            self.show_hit(line)
+
+    @property
+    def is_at_hit(self) -> bool:
+        """Whether the current match is where the operator is, and not one that they have left."""
+        is_selected = self.selected is None or self.selected.cursor == self.hit
+        return is_selected and self.viewport.first <= self.hit <= self.viewport.last
+
+    def next_hit(self, direction: int) -> int | None:
+        """Return the next or previous match from where the operator is, wrapping around."""
+        if self.find is None:
+            return None
+        if self.selected is not None and self._is_selection_visible:
+            start = self.selected.cursor
+        elif self.is_at_hit:
+            start = self.hit
+        else:
+            start = self.viewport.first - 1 if direction > 0 else self.viewport.last + 1
+        return self.find.next_match(start, newer=direction > 0)
 
     def show_hit(self, line: int) -> None:
         """Make a line the current match."""
         self._hit = self.lines.origin(line) if self.lines else -1
+        self._is_seeking = False
         self.show_selected(line)
 
     def show_selected(self, line: int) -> None:
@@ -377,27 +542,23 @@ class OutputPane(Pane, can_focus=True):
 
     def go_to(self, line: int) -> None:
         """Centre a line, or the current match within it."""
-        self._strips.clear()
-        piece, start, end = find_styled(self._line(line).strips, self.named_style(HIT_NOW))
-        if start < self._x_offset or end > self._x_offset + self.size.width:
-            self._x_offset = max(0, start - self.size.width // 2)
-        self.viewport.go_to(line, piece, above=self.size.height // 2)
+        if self.lines:
+            self._anchor, self._is_placing = Anchor(self.lines.origin(line)), True
+            self.viewport.follow = False
         self.redraw()
 
     def rewrap(self) -> None:
-        """Wrap the lines again, keeping the selected line visible."""
-        is_kept = self._is_selection_visible or not self.viewport.shown  # as before the layout
-        if self.selected is not None and is_kept and not self.viewport.follow:
-            self.go_to(self.selected.cursor)
-        else:
-            self.viewport.rewrap()
-            self.redraw()
+        """Wrap the lines again, keeping the reader's place."""
+        if not self.viewport.follow:
+            self._hold_place()
+        self.redraw()
 
     def toggle_follow(self) -> None:
         """Start or stop following the end of the output."""
+        self._drop_anchor()
         self.viewport.toggle_follow()
         if self.viewport.follow:
-            self._selected = None
+            self._selected, self._last_selected = None, -1
         self.update_lines(force=True)
 
     def toggle_wrap(self) -> None:
@@ -425,6 +586,10 @@ class OutputPane(Pane, can_focus=True):
             return self.strip(placeholder[y], width) if y < len(placeholder) else self.blank(width)
         line, piece = self.viewport.shown[y]
         strip = self._line(line).strip(piece)
+        if y == 0 and self.lines and (stamp := self._stamp(self.lines.row(line).ts)):
+            # The line that shows the time of this burst may have scrolled away.
+            stamped = Strip([Segment(stamp, self.named_style("muted"))])
+            strip = Strip.join([stamped, strip.crop(len(stamp))])
         if (selection := self.text_selection) is not None:
             strip = self._drag(selection).highlight(strip, y)
         start = 0 if self.wrap else self._x_offset
@@ -491,8 +656,14 @@ class OutputPane(Pane, can_focus=True):
     def _scroll(self, by: int, event: events.Event | None = None) -> None:
         if event is not None:
             event.stop()
+        if self.viewport.shown:
+            self._drop_anchor()
         self.viewport.scroll(by, self._length)
         self.update_lines(force=True)
+
+    def _stamp(self, ts: str) -> str:
+        time = self.time if self.size.width >= _MIN_WIDTH_FOR_TIME else "off"
+        return stamp_text(ts, time, self._zone, self.start_at)
 
     def _line(self, line: int) -> WrappedLine:
         """Return a line, wrapped and styled for the current width. Recent lines are cached."""
@@ -508,9 +679,9 @@ class OutputPane(Pane, can_focus=True):
         # Of consecutive lines with the same time, only the first shows it.
         first = line == 0 or lines.row(line - 1).ts != row.ts
         spans = self.find.span(row) if self.find is not None else []
-        hit = Hit(spans, HIT_NOW if line == self.hit else "hit")
-        time = self.time if width >= _MIN_WIDTH_FOR_TIME else "off"
-        stamp = stamp_text(row.ts if first else "", time, self._zone, self.start_at)
+        filter_words = self.filter.span(row) if self.filter is not None else []
+        hit = Hit(spans, HIT_NOW if line == self.hit else "hit", filter_words)
+        stamp = self._stamp(row.ts if first else "")
         stamp += self.displayable(self.margin(row, width))
         available = width if self.wrap else MAX_CELLS + 64
         marked = lines.origin(line) in reader.marks

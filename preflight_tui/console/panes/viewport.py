@@ -29,6 +29,11 @@ class Viewport:
         """The last visible line, or -1."""
         return self.shown[-1][0] if self.shown else -1
 
+    def assume(self, other: Viewport) -> None:
+        """Take the position of another viewport, which may belong to another pane."""
+        self.follow, self.shown = other.follow, other.shown
+        self._top, self._pinned = other._top, other._pinned
+
     def fit(self, length: int, height: int) -> None:
         """Compute the visible rows for ``length`` lines in a pane of ``height`` rows."""
         if not length or not height:
@@ -75,10 +80,6 @@ class Viewport:
         if self.follow and self.shown:
             self._top = self.shown[0]
         self.follow = not self.follow
-
-    def rewrap(self) -> None:
-        """Return to the start of the top line after the wrapping has changed."""
-        self._top = (self._top[0], 0)
 
     def scroll(self, by: int, length: int) -> None:
         """Scroll down by ``by`` rows, or up if it is negative."""

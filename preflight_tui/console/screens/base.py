@@ -37,7 +37,7 @@ class ConsoleScreen(BaseScreen):
     """The key table contexts specific to this screen."""
     NAMES_STEPPING_KEYS = True  # most runs have only some of the tabs, so their digits have gaps
     _plugin_badge: Parts | None = None
-    _hinted_state = ("running", False, False)
+    _hinted_state = ("running", False, False, False)
 
     DEFAULT_CSS = """
     ConsoleScreen #small { display: none; }
@@ -62,6 +62,11 @@ class ConsoleScreen(BaseScreen):
     @property
     def holds_cursor(self) -> bool:
         """Whether the operator is reading, so that the cursor must not follow the run."""
+        return False
+
+    @property
+    def is_following(self) -> bool:
+        """Whether the screen follows the run, so that the follow key would pause it."""
         return False
 
     @property
@@ -129,7 +134,8 @@ class ConsoleScreen(BaseScreen):
             self._plugin_badge = plugin_badge(self.store.plugins)
         super().show(changes)
         store = self.store
-        state = store.waves.status.state, bool(store.grid.problems), bool(store.cancels.requests)
+        has_problems, has_cancels = bool(store.grid.problems), bool(store.cancels.requests)
+        state = store.waves.status.state, has_problems, has_cancels, self.is_following
         if state != self._hinted_state:  # these change the key bar in the middle of a run
             self._hinted_state = state
             self.show_keys()
@@ -170,6 +176,8 @@ class ConsoleScreen(BaseScreen):
             labels |= {"run.retry": "apply again", "run.retry_all": ""}
         elif self.store.waves.plan is not None:
             labels["run.retry_all"] = "apply again"
+        if self.is_following:  # a run that is over has nothing to pause
+            labels["log.follow"] = "" if self.console_app.over else "pause"
         if not self.store.grid.problems:
             labels["run.next_failure"] = ""
         if not self._has_task_to_fix:

@@ -18,6 +18,7 @@ from preflight_tui.console.screens.history_prompt import SearchPrompt
 from preflight_tui.console.screens.run_search import RunSearch
 from preflight_tui.views.logs.search import FILTER_HINT, Term
 from preflight_tui.views.run_screens.detail import cell_title, no_output_message, state_label
+from preflight_tui.views.store import Changes
 from preflight_tui.views.text.sanitize import plain
 
 MAX_COPY_LINES = 100_000
@@ -55,7 +56,7 @@ class ScreenWithOutput(ConsoleScreen):
         if (search := self._search) is None or (search.has_match and search.matches.done):
             return
         had_match = search.has_match
-        search.advance(has_time)
+        search.advance(self.output, has_time)
         if search.has_match and not had_match:
             self.focus_output()
         elif search.matches.done and not (search.matches.count or had_match or self._is_typing):
@@ -84,6 +85,14 @@ class ScreenWithOutput(ConsoleScreen):
         if self.output.selected is None:
             labels["nav.open_task"] = ""
         return labels
+
+    @property
+    def is_following(self) -> bool:
+        return self.console_app.selection.follows_run and self.output.viewport.follow
+
+    def show(self, changes: Changes | None = None) -> None:
+        self.output.has_ended = self.console_app.over
+        super().show(changes)
 
     @property
     def holds_cursor(self) -> bool:
@@ -129,10 +138,10 @@ class ScreenWithOutput(ConsoleScreen):
         if self.output.find is not None or self.output.selected is not None:
             return self.output.end_selection
         if self.output.filter is not None:
-            return lambda: self.output.set_filter("")
+            return lambda: self.set_filter("")
         return super().undo_step()
 
-    def on_output_pane_selection_toggled(self) -> None:
+    def on_output_pane_mode_changed(self) -> None:
         self.show_keys()
 
     def action_select_line(self) -> None:
@@ -143,23 +152,25 @@ class ScreenWithOutput(ConsoleScreen):
         else:  # the pane was hidden, and has no size yet
             self.call_after_refresh(self.output.action_select_line)
 
+    def bookmark(self) -> Callable[[], None]:
+        """Return a function that puts the cursor and the output back where they are now."""
+        app, outline = self.console_app, self.store.outline
+        cursor, folds, view = app.selection.save(), outline.folded, self.output.save()
+
+        def go_back() -> None:
+            outline.folded = folds
+            app.selection.restore(cursor)
+            self.output.restore(view)
+
+        return go_back
+
     def action_find(self, from_tab: str = "") -> None:
         """Prompt for text to find in the run, or in the lines that pass the filter.
 
         Each edit searches from the view as it is now, to which Escape returns.
         """
-        app, pane, outline = self.console_app, self.output, self.store.outline
-        cursor, folds, view, focused = (
-            app.selection.save(),
-            outline.folded,
-            pane.save(),
-            self.focused,
-        )
-
-        def go_back() -> None:
-            outline.folded = folds
-            app.selection.restore(cursor)
-            pane.restore(view)
+        app, pane = self.console_app, self.output
+        go_back, earlier_search, focused = self.bookmark(), pane.find, self.focused
 
         def preview(needle: str) -> None:
             go_back()
@@ -168,7 +179,7 @@ class ScreenWithOutput(ConsoleScreen):
 
         def close(needle: str | None) -> None:
             self._is_typing = False
-            is_shown = pane.find is not view.find and pane.find is not None and pane.hit >= 0
+            is_shown = pane.find is not earlier_search and pane.find is not None and pane.hit >= 0
             if not (is_shown and pane.find and pane.find.needle == needle) or self._is_name(needle):
                 go_back()
                 self.set_focus(focused)
@@ -203,7 +214,7 @@ class ScreenWithOutput(ConsoleScreen):
     def search_output(self, needle: str, scan_s: float) -> None:
         """Start a search, and scan for ``scan_s`` seconds at once."""
         app, is_wide = self.console_app, bool(needle) and self.searches_run
-        self.output.search(needle, wider=RunSearch(app, self.output, needle) if is_wide else None)
+        self.output.search(needle, wider=RunSearch(app, needle) if is_wide else None)
         if needle and not is_wide:
             self.focus_output()
         deadline = app.monotonic() + scan_s
@@ -226,7 +237,14 @@ class ScreenWithOutput(ConsoleScreen):
         """Prompt for the words that the displayed lines must have."""
         query = self.output.filter.text if self.output.filter is not None else ""
         prompt = Prompt("show only lines with", FILTER_HINT, query)
-        self.console_app.push_screen(prompt, lambda text: self.output.set_filter(text or ""))
+        self.console_app.push_screen(prompt, lambda text: self.set_filter(text or ""))
+
+    def set_filter(self, text: str) -> None:
+        """Filter the output. Once the filter is lifted, a search covers the whole run again."""
+        pane = self.output
+        pane.set_filter(text)
+        if pane.find is not None and pane.wider is None and self.searches_run:
+            pane.wider = RunSearch(self.console_app, pane.find.needle, has_match=True)
 
     def action_mark(self) -> None:
         """Mark lines of the output."""
@@ -239,7 +257,7 @@ class ScreenWithOutput(ConsoleScreen):
     def action_follow(self) -> None:
         """Toggle following the running task and the end of its output."""
         app, viewport = self.console_app, self.output.viewport
-        follow = not (app.selection.follows_run and viewport.follow)
+        follow = not self.is_following
         if follow != viewport.follow:
             self.output.toggle_follow()
         app.selection.follow(follow)

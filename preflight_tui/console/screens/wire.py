@@ -127,10 +127,17 @@ class WireScreen(ConsoleScreen):
         prompt = Prompt("show only frames with", hint, self.filter_text)
         console(self).push_screen(prompt, lambda text: self.search(text or ""))
 
+    def hint_labels(self) -> dict[str, str]:
+        return super().hint_labels() | {"find.filter": ""}  # the frames have their own hint
+
     def search(self, text: str) -> None:
         """Filter the frames by a query."""
         self.filter_text = text.strip()
         self.show(None)
+
+    @property
+    def is_following(self) -> bool:
+        return self.following
 
     def action_follow(self) -> None:
         """Start or stop following the newest frame."""
@@ -144,6 +151,7 @@ class WireScreen(ConsoleScreen):
             self._selected = self._matching[message.line].number
             self._update_border()
             self._show_details()
+            self.show_keys()
 
     def on_list_pane_opened(self, message: ListPane.Opened) -> None:
         """Jump to a frame's counterpart, or from a violation to its frame."""
@@ -210,7 +218,7 @@ class WireScreen(ConsoleScreen):
                 parts.append(f"{wire.fault_count} violations")
         frames = self.query_one(Frames)
         paused = clickable(f"paused, {frames.key('log.follow')} follows", "", "log.follow")
-        state = ("FOLLOW", "") if self.following else paused
+        state = ("END" if self.console_app.over else "FOLLOW", "") if self.following else paused
         text = " · ".join(parts) if wire.count else ""
         frames.frame("⇢ to the plugin   ⇠ from the plugin", text, [state] if wire.count else [])
 

@@ -27,7 +27,11 @@ PATTERN_LIMIT_S = 0.1
 
 _LINES_PER_CHECK = 8  # of that time, which is slow to read
 
-FILTER_HINT = "words or a regular expression; !word excludes"
+FILE_FILTER_HINT = "words or a regular expression; !word excludes"
+FILTER_HINT = "words or a pattern; !word excludes; is:stderr"
+
+_STDERR_WORD = "is:stderr"
+_STDERR_KINDS = ("err", "stderr")  # of a command, and of a plugin's process
 
 _SPECIAL = re.compile(r"[.^$*+?{\[\\|(]")
 _TAG = re.compile(r"\[\w+\]:?")
@@ -76,10 +80,13 @@ class Query:
     """A filter's words. Each matches as plain text, and also as a regular expression if it is one.
 
     Together they are tried as one expression too, so that ``timed out|no route`` works.
+    The word ``is:stderr`` tests where a line was written, instead of its text.
     """
 
     def __init__(self, text: str) -> None:
-        self.terms = parse_query(text)
+        terms = parse_query(text)
+        self.terms = [term for term in terms if term.text != _STDERR_WORD]
+        self.stderr_terms = [term for term in terms if term.text == _STDERR_WORD]
         self._required = [(term, _pattern(term.text)) for term in self.terms if not term.negated]
         self._excluded = [
             (Term(term.text), _pattern(term.text)) for term in self.terms if term.negated
@@ -87,8 +94,24 @@ class Query:
         words = [term.text for term, _ in self._required]
         self.phrase = _pattern(" ".join(words)) if len(words) > 1 else None
 
+    def allows_row(self, row: LogRow) -> bool:
+        """Return whether a line of output passes."""
+        is_stderr = row.kind in _STDERR_KINDS
+        if any(term.negated == is_stderr for term in self.stderr_terms):
+            return False
+        return self.allows(plain_output(row.text))
+
+    def spans(self, text: str) -> list[tuple[int, int]]:
+        """Return the start and end of each required word in a line's text."""
+        patterns = [self.phrase]
+        for term, pattern in self._required:
+            flags = re.IGNORECASE if term.ignores_case else 0
+            patterns += [re.compile(re.escape(term.text), flags), pattern]
+        matches = (match for each in patterns if each for match in each.finditer(text))
+        return sorted({match.span() for match in matches})
+
     def allows(self, text: str) -> bool:
-        """Return whether a line passes."""
+        """Return whether a line's text passes."""
 
         def has(term: Term, pattern: re.Pattern[str] | None) -> bool:
             return term.allows(text) or bool(pattern and pattern.search(text))
@@ -229,6 +252,14 @@ class Filter:
         line = self._first(event) + bisect_left(self._lines(event), origin)
         return max(0, min(line, len(self) - 1))
 
+    def shows(self, origin: int) -> bool:
+        """Return whether unfiltered line ``origin`` passes, even if it has not been scanned yet."""
+        return self._query.allows_row(self._reader.row(origin))
+
+    def span(self, row: LogRow) -> list[tuple[int, int]]:
+        """Return the start and end of each of the filter's words in a line's sanitized text."""
+        return self._query.spans(plain_output(row.text))
+
     def _first(self, event: int) -> int:
         return self._ends[event - 1] if event else 0
 
@@ -238,14 +269,15 @@ class Filter:
         required = [term for term in terms if not term.negated]
         if not self._query.phrase and any(term.is_absent(self._reader, event) for term in required):
             return 0
-        if not required and all(term.is_absent(self._reader, event) for term in terms):
+        only_excludes = not required and not self._query.stderr_terms
+        if only_excludes and all(term.is_absent(self._reader, event) for term in terms):
             return self._reader.first(event + 1) - self._reader.first(event)
         return len(self._lines(event))
 
     def _matching_lines(self, event: int) -> array[int]:
         first, rows = self._reader.rows(event)
-        texts = enumerate((plain_output(row.text) for row in rows), first)
-        return array("I", (line for line, text in texts if self._query.allows(text)))
+        allows = self._query.allows_row
+        return array("I", (line for line, row in enumerate(rows, first) if allows(row)))
 
 
 class Search:
@@ -267,6 +299,8 @@ class Search:
 
     def _begin(self) -> None:
         self.count = 0
+        self.extents: dict[tuple[str, str], tuple[int, int]] = {}
+        """The first and the last match of each target and task, by the key of an event's rows."""
         self._older = self._newer = self._reader.events
         self._older_hits = array("I")
         self._newer_hits = array("I")
@@ -281,6 +315,11 @@ class Search:
         """Whether every line has been scanned."""
         is_current = self._revision == self._reader.revision
         return is_current and self._older == 0 and self._newer == self._reader.events
+
+    @property
+    def has_reached_start(self) -> bool:
+        """Whether all lines have been scanned that were there when the search began."""
+        return self._older == 0
 
     def _rescan(self) -> None:
         """Replace the matches of the rewritten events."""
@@ -347,6 +386,17 @@ class Search:
             return hits[bisect_right(hits, line) % len(hits)]
         return hits[bisect_left(hits, line) - 1]
 
+    def first_match_from(self, line: int) -> int | None:
+        """Return the first match at or after ``line``, wrapping around, once that is known."""
+        if not self.count:
+            return None
+        if self.has_reached_start:
+            return self.next_match(line - 1, newer=True)
+        if self._older == self._newer or self._reader.rows(self._older)[0] > line:
+            return None
+        match = self.next_match(line - 1, newer=True)
+        return match if match is not None and match >= line else None
+
     def _hits(self) -> array[int]:
         return self._older_hits[::-1] + self._newer_hits
 
@@ -363,4 +413,7 @@ class Search:
                 parts = [text[start:] for text in texts] if start else texts
                 hits = sorted({*hits, *_matching(self._pattern, parts, first)})
         self.count += len(hits)
+        if hits:
+            oldest, newest = self.extents.get(rows[0].key, (hits[0], hits[-1]))
+            self.extents[rows[0].key] = min(oldest, hits[0]), max(newest, hits[-1])
         return hits if len(self._older_hits) + len(self._newer_hits) < MAX_HITS else []
