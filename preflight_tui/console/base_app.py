@@ -23,7 +23,14 @@ from preflight_tui.console.line_filters import CombinedFilter
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.hints import press_clicked, toast_markup
 from preflight_tui.console.textual_adapter import AppAdapter
-from preflight_tui.console.theme import THEMES, adapted, save_theme, start_theme
+from preflight_tui.console.theme import (
+    DARK_PALETTE,
+    LIGHT_PALETTE,
+    THEMES,
+    adapted,
+    save_theme,
+    start_theme,
+)
 from preflight_tui.views.tasks.states import ascii_symbols, in_ascii
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain_lines
@@ -65,6 +72,7 @@ class BaseApp(AppAdapter):
         colour_system = self.console.color_system if self.options.adapt_colours else None
         for theme in THEMES:
             self.register_theme(adapted(theme, colour_system))
+        self.ansi_theme_dark, self.ansi_theme_light = DARK_PALETTE, LIGHT_PALETTE
         theme_name = self.options.theme or start_theme()
         self.theme = theme_name if theme_name in self.available_themes else THEMES[0].name
         self.animation_level = "none"

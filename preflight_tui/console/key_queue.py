@@ -13,8 +13,10 @@ from collections.abc import Iterable
 from textual import events
 from textual.app import App
 from textual.dom import DOMNode
+from textual.widgets import Input
 
 _HANDLE_TIMEOUT_S = 5.0  # generous for slow machines, but a stuck handler must not block input
+_DELETE_WORD_KEYS = ("alt+backspace", "ctrl+backspace")
 
 
 class KeyQueue:
@@ -50,10 +52,20 @@ class KeyQueue:
             return (event,)
         return events.Key("escape", "\x1b"), events.Key(event.character, event.character)
 
+    def _for_focused_field(self, event: events.Event) -> events.Event:
+        """Make Alt+Backspace and Ctrl+Backspace delete the previous word, as Ctrl+W does.
+
+        Textual's fields, including the one of its command palette, would delete the next word.
+        """
+        is_delete_word = isinstance(event, events.Key) and event.key in _DELETE_WORD_KEYS
+        if is_delete_word and isinstance(self._app.focused, Input):
+            return events.Key("ctrl+w", None)
+        return event
+
     async def run(self) -> None:
         """Post the queued keys one at a time."""
         while True:
-            event = await self._queue.get()
+            event = self._for_focused_field(await self._queue.get())
             self._released.add(event)
             self._app.post_message(event)
             with contextlib.suppress(TimeoutError):

@@ -84,6 +84,8 @@ class InputParser(XTermParser):
             self._reply = sequence
             yield Key(Keys.Ignore, sequence)
             return
+        if sequence == f"{_ESCAPE}\b":  # Alt+Backspace, where Backspace sends Ctrl+H
+            sequence = f"{_ESCAPE}\x7f"
         if (
             len(sequence) == 2
             and sequence[0] == _ESCAPE

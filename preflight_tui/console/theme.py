@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from rich.style import Style
+from rich.terminal_theme import TerminalTheme
 from textual.color import Color
 from textual.theme import BUILTIN_THEMES, Theme
 
@@ -85,6 +86,30 @@ ANSI = Theme(
 )
 
 THEMES = (DARK, LIGHT, CONTRAST, ANSI)
+
+
+def _palette(background: str, foreground: str, normal: str, bright: str) -> TerminalTheme:
+    def parse(colours: str) -> list[tuple[int, int, int]]:
+        return [Color.parse(colour).rgb for colour in colours.split()]
+
+    return TerminalTheme(parse(background)[0], parse(foreground)[0], parse(normal), parse(bright))
+
+
+# The colours of programs' output: black, red, green, yellow, blue, magenta, cyan and white.
+# Compilers print errors in red and warnings in magenta, so these two must stay apart, also after
+# rounding to 256 or 16 colours. In Textual's own palettes, they do not.
+DARK_PALETTE = _palette(
+    "#0c0c0c",
+    "#d9d9d9",
+    normal="#1a1a1a #ff5f5f #98e024 #fd971f #9d65ff #f06bf0 #58d1eb #c4c5b5",
+    bright="#625e4c #ff5f5f #98e024 #e0d561 #9d65ff #ff87ff #58d1eb #f6f6ef",
+)
+LIGHT_PALETTE = _palette(
+    "#f7f7f7",
+    "#000000",
+    normal="#000000 #b3141d #448c27 #cb9000 #325cc0 #a11ca1 #0083b2 #f7f7f7",
+    bright="#777777 #f05050 #60cb00 #ffbc5d #007acc #e64ce6 #00aacb #f7f7f7",
+)
 
 # Rich rounds each colour to one that the terminal has. That would merge the selection with the
 # background, and turn green into grey. These replacements survive the rounding. Those for 16

@@ -80,6 +80,8 @@ async def test_crash_writes_a_report_and_shows_no_secret(console, tmp_path, capf
         ("\x1b[", "escape left_square_bracket"),
         ("\x1bt\x1b[B", "alt+t down"),
         ("\x1bOP\x1b\t\x1bb", "f1 shift+tab ctrl+left"),
+        ("\x1b\x7f\x1b\b", "ctrl+w ctrl+w"),
+        ("\x1b[127;3u\x1b[127;5u\x1b[127;133u", "alt+backspace ctrl+backspace ctrl+backspace"),
     ],
 )
 def test_escape_before_a_key_is_preserved(text, keys):

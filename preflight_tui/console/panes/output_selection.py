@@ -30,7 +30,7 @@ class SelectedLines(NamedTuple):
 
 def as_written(row: LogRow) -> str:
     """Return a line's plain text, with its tabs and without its machine's name."""
-    text = row.text[row.own_start :]
+    text = row.own_text if row.own_start else row.text
     if "\r" in text or "\b" in text:  # what these overwrite depends on the tabs' widths
         return plain_output(text)
     return "\t".join(map(plain_output, text.split("\t")))

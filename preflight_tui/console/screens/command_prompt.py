@@ -19,7 +19,7 @@ _MAX_LINES = 8  # keeps the confirmation's answers on an 80x24 screen
 
 def script_lines(script: str) -> list[Parts]:
     """Show a script in its confirmation."""
-    lines: list[Parts] = [[(plain(line), "bold")] for line in script.expandtabs(4).split("\n")]
+    lines: list[Parts] = [[(plain(line), "bold")] for line in script.expandtabs().split("\n")]
     if len(lines) > _MAX_LINES + 1:
         lines[_MAX_LINES:] = [[(f"and {len(lines) - _MAX_LINES} more lines", "warning")]]
     return lines

@@ -85,6 +85,8 @@ class LogRow(NamedTuple):
     """In the output of all targets, the line's target and task."""
     own_start: int = 0
     """In the output of all targets, the length of the target's name that begins ``text``."""
+    own_text: str = ""
+    """In the output of all targets, the line as it was written, with its tabs."""
 
 
 def count_rows(event: AnyEvent) -> int:
@@ -496,6 +498,6 @@ class StreamReader(LogReader):
         key, start = (event.target, event.task), len(prefix)
         rows = super().rows_of(event)
         return [
-            LogRow(row.ts, row.kind, prefix + without_overwrites(row.text), key, start)
+            LogRow(row.ts, row.kind, prefix + without_overwrites(row.text), key, start, row.text)
             for row in rows
         ]

@@ -14,8 +14,9 @@ from typing import NamedTuple, TypeAlias
 
 from preflight.system.patterns import lazy_pattern
 from preflight.text import escape_controls
+from preflight_tui.views.text.cells import cell_width
 
-TAB_CELLS = 4
+TAB_CELLS = 8
 
 Colour: TypeAlias = "int | tuple[int, int, int] | None"
 
@@ -36,6 +37,7 @@ class Sgr(NamedTuple):
 PLAIN = Sgr()
 
 Run: TypeAlias = "tuple[str, Sgr]"
+_BLANK: Run = (" ", PLAIN)
 
 _CSI = r"(?:\x1b\[|\x9b)(?P<params>[0-?]*)[ -/]*(?P<final>[@-~])"
 _STRING = r"(?:\x1b[\]PX^_]|[\x90\x98\x9d\x9e\x9f])[^\x07\x1b\x9c]*(?:\x07|\x1b\\|\x9c)"
@@ -105,8 +107,11 @@ def runs(text: str) -> list[Run]:
 
 
 def without_overwrites(text: str) -> str:
-    """Return output that looks the same, but cannot overwrite what is put before it."""
-    if "\r" not in text and "\b" not in text:
+    """Return output that looks the same after a prefix.
+
+    The result cannot overwrite the prefix, and the prefix does not shift its tab stops.
+    """
+    if "\r" not in text and "\b" not in text and "\t" not in text:
         return text
     return "".join(_sequence(style) + part for part, style in runs(text))
 
@@ -120,6 +125,7 @@ def _sequence(style: Sgr) -> str:
 
 
 def _cells(text: str) -> list[Run]:
+    """Return one entry for each terminal cell. The second cell of a wide character has no text."""
     cells: list[Run] = []
     column = 0
     style = PLAIN
@@ -139,16 +145,32 @@ def _write(cells: list[Run], column: int, text: str, style: Sgr) -> int:
             column = 0
         elif char == "\b":
             column = max(0, column - 1)
-        else:
-            for printable in _printable(char, column):
-                cells[column : column + 1] = [(printable, style)]
-                column += 1
+        elif char == "\t":  # it moves the cursor, and erases nothing
+            column += TAB_CELLS - column % TAB_CELLS
+            cells += [_BLANK] * (column - len(cells))
+        elif printable := _printable(char):
+            column = _put(cells, column, printable, style)
     return column
 
 
-def _printable(char: str, column: int) -> str:
-    if char == "\t":
-        return " " * (TAB_CELLS - column % TAB_CELLS)
+def _put(cells: list[Run], column: int, char: str, style: Sgr) -> int:
+    """Write a printable character at ``column``, and return the cursor's next column."""
+    width = cell_width(char)
+    if width == 0 and column > 0:  # a combining mark joins the character before it
+        base = column - 1 if cells[column - 1][0] else column - 2
+        cells[base] = (cells[base][0] + char, cells[base][1])
+        return column
+    end = column + max(1, width)
+    # Overwriting one half of a wide character erases the other half.
+    if column < len(cells) and not cells[column][0]:
+        cells[column - 1] = _BLANK
+    if end < len(cells) and not cells[end][0]:
+        cells[end] = _BLANK
+    cells[column:end] = [(char, style), ("", style)] if width == 2 else [(char, style)]
+    return end
+
+
+def _printable(char: str) -> str:
     if char.isprintable():
         return "" if _VARIATION.match(char) else char
     match unicodedata.category(char):

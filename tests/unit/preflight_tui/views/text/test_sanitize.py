@@ -38,8 +38,18 @@ from preflight_tui.views.text.sanitize import (
         ("abcdef\rxy", "xycdef"),
         ("abc\b\bxy", "axy"),
         ("\bstart", "start"),
-        ("a\tb", "a   b"),
+        ("a\tb", "a       b"),
         ("abcd\te", "abcd    e"),
+        ("abcdefgh\ti", "abcdefgh        i"),
+        ("\x1b[31ma\x1b[0m\tb", "a       b"),
+        ("日本語\tb", "日本語  b"),
+        ("e\u0301\tb", "e\u0301       b"),
+        ("日\u0301\tb", "日\u0301      b"),
+        ("50%\rdone\tb", "done    b"),
+        ("abcdefghij\rX\tY", "XbcdefghYj"),
+        ("日本語\rabc", "abc 語"),
+        ("日本\bx", "日 x"),
+        ("abc\r日", "日c"),
         ("\u202edesrever\u202c", "desrever"),
         ("a\u2028b\u00a0c", "a b c"),
         ("\ud800x\ue000", "�x�"),
@@ -66,7 +76,7 @@ def test_names_show_their_control_characters() -> None:
 
 
 def test_only_line_feeds_end_the_lines_of_a_message() -> None:
-    assert plain_lines("a\rb\x0cc\x85\n\td\te\n") == [r"a\rb\x0cc\x85", r"    d\te"]
+    assert plain_lines("a\rb\x0cc\x85\n\td\te\n") == [r"a\rb\x0cc\x85", r"        d\te"]
 
 
 @pytest.mark.parametrize(
@@ -121,6 +131,10 @@ def test_resolved_overwrites_keep_their_colours_and_spare_a_prefix() -> None:
     text = "\x1b[1;31mbar 10%\r\x1b[0;48;2;1;2;3mBA\x1b[0m\b\b\b\b_"
     assert runs(without_overwrites(text)) == runs(text)
     assert plain_output("pc  " + without_overwrites(text)) == "pc  _Ar 10%"
+
+
+def test_a_prefix_does_not_shift_the_tab_stops() -> None:
+    assert plain_output("pc  " + without_overwrites("abcde\tf")) == "pc  abcde   f"
 
 
 @pytest.mark.parametrize(
