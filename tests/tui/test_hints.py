@@ -82,11 +82,11 @@ async def test_the_tour_follows_the_selection_and_its_keys_can_be_clicked():
         tour = Tour(ui.app.home)
         tour.has_rolled_out, ui.app.tip = True, tour.line
         await ui.press("down")
-        await ui.sees("Select fossils-1: its log")
+        await ui.sees("The log of fossils-1 says why", "The up and down keys select it.")
         await ui.press("space")
         await ui.sees("The tour needs all kiosks")
         await ui.click("esc clears")
-        await ui.sees("Select fossils-1: its log")
+        await ui.sees("The log of fossils-1 says why", "The up and down keys select it.")
 
 
 async def test_only_the_hint_in_a_notification_presses_a_key():
@@ -147,11 +147,11 @@ async def test_the_tour_names_a_key_only_on_the_row_that_it_means(monkeypatch):
         monkeypatch.setattr("preflight_tui.console.home.demo_tour._BLACK_KIOSK", kiosk)
         for step, key, caption in [
             ("download", "g", "The log says"),
-            ("download", "down", f"Select {kiosk}:"),
-            ("health", "down", f"Select {kiosk}."),
+            ("download", "down", "went black. The up and down keys select it."),
+            ("health", "down", f"The up and down keys select {kiosk}."),
             ("health", "g", "can check its health"),
             ("restart", first_key("home.screens", {}), "restarts its player"),
-            ("restart", "right", "is still black. Select it."),
+            ("restart", "right", "is still black. Keys left, right, up and down select it."),
         ]:
             monkeypatch.setattr(tour, "_next_step", lambda step=step: step)
             await ui.press(key)
@@ -170,7 +170,7 @@ async def test_the_tour_offers_the_cancel_only_for_the_slow_kiosk(monkeypatch):
         ui.app.move_cursor(slow, 0, pin=True)
         assert "cancels its download" in tour._downloading("run")
         await ui.press("down")
-        assert "Select it." in tour._downloading("run")
+        assert "{nav.down} keys select it." in tour._downloading("run")
         await ui.press("space")
         ui.app.move_cursor(slow, 0, pin=True)
         assert "clears a filter or the marks" in tour._downloading("run")

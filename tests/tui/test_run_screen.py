@@ -257,7 +257,7 @@ async def test_a_target_itself_can_be_chosen_left_of_its_first_task(console: Ope
         ((120, 36), ["Machines × tasks", "Tasks of web-002", "─ Output"], ["pid", "proto", "caps"]),
         ((200, 50), ["Machines × tasks", "Tasks of web-002", "─ Output"], ["pid", "proto", "caps"]),
         ((59, 24), ["27/48", "widen the terminal"], ["Machines"]),
-        ((120, 12), ["27/48", "widen the terminal"], ["Machines"]),
+        ((160, 12), ["27/48", "make the terminal taller"], ["Machines", "widen"]),
     ],
 )
 async def test_the_layout_fits_the_terminal(
@@ -281,6 +281,8 @@ async def test_focus_returns_after_the_terminal_was_too_small(console: Opener) -
     async with console(scene_lines("running"), size=(80, 24)) as ui:
         await ui.pilot.resize_terminal(40, 10)
         await ui.sees("widen the terminal")
+        await ui.pilot.resize_terminal(80, 10)
+        await ui.sees("make the terminal taller")
         await ui.pilot.resize_terminal(80, 24)
         await ui.sees("▸web-002", "↑↓←→ move")
         await ui.press("down")

@@ -34,7 +34,7 @@ def test_the_tour_leads_through_every_step(tmp_path, size, command):
                 terminal.keys(key.capitalize() if len(key) > 1 else key)
             terminal.sees(*stop.texts)
             assert not re.search(r"\d warning|warning:", terminal.text)
-            assert not re.search(r"Tour \d/3.*…", terminal.text)
+            assert not re.search(r"Tour \d/3(.*\n {11})?.*…", terminal.text)
             assert str(tmp_path) not in terminal.text
         terminal.keys("Escape")
         terminal.sees("Machines (24)", "24 healthy")

@@ -1,4 +1,4 @@
-"""Open the demo fleet, with one line that suggests the next step.
+"""Open the demo fleet, with a tour that suggests the next step.
 
 The tour presses no key and blocks none. It tells one story in three parts:
 
@@ -6,11 +6,14 @@ The tour presses no key and blocks none. It tells one story in three parts:
 2. A plugin downloads the video. This run shows the tabs and the cancel.
 3. A restart brings the picture back, and the rollout goes on.
 
-The line follows from what is on the screen and from the kiosks' files, so steps can be skipped.
+The text follows from what is on the screen and from the kiosks' files, so steps can be skipped.
 
 :func:`open_demo` sets up the kiosks and starts the first rollout. After that, the screens call
 :meth:`Tour.line` whenever they draw. The *step* is what the exhibit needs next, and ``tab`` is the
 open screen. In a text, ``{ID}`` stands for the key with that ID in ``keys/table.py``.
+
+Each text has an explanation, a line break, and then what to press. Each half has to fit into 69
+cells, for a terminal of 80 columns. The wall shows both halves on one line of that length.
 """
 
 from __future__ import annotations
@@ -29,7 +32,7 @@ from preflight_tui.console.engine_process import ChildExit
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.home.session import Session
 from preflight_tui.console.keys.table import key_name
-from preflight_tui.console.screens.frame import BaseScreen
+from preflight_tui.console.screens.frame import TIP_BREAK, BaseScreen
 from preflight_tui.demo import fleet
 from preflight_tui.demo.launcher import Player
 from preflight_tui.views.text.parts import Parts, clickable
@@ -48,29 +51,41 @@ _POLL_S = 0.1
 _SLOW_KIOSK, _BLACK_KIOSK = "lobby-1", _EXHIBIT_KIOSKS[0]
 _GO_HOME = "{screen.home} opens the home screen."
 _TARGETS = "{home.targets} opens the machines."
-_PLAYBOOKS = "{home.playbooks} opens the playbooks."
+_PLAYBOOKS = "{home.playbooks} opens the playbooks, which are lists of tasks."
 _CLEAR = "{nav.back} clears a filter or the marks."
-_END = "The exhibit is open. For your own kiosks, quit and run preflight init"
+_LEAVE_WALL = "{wall.back} leaves the wall."
+_TO_GRID = "{screen.run} returns to the grid."
+_TO_CAPABILITIES = "{screen.capabilities} shows what each plugin can do."
+_SELECT = "The {nav.up} and {nav.down} keys select"
+_START = "A new exhibit is rolling out in waves (groups of kiosks).\nJust watch."
+_STAGED = "The demo breaks the projectors and one screen on purpose."
+_OWN_KIOSKS = "For your own kiosks, run preflight init"
+_END = f"The exhibit is open, and the tour is over.\n{{app.quit}} quits. {_OWN_KIOSKS}"
 _PANES = {
-    "run": "Each row is a kiosk that gets the video. {screen.output} shows the output.",
-    "output": "A plugin's output arrives live. {screen.plugins} shows the plugins.",
-    "plugins": "Each plugin starts on first use. {screen.capabilities} shows what each can do.",
-    "capabilities": "What each plugin agreed to, and used. {screen.wire} shows their messages.",
-    "wire": "The handshake and the last messages. {screen.run} returns to the grid.",
+    "run": "Each row is a kiosk that gets the video. Some fail on purpose.\n"
+    "{screen.output} shows the output.",
+    "output": "A plugin (an add-on) downloads the video. Its output arrives live.\n"
+    "{screen.plugins} shows the plugins.",
+    "plugins": f"Each plugin starts on first use.\n{_TO_CAPABILITIES}",
+    "capabilities": "Capabilities are the optional features that a plugin supports.\n"
+    "{screen.wire} shows the plugins' messages.",
+    "wire": f"These are the messages between preflight and its plugins.\n{_TO_GRID}",
 }
-_FAILED_START = "A plugin that cannot start says why. {screen.capabilities} shows what each can do."
+_FAILED_START = (
+    f"One plugin cannot start: the demo unplugs its projectors on purpose.\n{_TO_CAPABILITIES}"
+)
 _ON_WALL: dict[_Step, str] = {
-    "download": "One screen went black, so the rollout stopped. {wall.back} shows why.",
-    "restart": f"{_BLACK_KIOSK} is still black. {{wall.menu}} on it, then "
+    "download": "We broke a screen on purpose, so the rollout stopped.\n{wall.back} shows why.",
+    "restart": f"{_BLACK_KIOSK} is still black.\n{{wall.menu}} on it, then "
     "{wall.menu home.restart_app}, restarts its player.",
-    "health": "The player runs again. Its health checks come next.",
-    "rollout": f"The video is playing on {_BLACK_KIOSK}. {{wall.back}} leads on to the others.",
-    "done": "The rollout has reached the last screens.",
+    "health": "The player runs again.\nWait for its health checks.",
+    "rollout": f"The video is playing on {_BLACK_KIOSK}.\n{{wall.back}} leads on to the others.",
+    "done": f"The rollout has reached the last screens.\n{_LEAVE_WALL}",
 }
 
 
 class Tour:
-    """Remembers how far the operator has come, and words the line for the open screen."""
+    """Remembers how far the operator has come, and words the step for the open screen."""
 
     def __init__(self, home: Session) -> None:
         self._home, self._app = home, home.app
@@ -78,9 +93,14 @@ class Tour:
         self._has_seen_panes = False
 
     def line(self) -> Parts:
-        """Return the next step."""
+        """Return what is happening, and after ``TIP_BREAK`` what to press next."""
         part, text = self._tip()
-        line: Parts = [(f" Tour {part}/3 ", "hit-now"), (" ", "")]
+        explanation, _, action = text.partition("\n")
+        label: Parts = [(f" Tour {part}/3 ", "hit-now"), (" ", "")]
+        return [*label, *self._with_keys(explanation), TIP_BREAK, *self._with_keys(action)]
+
+    def _with_keys(self, text: str) -> Parts:
+        line: Parts = []
         # The split puts the text at even positions, and the IDs of keys at odd ones.
         for index, piece in enumerate(re.split(r"\{(.+?)\}", text)):
             if index % 2:
@@ -98,30 +118,32 @@ class Tour:
         app, run = self._app, self._app.store.grid.run
         screens = [screen for screen in app.screen_stack if isinstance(screen, BaseScreen)]
         if not self.has_rolled_out:
-            return 1, "A new exhibit is rolling out to these kiosks, one screen first."
+            return 1, _START
         playbook = Path(run.path).name if run else ""
         tab = screens[-1].TAB if screens else ""
         if not app.at_home and playbook == _FILMS and not app.store.is_check:
             return 2, self._downloading(tab)
         step = self._next_step()
         part = 1 if step == "download" else 3
+        wall = _open_wall(self._home)
         if step == "done" and not app.active:
-            return part, _END
+            return part, _END if wall is None else f"Done.\n{_LEAVE_WALL} {_OWN_KIOSKS}"
         # The way to the next step depends on where the operator is: the wall, home or a run.
-        if (wall := _open_wall(self._home)) is not None:
+        if wall is not None:
             return part, self._on_wall(wall, step)
         if screens and isinstance(screens[-1], HomeScreen):
             if app.active:
-                return 2 if playbook == _FILMS else part, "{home.last_run} returns to the run."
+                text = "The run goes on in the background.\n{home.last_run} returns to the run."
+                return 2 if playbook == _FILMS else part, text
             if self._is_narrowed:
                 way = _CLEAR if tab == "targets" else _TARGETS
-                return part, f"The tour needs all kiosks. {way}"
+                return part, f"The tour needs all kiosks.\n{way}"
             return _at_home(screens[-1], step)
         if playbook == _EXHIBIT and not app.store.is_check:
             return part, self._rolling_out(tab)
         if playbook == _EXHIBIT and step == "rollout":
             return part, self._reviewing(tab)
-        return part, f"The tour continues. {_GO_HOME}"
+        return part, f"The tour continues.\n{_GO_HOME}"
 
     @property
     def _is_narrowed(self) -> bool:
@@ -136,8 +158,9 @@ class Tour:
 
     def _on_wall(self, wall: WallScreen, step: _Step) -> str:
         if step == "restart" and wall.selected != _BLACK_KIOSK:
-            way = "{wall.back} leaves the wall." if self._is_narrowed else "Select it."
-            return f"{_BLACK_KIOSK} is still black. {way}"
+            arrows = "Keys {nav.left}, {nav.right}, {nav.up} and {nav.down} select it."
+            way = _LEAVE_WALL if self._is_narrowed else arrows
+            return f"{_BLACK_KIOSK} is still black.\n{way}"
         return _ON_WALL[step]
 
     def _downloading(self, tab: str) -> str:
@@ -147,37 +170,46 @@ class Tour:
         if tab == "plugins" and self._lists_failed_start:
             return _FAILED_START
         if tab != "run" or not (self._has_seen_panes or app.over):
-            return _PANES.get(tab, "{screen.run} returns to the grid.")
+            return _PANES.get(tab, f"The tour continues.\n{_TO_GRID}")
         slow = grid.locate(_SLOW_KIOSK)[0]
         if slow >= 0 and grid.running(slow):
-            action = "{run.cancel} cancels its download." if app.cursor[0] == slow else "Select it."
+            action = f"{_SELECT} it."
+            if app.cursor[0] == slow:
+                action = "{run.cancel} cancels its download, and y confirms."
             if app.marked and app.marked != {_SLOW_KIOSK}:  # a cancel acts on the marks
                 action = _CLEAR
-            return f"{_SLOW_KIOSK} has a slow connection. {action}"
+            return f"{_SLOW_KIOSK} has a slow connection, on purpose.\n{action}"
         if not app.over:
-            return "The other kiosks go on."
+            return "The other kiosks go on.\nWait until the run has finished."
         if any(row.state == "cancelled" for row in app.store.cancels.rows.values()):
-            return f"Its process on the kiosk is gone: {{run.cancelling}} shows how. {_GO_HOME}"
-        return f"The run has ended. {_GO_HOME}"
+            return f"{_STAGED}\n{{run.cancelling}} shows how the download was stopped. {_GO_HOME}"
+        return f"{_STAGED}\n{_GO_HOME}"
 
     def _reviewing(self, tab: str) -> str:
         if not self._app.over:
-            return "Each machine is checked first, and only what differs is changed."
+            return "A check is a dry run: it finds what differs.\nWait until it has finished."
         if not self._app.store.differences.groups():
-            return f"Nothing differs here. {_GO_HOME}"
+            return f"Nothing differs here.\n{_GO_HOME}"
         if tab != "review":
-            return "A check changes nothing. {screen.review} shows what an apply would do."
-        keys = "{review.all} selects all or none, {review.apply} applies."
-        return f"A good rollout ends the halt. {keys}"
+            action = "{screen.review} shows what an apply would do."
+            return f"A check is a dry run, and changes nothing.\n{action}"
+        keys = "{review.all} selects all or none, {review.apply} applies, and y confirms."
+        return f"An open halt is a stopped rollout. Its changes wait for your review.\n{keys}"
 
     def _rolling_out(self, tab: str) -> str:
         if not self._app.over:
-            return "One screen gets the change first, and has to stay healthy."
+            return (
+                "Each wave (group of kiosks) has to soak: stay healthy for a while.\n"
+                "Wait for the last wave. {screen.waves} shows the waves."
+            )
         if not self._app.store.waves.is_halted:
-            return f"No wave has failed. {_GO_HOME}"
+            return f"No wave has failed.\n{_GO_HOME}"
         if tab != "waves":
-            return "The rollout stopped by itself. {screen.waves} shows where and why."
-        return f"A screen check failed, so no other kiosk changed. {_GO_HOME}"
+            return "The rollout halted: it stopped by itself.\n{screen.waves} shows where and why."
+        return (
+            "A wave is a group of kiosks. In wave 1, a screen check failed\n"
+            f"on purpose, so no other kiosk changed. {_GO_HOME}"
+        )
 
     def _next_step(self) -> _Step:
         """Return what the exhibit needs next."""
@@ -202,21 +234,25 @@ def _at_home(screen: HomeScreen, step: _Step) -> tuple[int, str]:
     """Return the part of the tour, and how to take the next step from the home screen."""
     if step == "download" and screen.TAB == "targets":
         if (screen.home.folder / "kiosks" / _BLACK_KIOSK / fleet.NEW_FILM).exists():
-            return 2, f"Some kiosks do not have the video yet. {_PLAYBOOKS}"
+            return 2, f"Some kiosks do not have the video yet.\n{_PLAYBOOKS}"
         if screen.selected != _BLACK_KIOSK:
-            return 1, f"Select {_BLACK_KIOSK}: its log says why it went black."
-        return 1, f"The log says that the video is missing. {_PLAYBOOKS}"
+            return 1, f"The log of {_BLACK_KIOSK} says why it went black.\n{_SELECT} it."
+        return (
+            1,
+            f"The log says that the video is missing. That is on purpose.\n{_PLAYBOOKS}",
+        )
     if step == "download":
-        way = _way_to(screen, _FILMS) or "{home.apply} applies it."
-        return 2, f"A playbook downloads the missing video. {way}"
+        way = _way_to(screen, _FILMS) or "{home.apply} applies it, and y confirms."
+        return 2, f"The playbook {_FILMS} downloads the missing video.\n{way}"
     if step == "restart":
         way = "{home.screens} shows the screens." if screen.TAB == "targets" else _TARGETS
-        return 3, f"{_BLACK_KIOSK} has the video, and needs a restart. {way}"
+        return 3, f"{_BLACK_KIOSK} has the video, and needs a restart.\n{way}"
     if step == "health":
-        way = _way_to(screen, _BLACK_KIOSK) or "{home.actions} can check its health."
-        return 3, f"The player runs again. {way}"
+        check = "{home.actions}, then {home.actions home.health}, can check its health."
+        way = _way_to(screen, _BLACK_KIOSK) or check
+        return 3, f"The player runs again.\n{way}"
     way = _way_to(screen, _EXHIBIT) or "{home.review} reviews what would change."
-    return 3, f"Now the rollout can go on. {way}"
+    return 3, f"Now the rollout can go on.\n{way}"
 
 
 def _open_wall(home: Session) -> WallScreen | None:
@@ -237,7 +273,7 @@ def _way_to(screen: HomeScreen, name: str) -> str:
     tab, step = ("playbooks", _PLAYBOOKS) if name in (_EXHIBIT, _FILMS) else ("targets", _TARGETS)
     if tab != screen.TAB:
         return step
-    return "" if Path(screen.selected).name == name else f"Select {name}."
+    return "" if Path(screen.selected).name == name else f"{_SELECT} {name}."
 
 
 def open_demo(home: Session, *, is_installed: bool = False) -> None:

@@ -22,6 +22,7 @@ from preflight_tui.console.keys.table import Key, bindings
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.dialogs import Answer, ChoiceDialog
+from preflight_tui.console.screens.frame import TIP_LINES
 from preflight_tui.views.text.parts import LazyLines, Parts
 from preflight_tui.views.text.sanitize import plain
 
@@ -126,7 +127,7 @@ class TargetsScreen(HomeScreen):
         """Explain the selected row, in the room that the list leaves."""
         home = self.home
         self._has_chosen |= self.list_pane.selected > 1
-        height = home.app.size.height - _BAR_LINES - (0 if home.app.tip is None else 1)
+        height = home.app.size.height - _BAR_LINES - (0 if home.app.tip is None else TIP_LINES)
         spare = height - _FRAME_LINES - max(1, len(self._listed))
         if (status := self._listed.get(self.selected)) is not None:
             room = Room(home.app.size.width, height, spare)

@@ -19,7 +19,7 @@ from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.matrix import Matrix
 from preflight_tui.console.panes.output_pane import OutputPane
 from preflight_tui.console.screens.exports import copy_text
-from preflight_tui.console.screens.frame import BaseScreen
+from preflight_tui.console.screens.frame import MIN_WIDTH, BaseScreen
 from preflight_tui.console.screens.tabs import plugin_badge, run_tabs
 from preflight_tui.views.run_screens import header, unfinished
 from preflight_tui.views.store import Changes, Store
@@ -155,7 +155,8 @@ class ConsoleScreen(BaseScreen):
         bar = self.title_bar
         bar.show(0, fit(left, right, width))
         bar.show(1, progress_parts(*header.progress(self.store, is_over=app.over), width))
-        self.query_one("#small", Bar).show(0, header.compact_status(self.store))
+        status = header.compact_status(self.store, is_too_narrow=app.size.width < MIN_WIDTH)
+        self.query_one("#small", Bar).show(0, status)
 
     def hints(self) -> list[Key]:
         app = self.console_app

@@ -14,7 +14,12 @@ from preflight_tui.console.panes.bars import Bar, KeyBar, Tab, TabBar
 from preflight_tui.console.textual_adapter import ScreenAdapter, relayout
 from preflight_tui.views.store import Changes
 
-WIDTHS = [(0, "-tiny"), (60, "-narrow"), (100, "-normal"), (160, "-wide")]
+TIP_LINES = 2
+TIP_BREAK = (" ", "tip-break")
+"""Where the tour's second line begins. The wall has room for only one line, and shows a space."""
+_TIP_INDENT = (" " * len(" Tour 1/3  "), "")
+MIN_WIDTH = 60
+WIDTHS = [(0, "-tiny"), (MIN_WIDTH, "-narrow"), (100, "-normal"), (160, "-wide")]
 HEIGHTS = [(0, "-flat"), (16, "-short"), (30, "-tall")]
 
 
@@ -40,7 +45,7 @@ class BaseScreen(ScreenAdapter[None]):
         super().__init__()
         self.title_bar = Bar(2, id="title")
         self._tab_bar, self._key_bar = TabBar(id="tabs"), KeyBar(id="keys")
-        self._tip_bar = Bar(id="tip")
+        self._tip_bar = Bar(TIP_LINES, id="tip")
 
     @property
     def console_app(self) -> Console:
@@ -143,7 +148,10 @@ class BaseScreen(ScreenAdapter[None]):
         tip = self.console_app.tip
         self._tip_bar.display = tip is not None
         if tip is not None:
-            self._tip_bar.show(0, tip())
+            parts = tip()
+            split = parts.index(TIP_BREAK)
+            self._tip_bar.show(0, parts[:split])
+            self._tip_bar.show(1, [_TIP_INDENT, *parts[split + 1 :]])
 
     def show_keys(self) -> None:
         """Update the key bar."""

@@ -10,6 +10,7 @@ from textual.widget import Widget
 from preflight_tui.console.panes.base import wrap
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.panes.matrix import Matrix
+from preflight_tui.console.screens.frame import TIP_LINES
 from preflight_tui.console.screens.output_keys import ScreenWithOutput
 from preflight_tui.console.screens.run_layout import Needs, arrange
 from preflight_tui.views.run_screens.action_detail import SUMMED_UP, action_lines
@@ -95,7 +96,7 @@ class RunScreen(ScreenWithOutput):
 
     def _place_panes(self, details: list[Parts]) -> None:
         app = self.console_app
-        height = app.size.height - _BARS_HEIGHT - (0 if app.tip is None else 1)
+        height = app.size.height - _BARS_HEIGHT - (0 if app.tip is None else TIP_LINES)
         regions = arrange(
             app.size.with_height(height), self._needs(details), is_reading=self._is_reading
         )

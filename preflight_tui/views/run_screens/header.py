@@ -143,8 +143,9 @@ def task_counts(store: Store) -> Parts:
     return parts[:-1]
 
 
-def compact_status(store: Store) -> Parts:
-    """Return the one-line status for a terminal that is too small."""
+def compact_status(store: Store, *, is_too_narrow: bool = True) -> Parts:
+    """Return the one-line status for a terminal that is too narrow, or else too short."""
+    advice = "widen the terminal" if is_too_narrow else "make the terminal taller"
     counts = store.outline.counts()
     failed = counts[State.FAILED] + counts[State.UNREACHABLE]
     running = sum(counts[state] for state in RUNNING)
@@ -155,7 +156,7 @@ def compact_status(store: Store) -> Parts:
         (f"◕{running}", "applying"),
         (" ", ""),
         (f"✗{failed}", "failed" if failed else "muted"),
-        ("  widen the terminal", "muted"),
+        (f"  {advice}", "muted"),
     ]
 
 
