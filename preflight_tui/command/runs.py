@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from preflight.events import LastChange, RunStarted
-from preflight.history.past_runs import demo_folder, project_runs
+from preflight.history.past_runs import demo_folder, is_own_project, project_runs
 from preflight.project.root import project_folder
 from preflight.records.last_seen import read_last_seen
 from preflight.records.run_folders import PastRun, has_unreadable_runs, list_runs
@@ -54,7 +54,7 @@ def add_arguments(parser: ArgumentParser) -> None:
 
 
 def run(args: Namespace) -> int:
-    """List the project's runs, newest first, or the demo's if there are none."""
+    """List the project's runs, newest first. Outside a project, fall back to the demo's runs."""
     runs = project_runs(Path.cwd())
     project = project_folder(Path.cwd())
     has_unreadable = has_unreadable_runs(project)
@@ -62,7 +62,8 @@ def run(args: Namespace) -> int:
     elsewhere = _applies_without_record(project, runs) if is_terminal else []
     if has_unreadable:
         print_error("some runs are not listed: they belong to another account, such as root")
-    if not (runs or elsewhere or has_unreadable) and (runs := list_runs(demo_folder())):
+    has_own = runs or elsewhere or has_unreadable or is_own_project(project)
+    if not has_own and (runs := list_runs(demo_folder())):
         print_error("no runs in this folder yet; showing the demo's runs")
     if is_terminal and (runs or elsewhere):
         _print_rows([*merge(map(_brief, runs), elsewhere, key=lambda row: row.at, reverse=True)])

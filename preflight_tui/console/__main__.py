@@ -74,6 +74,7 @@ def parse_arguments(argv: list[str] | None = None) -> argparse.Namespace:
     parser.add_argument("--launcher", type=int, default=0, metavar="PID")
     parser.add_argument("--result-fd", type=int, default=-1)
     parser.add_argument("--ascii", action="store_true")
+    parser.add_argument("--verbose", action="store_true")
     parser.add_argument("--theme", default="")
     parser.add_argument("--no-color", action="store_true")
     parser.add_argument("--review", action="store_true")
@@ -131,6 +132,7 @@ def _create_app(
         ascii=uses_ascii,
         letters=has_letters,
         theme=args.theme,
+        verbose=args.verbose,
         adapt_colours=True,
         report=user_folder("XDG_STATE_HOME", ".local", "state") / REPORT_NAME,
         executable_location=args.executable_location,

@@ -37,6 +37,8 @@ class Options(NamedTuple):
     zone: tzinfo | None = UTC
     """The time zone for display. None is local time."""
     theme: str = ""
+    verbose: bool = False
+    """Whether ``-v`` was given, so that diffs show whole digests."""
     adapt_colours: bool = False
     """Whether to adapt the themes to the terminal. Screenshots always have true colour."""
     report: Path | None = None

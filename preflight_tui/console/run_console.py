@@ -566,7 +566,8 @@ class RunConsole(BaseApp, Console):
         for step in steps or [column]:
             reader = self.bridge.reader((target, grid.columns[step].key))
             lines += [[(grid.name_on(row, step), "title")]] if steps else []
-            lines += task_diff(self.store, row, step, reader.changed_items())
+            items = reader.changed_items()
+            lines += task_diff(self.store, row, step, items, whole_digests=self.options.verbose)
         self.push_screen(TextDialog(cell_title(self.store, row, column), lines))
 
     def action_params(self) -> None:

@@ -54,10 +54,25 @@ def demo_fleet_folder() -> Path:
 
 
 def project_runs(folder: Path) -> list[PastRun]:
-    """Return the runs recorded in or started from a folder's project, newest first."""
+    """Return the runs recorded in or started from a folder's project, newest first.
+
+    A demo that was started from a project's folder is not one of that project's runs.
+    """
     project = project_folder(folder)
     matches = list_runs(project, _links_folder(project))
-    return [structs.replace(run, folder=run.folder.resolve()) for run in matches]
+    runs = [structs.replace(run, folder=run.folder.resolve()) for run in matches]
+    if is_own_project(project):
+        return [run for run in runs if not _is_demo(run)]
+    return runs
+
+
+def is_own_project(folder: Path) -> bool:
+    """Return whether a folder is the root of a project other than the demo."""
+    return (folder / CONFIG_NAME).exists() and folder.resolve() != demo_folder().resolve()
+
+
+def _is_demo(run: PastRun) -> bool:
+    return run.folder.parent == runs_folder(demo_folder().resolve())
 
 
 def find_run(name: str, *, priority: Callable[[PastRun], int] = lambda run: 0) -> PastRun:
@@ -79,7 +94,7 @@ def find_run(name: str, *, priority: Callable[[PastRun], int] = lambda run: 0) -
         return exact[0]
     if name in ("", LAST):
         runs = [run for run in runs if not is_pass(run.folder)]
-        if newest := _newest(sorted(runs, key=priority, reverse=True), project):
+        if newest := _newest(sorted(runs, key=priority, reverse=True)):
             return newest
         raise ConfigError(f"no runs were found for {project}: specify a run id or folder")
     matches = _partial_matches(name, runs) or _partial_matches(name, demos)
@@ -111,11 +126,10 @@ def _abbreviates(name: str, run_id: str) -> bool:
     return any(not run_id[cut - 1 : cut + 1].isdigit() for cut in cuts)
 
 
-def _newest(runs: list[PastRun], project: Path) -> PastRun | None:
-    """Return the first run. Demo runs count only outside a project and if there are no others."""
-    demos = runs_folder(demo_folder().resolve())
-    own = [run for run in runs if run.folder.parent != demos]
-    return next(iter(own if own or (project / CONFIG_NAME).exists() else runs), None)
+def _newest(runs: list[PastRun]) -> PastRun | None:
+    """Return the first run. Demo runs count only if there are no others."""
+    own = [run for run in runs if not _is_demo(run)]
+    return next(iter(own or runs), None)
 
 
 def remember_run(run: Path, started_in: Path) -> None:

@@ -154,7 +154,8 @@ class Preview(Horizontal):
         needed = _height(causes, width) + _BORDERS
         height = min(max(room.preview_height, needed), room.max_height)
         causes = with_remedies(causes, home, status, opener)
-        facts, diffs = fact_lines(status, now), _diffs(status, self._extras)
+        facts = fact_lines(status, now)
+        diffs = _diffs(status, self._extras, whole_digests=home.app.options.verbose)
         free = height - _BORDERS - _height([*causes, *facts, *diffs], width)
         log = home.logs.get(status.host.name, []) if status.has_current_apps else []
         if condition_of(status).is_down and free <= _MIN_LOG_LINES:  # the log explains the cause
@@ -217,14 +218,15 @@ def title_of(status: TargetStatus) -> str:
     return plain(" · ".join(filter(None, fields)))
 
 
-def _diffs(status: TargetStatus, extras: Extras) -> list[Parts]:
+def _diffs(status: TargetStatus, extras: Extras, *, whole_digests: bool) -> list[Parts]:
     if status.assessment is None:
         return []
     lines: list[Parts] = []
     for task in status.assessment.pending:
         if (changes := extras.changes.get(task)) and len(lines) <= _MAX_DIFF_LINES:
             changes = [describe_file(change) if task.action else change for change in changes]
-            lines += [[], [(plain(task.name), "title")], *diff_lines(changes)[:-1]]
+            diff = diff_lines(changes, whole_digests=whole_digests)
+            lines += [[], [(plain(task.name), "title")], *diff[:-1]]
     if len(lines) > _MAX_DIFF_LINES:
         return [*lines[:_MAX_DIFF_LINES], [("A review shows the rest.", "muted")]]
     return lines

@@ -127,7 +127,8 @@ class ReviewScreen(ConsoleScreen):
             more = [diff_pane.hint("run.unfold", "steps")]
         diff_pane.frame(f"Diff on {plain(only)}" if only else "Diff", hints=more)
         if (entry, only) != self._diff_cache[:2]:  # the diff does not depend on the checkboxes
-            lines = reviewing.detail(entry, self.store.comparer, only) if entry else []
+            comparer, verbose = self.store.comparer, self.console_app.options.verbose
+            lines = reviewing.detail(entry, comparer, only, whole_digests=verbose) if entry else []
             self._diff_cache = entry, only, lines
         diff_pane.show(self._diff_cache[2])
 

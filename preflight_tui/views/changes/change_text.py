@@ -18,10 +18,17 @@ from collections.abc import Sequence
 from itertools import groupby, islice, takewhile
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from preflight.events import Change, Outlook
 from preflight.text import format_bytes
 from preflight_tui.views.changes.blocks import FEW_BLOCKS, block_sections, blocks_of, is_described
-from preflight_tui.views.changes.diff import around_difference, count_changes, diff_lines
+from preflight_tui.views.changes.diff import (
+    around_difference,
+    count_changes,
+    diff_lines,
+    with_short_digests,
+)
 from preflight_tui.views.changes.differences import Difference, Differences, UserTask
 from preflight_tui.views.changes.outlook import (
     deleted_paths,
@@ -144,7 +151,9 @@ class ChangeText:
                     text = finding or self._message(group)
                     if text:
                         lines += self._layout.wrap(text)
-                preview = outlook_lines(group.changes, group.outlook, self._differences.name_of)
+                preview = outlook_lines(
+                    group.changes, group.outlook, self._differences.name_of, whole_digests=True
+                )
                 lines += _indented(preview)
         return lines
 
@@ -216,8 +225,16 @@ class ChangeText:
             changes = sorted(changes, key=lambda change: change.after is not None)
         is_brief = task.is_action or len(changes) > 1
         lines: list[Parts] = []
+        previous_folder = ""
         for change in changes[:count]:
-            lines += _indented(self._diff(change, is_brief=is_brief))
+            diff = _indented(self._diff(change, is_brief=is_brief))
+            folder = change.subject.rpartition("/")[0]
+            if folder and folder == previous_folder and layout.would_wrap(diff[0]):
+                layout.is_shortened = True
+                in_folder = replace(change, path=change.path.replace(folder, "…", 1))
+                diff = _indented(self._diff(in_folder, is_brief=is_brief))
+            previous_folder = folder
+            lines += diff
         if count < len(changes):
             lines += layout.wrap(f"and {count_changes(changes[count:])} more", "muted")
         return lines
@@ -249,6 +266,7 @@ class ChangeText:
         if change.sizes:
             text = " to ".join(dict.fromkeys(map(format_bytes, change.sizes)))
             return [[*head, (f": {text}", "muted")]]
+        self._layout.is_shortened |= with_short_digests(change) != change
         # An edit shows both sides. Everything below is about an added or a removed path.
         if None not in (change.before, change.after):
             return [head, *self._both_sides([line for line in body if text_of(line)[0] in "+-\\"])]

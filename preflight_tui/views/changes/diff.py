@@ -7,6 +7,8 @@ from collections.abc import Iterable, Sequence
 from difflib import unified_diff
 from itertools import pairwise
 
+from msgspec.structs import replace
+
 from preflight.events import Change
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain, plain_output
@@ -18,6 +20,7 @@ _INVISIBLE = re.compile(
     r"|\t+$|[ \u00a0]+$"
 )
 _NO_NEWLINE = "\n"  # marks a last line that lacks the newline which the other side has
+_DIGEST = re.compile(r"(sha256 [0-9a-f]{12})[0-9a-f]{20,}")
 
 
 def count_changes(changes: Sequence[Change]) -> int:
@@ -32,10 +35,25 @@ def may_omit_deletions(changes: Sequence[Change]) -> bool:
     )
 
 
-def diff_lines(changes: Sequence[Change]) -> list[Parts]:
+def short_digest(side: str) -> str:
+    """Shorten the hash in a side of the kind ``digest``. Reviews hash the full text, not this."""
+    return _DIGEST.sub(r"\1…", side)
+
+
+def with_short_digests(change: Change) -> Change:
+    """Return a change for display, unless shortening would make its two sides look the same."""
+    before, after = change.before, change.after
+    if before and change.before_kind == "digest":
+        before = short_digest(before)
+    if after and change.after_kind == "digest":
+        after = short_digest(after)
+    return change if before == after else replace(change, before=before, after=after)
+
+
+def diff_lines(changes: Sequence[Change], *, whole_digests: bool = False) -> list[Parts]:
     """Return the path and the unified diff of each change."""
     lines: list[Parts] = []
-    for change in changes:
+    for change in changes if whole_digests else map(with_short_digests, changes):
         if change.omitted:
             lines += [[(f"{change.omitted} more changes in {plain(change.path)}", "muted")], []]
             continue

@@ -92,9 +92,11 @@ def diff_caption(outlook: Outlook, name_of: NameOf) -> str:
     return "as the machine is now:" if outlook.waits_for else ""
 
 
-def preview_lines(changes: Sequence[Change], outlook: Outlook) -> list[Parts]:
+def preview_lines(
+    changes: Sequence[Change], outlook: Outlook, *, whole_digests: bool = False
+) -> list[Parts]:
     """Return a task's diff, and the files that go with it."""
-    lines = diff_lines(changes)
+    lines = diff_lines(changes, whole_digests=whole_digests)
     if outlook.deletes:
         lines.append([("may delete" if outlook.waits_for else "deletes with it", "bold")])
         lines += [[(plain(visible(f"-{path}")), "error")] for path in outlook.deletes]
@@ -102,7 +104,9 @@ def preview_lines(changes: Sequence[Change], outlook: Outlook) -> list[Parts]:
     return lines
 
 
-def outlook_lines(changes: Sequence[Change], outlook: Outlook, name_of: NameOf) -> list[Parts]:
+def outlook_lines(
+    changes: Sequence[Change], outlook: Outlook, name_of: NameOf, *, whole_digests: bool = False
+) -> list[Parts]:
     """Return the headline, details, caption and preview, as far as the task has them."""
     lines: list[Parts] = []
     if text := headline(outlook, name_of):
@@ -110,4 +114,4 @@ def outlook_lines(changes: Sequence[Change], outlook: Outlook, name_of: NameOf) 
     lines += [[(line, "")] for line in detail_lines(outlook)]
     if changes and (caption := diff_caption(outlook, name_of)):
         lines.append([(caption, "muted")])
-    return lines + preview_lines(changes, outlook)
+    return lines + preview_lines(changes, outlook, whole_digests=whole_digests)

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from preflight_tui.views.changes.blocks import NOT_COMPARED, is_described
-from preflight_tui.views.changes.diff import around_difference, visible_edit
+from preflight_tui.views.changes.diff import around_difference, short_digest, visible_edit
 from preflight_tui.views.changes.differences import UserTask
 from preflight_tui.views.changes.odd_words import Phrase, position_of
 from preflight_tui.views.changes.variants import Comparison, Fact, Variant, split_path
@@ -181,7 +181,7 @@ def _fact(
         others = (one_line(text) for text in nearby if text != fact.text)
         return [(prefix, "muted"), (_cut(one_line(fact.text), others, lacks, chars), "")]
     if fact.is_digest:  # with a sign, a size would look like a negative number
-        text = f"{'old' if fact.is_old_line else 'new'} content: {fact.text[1:]}"
+        text = f"{'old' if fact.is_old_line else 'new'} content: {short_digest(fact.text[1:])}"
         return [(prefix, "muted"), (_cut(text, (), (), chars), _EDIT_STYLES[fact.text[0]])]
     sign, others = fact.text[0], (visible_edit(text)[1:] for text in nearby if text != fact.text)
     text = _cut(visible_edit(fact.text)[1:], others, lacks, chars - 1)

@@ -254,7 +254,7 @@ def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterato
         yield f"**{count}**\n"
     if not group.has_no_diff and (caption := diff_caption(group.outlook, name_of)):
         yield f"{escape(caption)}\n"
-    if preview := preview_lines(group.changes, group.outlook):
+    if preview := preview_lines(group.changes, group.outlook, whole_digests=limits.in_full):
         yield limits.block([text_of(line) for line in preview], "diff")
 
 

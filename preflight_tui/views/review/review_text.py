@@ -159,21 +159,30 @@ def heading(differences: Differences) -> str:
     return "{} of {} changes selected".format(*differences.selected_changes())
 
 
-def detail(entry: ReviewLine, comparer: Comparer, only: str = "") -> list[Parts]:
+def detail(
+    entry: ReviewLine, comparer: Comparer, only: str = "", *, whole_digests: bool = False
+) -> list[Parts]:
     """Return how an entry's machines differ and their usual diff, or the diff on ``only``."""
     differences = comparer.differences
     lines: list[Parts] = []
     if entry.blocks:
-        return _block_detail(entry, differences, only)
+        return _block_detail(entry, differences, only, whole_digests=whole_digests)
     if only:
         groups = [group for group in entry.groups if only in group.targets]
-        return _diffs(entry, groups if entry.action else groups[:_MAX_DIFFS], differences)
+        return _diffs(
+            entry,
+            groups if entry.action else groups[:_MAX_DIFFS],
+            differences,
+            whole_digests=whole_digests,
+        )
     # A variant: how it differs from the usual change, and then the diff on its first machine.
     if entry.comparison and entry.variant:
         if entry.variant is not entry.comparison.usual:
             lines += exception_lines(entry.comparison._replace(others=[entry.variant]), _ROOM)
             lines.append([])
-        return lines + detail(entry, comparer, entry.variant.machines[0])
+        return lines + detail(
+            entry, comparer, entry.variant.machines[0], whole_digests=whole_digests
+        )
     tasks = [entry.action.groups] if entry.action else by_task(entry.groups)
     for groups in tasks[:_MAX_DIFFS]:
         comparison = comparer.compare(groups)
@@ -182,13 +191,17 @@ def detail(entry: ReviewLine, comparer: Comparer, only: str = "") -> list[Parts]
         if note := sample_note(comparison):
             lines.append([(f"{note}:", "muted")])
         later = [g for g in entry.groups if g.is_conditional] if entry.action else []
-        lines += _diffs(entry, [*comparison.usual.sample, *later], differences)
+        lines += _diffs(
+            entry, [*comparison.usual.sample, *later], differences, whole_digests=whole_digests
+        )
     if (more := len(tasks) - _MAX_DIFFS) > 0:
         lines.append([(f"and {more} more tasks: select one to see it", "muted")])
     return lines
 
 
-def _block_detail(entry: ReviewLine, differences: Differences, only: str) -> list[Parts]:
+def _block_detail(
+    entry: ReviewLine, differences: Differences, only: str, *, whole_digests: bool
+) -> list[Parts]:
     blocks, later = entry.blocks, [group for group in entry.groups if group.is_conditional]
     if only:
         blocks = [Block([only], block.description) for block in blocks if only in block.machines]
@@ -198,11 +211,15 @@ def _block_detail(entry: ReviewLine, differences: Differences, only: str) -> lis
         blocks, 0 if entry.nested else FEW_BLOCKS, max_names=_ROOM.names
     ):
         lines += [[(title, "bold")], *body] if title else body
-    return lines + _diffs(entry, later, differences)
+    return lines + _diffs(entry, later, differences, whole_digests=whole_digests)
 
 
 def _diffs(
-    entry: ReviewLine, groups: Sequence[Difference], differences: Differences
+    entry: ReviewLine,
+    groups: Sequence[Difference],
+    differences: Differences,
+    *,
+    whole_digests: bool,
 ) -> list[Parts]:
     lines: list[Parts] = []
     for group in groups:
@@ -212,7 +229,12 @@ def _diffs(
             lines.append([(plain(group.name), "bold")])
         if group.has_no_diff and not group.outlook.intent:
             lines.append(_instead_of_diff(group))
-        lines += outlook_lines(group.changes, differences.outlook_of(group), differences.name_of)
+        lines += outlook_lines(
+            group.changes,
+            differences.outlook_of(group),
+            differences.name_of,
+            whole_digests=whole_digests,
+        )
         lines += [[]] if lines and lines[-1] else []
     return lines
 

@@ -513,27 +513,33 @@ def _queued_message(store: Store) -> str:
 
 
 def task_diff(
-    store: Store, row: int, column: int, items: Iterable[ItemFinished] = ()
+    store: Store,
+    row: int,
+    column: int,
+    items: Iterable[ItemFinished] = (),
+    *,
+    whole_digests: bool = False,
 ) -> list[Parts]:
     """Return a task's diff, or the reason why there is none.
 
     ``items`` yields the changed loop items and is consumed only as far as it is displayed.
     """
     cell = store.grid.details.get((row, column))
-    lines = diff_lines(cell.changes) if cell is not None else []
+    lines = diff_lines(cell.changes, whole_digests=whole_digests) if cell is not None else []
     if cell is not None and cell.total:
-        lines += _item_diffs(store, items)
+        lines += _item_diffs(items, whole_digests=whole_digests)
     apply_started = cell is not None and cell.phase == "apply"
     return lines or [[(_no_diff_message(store, row, column, apply_started=apply_started), "muted")]]
 
 
-def _item_diffs(store: Store, items: Iterable[ItemFinished]) -> list[Parts]:
+def _item_diffs(items: Iterable[ItemFinished], *, whole_digests: bool) -> list[Parts]:
     lines: list[Parts] = []
     for item in items:
         if len(lines) >= MAX_DIFF_LINES:
             message = "More items differ: the task's output lists them."
             return [*lines, [(message, "muted")]]
-        lines += [[(f"item {plain(item.label) or item.index}", "title")], *diff_lines(item.changes)]
+        lines.append([(f"item {plain(item.label) or item.index}", "title")])
+        lines += diff_lines(item.changes, whole_digests=whole_digests)
     return lines
 
 

@@ -57,6 +57,10 @@ class Layout:
         """Count the rows that lines take on the terminal, which breaks the long ones."""
         return sum(max(1, math.ceil(cell_width(text_of(line)) / self._width)) for line in lines)
 
+    def would_wrap(self, line: Parts) -> bool:
+        """Return whether a line is too long for the terminal. In a pipe, no line is."""
+        return 0 < self._width < cell_width(text_of(line))
+
     def room_after(self, line: Parts) -> int:
         return (self._width or _PIPE_WIDTH) - cell_width(text_of(line))
 

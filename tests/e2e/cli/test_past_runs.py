@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import signal
 from pathlib import Path
 
@@ -75,6 +76,7 @@ def test_error_during_shutdown_leaves_a_complete_record(tmp_path: Path) -> None:
 def test_default_run_of_a_project_is_never_a_demo(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").touch()
     assert preflight(tmp_path, "demo").code == 0
+    assert json.loads(preflight(tmp_path, "runs", "--output", "json").out) == []
     retried = preflight(tmp_path, "retry")
     assert (retried.code, retried.out) == (2, "")
     assert "no runs were found for" in retried.err
@@ -82,6 +84,7 @@ def test_default_run_of_a_project_is_never_a_demo(tmp_path: Path) -> None:
     assert preflight(tmp_path, "apply", "own.yml").code == 1
     assert preflight(tmp_path, "demo").code == 0
     assert "own: apply" in preflight(tmp_path, "replay").out
+    assert len(json.loads(preflight(tmp_path, "runs", "--output", "json").out)) == 1
 
 
 @pytest.mark.tier("full")
@@ -117,3 +120,11 @@ def test_run_is_selected_by_a_prefix_or_suffix(tmp_path: Path) -> None:
     assert resolve("ab") == "ab"  # a whole id is never ambiguous
     offered = preflight(tmp_path, "completion", "bash", "--for", "retry", "2026").out.splitlines()
     assert offered == ["2026-cd\tapply p: ok", "2026-ab\tapply p: ok"]
+
+
+@pytest.mark.tier("full")
+def test_only_a_verbose_report_of_the_demo_has_whole_digests(tmp_path: Path) -> None:
+    report = preflight(tmp_path, "demo").out
+    assert re.search(r"01\.txt  new: sha256 [0-9a-f]{12}…", report)
+    assert not re.search("[0-9a-f]{64}", report)
+    assert re.search("sha256 [0-9a-f]{64}", preflight(tmp_path, "replay", "-v").out)

@@ -524,7 +524,8 @@ class TextView:
         details = detail_lines(outlook)
         if len(details) > _MAX_DETAIL_LINES and not self._verbose:
             outlook = replace(outlook, details=[f"-v shows all {len(details)} lines of it"])
-        self._show_diff(outlook_lines(changes, outlook, name_of))
+        whole_digests = self._results.in_full
+        self._show_diff(outlook_lines(changes, outlook, name_of, whole_digests=whole_digests))
         if self._results.is_check:
             self._write_detail(deletion_count(changes, outlook))
 

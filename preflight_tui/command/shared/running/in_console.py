@@ -69,6 +69,7 @@ def scene(name: str, args: Namespace) -> int:
 def _console_flags(args: Namespace) -> list[str]:
     """Return the flags to pass to the console process."""
     flags = ["--ascii"] if getattr(args, "ascii", False) else []
+    flags += ["--verbose"] if getattr(args, "verbose", False) else []
     flags += ["--review"] if getattr(args, "review", False) else []
     flags += ["--no-color"] if getattr(args, "color", "") == "never" else []
     if getattr(args, "theme", ""):

@@ -54,7 +54,7 @@ def test_diff_contains_no_control_sequences() -> None:
         ("a\n", "a", ["-a", "+a", "\\ No newline at end of file"]),
         ("a", "a\n", ["-a", "\\ No newline at end of file", "+a"]),
         ("\x1b[31ma\n", "a\n", ["-\\x1b[31ma", "+a"]),
-        ("a\tb c\n", "a\n", ["-a  b c", "+a"]),
+        ("a\tb c\n", "a\n", ["-a      b c", "+a"]),
     ],
 )
 def test_invisible_differences_are_made_visible(before, after, shown):
@@ -65,3 +65,21 @@ def test_invisible_differences_are_made_visible(before, after, shown):
 def test_zero_width_difference_is_visible(char: str) -> None:
     lines = _texts(Change(path="f", before="a", after=f"{char}a"))
     assert lines[1:3] == ["-a", f"+\\u{ord(char):04x}a"]
+
+
+def _shown(change: Change, *, whole_digests: bool = False) -> list[str]:
+    return [parts[0][0] for parts in diff_lines([change], whole_digests=whole_digests)[1:-1]]
+
+
+def test_only_a_digest_that_stands_for_content_is_shortened() -> None:
+    old, new = f"sha256 {'a' * 64}", f"5 bytes, sha256 {'b' * 32}"
+    digests = Change(path="f", before=old, after=new, before_kind="digest", after_kind="digest")
+    assert _shown(digests) == [f"-sha256 {'a' * 12}…", f"+5 bytes, sha256 {'b' * 12}…"]
+    assert _shown(digests, whole_digests=True) == [f"-{old}", f"+{new}"]
+    assert _shown(Change(path="f", before=old, after=new)) == [f"-{old}", f"+{new}"]
+
+
+def test_digests_that_begin_alike_stay_whole() -> None:
+    old, new = f"sha256 {'a' * 64}", f"sha256 {'a' * 63}b"
+    change = Change(path="f", before=old, after=new, before_kind="digest", after_kind="digest")
+    assert _shown(change) == [f"-{old}", f"+{new}"]

@@ -48,9 +48,9 @@ def collect(targets, events, *, in_full=False, mode="check"):
     return results
 
 
-def report(results):
+def report(results, width=80):
     end = RunFinished(status="ok", tasks=Counts(), targets=TargetCounts(), exit_code=0)
-    return [text_of(line) for line in report_lines(results, end, None, width=80)]
+    return [text_of(line) for line in report_lines(results, end, None, width=width)]
 
 
 def report_with_advice(results, exit_code=0, **settings):
@@ -362,3 +362,16 @@ def test_unlisted_changes_of_a_folder_are_counted():
     changes.append(Change(path="/d", after=f"156 more changes ({'0' * 32})", omitted=156))
     event = TaskFinished(target="a", task="t", status="changed", changes=changes)
     assert "    and 350 more" in report(collect(["a"], [event]))
+
+
+def test_a_repeated_folder_is_left_out_only_where_the_line_would_wrap():
+    folder = "/srv" + "/slides" * 10
+    changes = [Change(path=f"{folder}/{name}", after="a file") for name in ("1.txt", "2.txt")]
+    results = collect(
+        ["a"], [TaskFinished(target="a", task="t", status="changed", changes=changes)]
+    )
+    narrow, wide, piped = ("\n".join(report(results, width=width)) for width in (80, 120, 0))
+    assert f"{folder}/1.txt" in narrow
+    assert "    …/2.txt  new" in narrow
+    assert f"{folder}/2.txt" in wide
+    assert f"{folder}/2.txt" in piped
