@@ -15,7 +15,7 @@ import msgspec
 
 from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited
-from preflight.run.state.digests import Digests
+from preflight.run.state.digests import KEY_NAME, Digests
 from preflight.run.state.model import PlaybookState
 from preflight.run.state.old_formats import read_old_tasks
 from preflight.system.atomic import atomic_write, sync_directory
@@ -49,7 +49,7 @@ class StatePaths(msgspec.Struct, frozen=True):
     def of(self, target: str, playbook: str) -> Path:
         """Return the state file of a playbook on a target."""
         if self.file is None:
-            return self.folder / _file_name(target) / f"{_file_name(playbook)}.json"
+            return self._folder_of(target) / f"{_file_name(playbook)}.json"
         if self.single_target:
             return self.file
         return self.file.parent / "targets" / _legacy_name(target)
@@ -66,13 +66,24 @@ class StatePaths(msgspec.Struct, frozen=True):
 
     def stored_targets(self) -> list[str]:
         """Return the names of the targets that may have state in ``folder``."""
-        return [unquote(name) for name in _list_folder(self.folder)]
+        return [unquote(name) for name in _list_folder(self.folder) if name != KEY_NAME]
 
     def stored_playbooks(self, target: str) -> dict[str, Path]:
         """Return a target's state files in ``folder`` by playbook name."""
-        folder = self.folder / _file_name(target)
+        folder = self._folder_of(target)
         names = (name for name in _list_folder(folder) if name.endswith(".json"))
         return {unquote(name.removesuffix(".json")): folder / name for name in names}
+
+    def _folder_of(self, target: str) -> Path:
+        """Return the folder of a target's state files, whose name must not be the key file's.
+
+        Some file systems ignore case, and Windows also ignores final dots and spaces. On the other
+        file systems, an earlier release may have created a folder such as ``Key``, which stays.
+        """
+        name = _file_name(target)
+        if name.lower().rstrip(". ") == KEY_NAME and not os.path.isdir(self.folder / name):
+            name = f"%{ord(name[0]):02X}{name[1:]}"
+        return self.folder / name
 
 
 def read_state(path: Path, target: str, digests: Digests) -> PlaybookState:
