@@ -256,6 +256,9 @@ def _misplaced_argument_error(word: str, argv: list[str], command: str, args: Na
 def _unknown_arguments_error(unknown: Sequence[str], command: str, parser: Parser) -> str:
     """Return the most helpful message for arguments that a command does not have."""
     word = unknown[0].partition("=")[0]
+    output = parser.flags.get("--output")
+    if word == "--json" and output and "json" in (output.action.choices or ()):
+        return "--json is not a flag here: write --output json"
     if message := ansible_hint(word, command) or _foreign_flag_error(unknown):
         return message
     other_commands = [name for name in COMMANDS if name != command]

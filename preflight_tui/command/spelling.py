@@ -42,6 +42,9 @@ _ANSIBLE_HINTS = {
     ("-D", "--diff"): "'check' shows diffs, and so does 'apply -v'",
     ("--syntax-check",): "'validate PLAYBOOK' finds errors without contacting a target",
     ("--list-hosts", "--list-tags", "--list-tasks"): "'plan PLAYBOOK' lists targets and tasks",
+    ("--start-at-task",): (
+        "'retry' continues a failed run; to run only some tasks, give them tags and use --tags"
+    ),
     ("-b",): "write 'become: true' in the playbook",
     ("-k", "--ask-pass"): (
         "on a terminal, you are asked if an SSH login needs a password; to store one, run "

@@ -296,7 +296,17 @@ def _no_match_message(project: Project, name: str) -> str:
         return f"the inventory in {CONFIG_NAME} has no hosts"
     if name in project.groups:
         return f"the group {name!r} has no targets: no host lists it under groups"
-    if ":" in name.removeprefix(HOST_PREFIX) or name.startswith(("&", "~")):
+    if name.startswith("@"):
+        return (
+            f"unknown target or group {name!r}: no file is read, so list the names, as in "
+            """-t "$(paste -sd, FILE)"; to repeat the targets that failed, run 'preflight retry'"""
+        )
+    if name.startswith("&") or ":&" in name:
+        return (
+            f"unknown target or group {name!r}: & does not intersect groups, so exclude the other "
+            "machines, as in 'web,!south', or give the machines a group of their own"
+        )
+    if ":" in name.removeprefix(HOST_PREFIX) or name.startswith("~"):
         return f"unknown target or group {name!r}: combine names as in 'lobby*,!lobby-2'"
     if is_pattern(name):
         return f"no target or group matches {name!r}: preflight inventory list shows their names"

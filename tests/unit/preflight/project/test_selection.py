@@ -59,6 +59,9 @@ def test_an_exclusion_only_narrows_the_targets_of_a_playbook(tmp_path):
         ("shop,!s*", "excludes every target"),
         ("!", "unknown target or group ''"),
         ("upstairs:!cinema", "combine names as in"),
+        ("upstairs:&cinema", "& does not intersect groups"),
+        ("upstairs,&cinema", "& does not intersect groups"),
+        ("@site.retry", "no file is read"),
     ],
 )
 def test_mistake_selects_nobody(tmp_path, selector, message):

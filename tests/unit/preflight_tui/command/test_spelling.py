@@ -177,6 +177,8 @@ def test_no_abbreviation_lifts_a_safeguard(flags_by_command):
         ("apply p.yml --syntax-check", "'validate PLAYBOOK'"),
         ("apply p.yml --list-tasks", "'plan PLAYBOOK'"),
         ("apply p.yml -K", "--secret-var become_password"),
+        ("apply p.yml --start-at-task Install", "'retry' continues a failed run"),
+        ("status --json", "write --output json"),
         ("apply p.yml --sec x=hunter22", "--sec could match --secret-var, --secret-identity"),
     ],
 )
