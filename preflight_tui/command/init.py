@@ -46,6 +46,7 @@ warnings:
   broken_target_absent: error
   constant_condition: error
   folder_emptied: error
+  hidden_by_builtin: error
   inline_template_tag: error
   kiosk_content_empty: error
   kiosk_owns_screen: error
@@ -58,6 +59,7 @@ warnings:
   private_source: error
   rollout_stopped: error
   secret_as_text: error
+  shebang_ignored: error
   unquoted_secret: error
   vars_file_ignored: error
   # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.

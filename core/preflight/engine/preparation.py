@@ -73,10 +73,12 @@ from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
 from preflight.validation.ansible_vault import encrypted_variables
+from preflight.validation.builtin_names import hidden_by_builtins
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
 from preflight.validation.false_words import false_words
 from preflight.validation.host_variables import overridden_host_vars
+from preflight.validation.joined_overrides import joined_overrides
 from preflight.validation.letter_case import miscased_vars
 from preflight.validation.lint import lint_playbook
 from preflight.validation.misused_names import (
@@ -84,10 +86,10 @@ from preflight.validation.misused_names import (
     misspelt_vars,
     misused_versions,
     overridden_import_vars,
-    shadowed_vars,
     unknown_groups,
 )
 from preflight.validation.readable_secrets import world_readable_warnings
+from preflight.validation.shebangs import ignored_shebangs
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
 from preflight.validation.template_files import TemplateFiles, template_files
@@ -281,7 +283,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             self.playbook, self.project, self.plans, self.templates, overrides
         )
         warnings += lost_overrides(self.playbook, self.project, self.plans, overrides)
-        warnings += shadowed_vars(self.playbook, self.plans, self.templates)
+        warnings += joined_overrides(
+            self.playbook, self.project, self.plans, self.templates, self.request.overrides
+        )
+        warnings += hidden_by_builtins(self.playbook, self.project, self.plans, self.templates)
+        warnings += ignored_shebangs(self.playbook, self.plans)
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += unknown_groups(self.playbook, self.project, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)

@@ -22,7 +22,8 @@ Unlike in Ansible, a `script` stops at the first command that fails, because it 
 with `args: [-eo, pipefail, -c, "a | b"]`.
 
 On many systems, `sh` is not Bash, and a `#!` line does not change the shell. For `[[ … ]]` or `&>`,
-write `cmd: bash` with `args: [-c, "…"]`.
+write `cmd: bash` with `args: [-e, -c, "…"]`. A `#!` line that names another program than `sh` gets
+the warning [`shebang_ignored`](../warnings.md#shebang_ignored).
 
 Take care with `cd FOLDER && command`. A failure before `&&` does not stop the script, so if `cd`
 fails, the following lines run in the wrong folder. Put `cd FOLDER` on a line of its own, where its
@@ -140,6 +141,7 @@ from preflight.scripting.failed_output import (
 )
 from preflight.scripting.posix import IS_MISSING
 from preflight.scripting.user_session import in_session, session_hint
+from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn, script_warning
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
@@ -170,6 +172,10 @@ _INTERPRETER = re.compile(
 )
 _WARNING = re.compile(rb"^preflight-(warning|missing): ([^\r\n]+)", re.MULTILINE)
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
+_SUDO_CANNOT_ASK = lazy_pattern(
+    r"(?i)sudo(-rs)?: (a (password|terminal) is required|no tty present|interactive authentication)"
+)
+_BECOME_HINT = "instead of sudo, use --become with exec, or 'become: true' in a task"
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?/")
 _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
@@ -402,6 +408,8 @@ def _failure(params: ShellParams, result: ExecResult, ctx: TaskContext) -> Modul
         return command_error(cause, result)
     ended = f"{name} ended with exit code {result.exit_code}{_signal_suffix(result)}"
     hint = session_hint(cause, ctx.become) or session_hint(last, ctx.become)
+    if _SUDO_CANNOT_ASK.search(f"{cause}\n{last}"):
+        hint = _BECOME_HINT
     return command_error(ended, result, cause, hint)
 
 

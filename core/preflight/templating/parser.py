@@ -300,7 +300,10 @@ def _check_names(bare: Iterable[str], source: str, names: tuple[str, ...]) -> No
         if name == "item" and names:
             hint = f"loop_var renames it to {names[0]}"
         elif name in _LOOP_NAMES:
-            hint = "it only exists in a task with for_each, and not in the task's name or in vars"
+            hint = (
+                "it only exists in a task with for_each, and not in the task's name or in vars; "
+                f"for a variable of that name, write vars.{name}"
+            )
         elif name == "self":  # reserved by Jinja
             hint = "write vars.self for the variable"
         elif f"-{name}" not in source:  # the search below is slow in a large file
@@ -316,7 +319,9 @@ def _check_calls(dialect: Dialect, tree: nodes.Template, names: tuple[str, ...])
     for lookup in tree.find_all(nodes.Getattr):
         if isinstance(lookup.node, nodes.Name) and lookup.node.name == "secret":
             raise TemplateSyntaxError(
-                f"write secret('{lookup.attr}') for that secret", lookup.lineno
+                f"write secret('{lookup.attr}') for that secret, "
+                f"or vars.secret.{lookup.attr} for a variable named secret",
+                lookup.lineno,
             )
     known = (*names, *(macro.name for macro in tree.find_all(nodes.Macro)))
     for call in tree.find_all(nodes.Call):

@@ -210,7 +210,8 @@ class _PlainConverter:
         if hasattr(value, "__iter__"):
             return [self.convert(item) for item in cast("Iterable[object]", value)]
         raise TemplateError(
-            f"the result is a {type(value).__name__}, not a value: add () to call it"
+            f"the result is a {type(value).__name__}, not a value: add () to call it, "
+            "or put vars. in front if you mean a variable named range or secret"
         )
 
 

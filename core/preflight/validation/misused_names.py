@@ -18,7 +18,7 @@ from pathlib import Path
 
 from preflight.builtin_actions import rules_of
 from preflight.errors import Problem
-from preflight.parsing.nested import as_dict, texts_in
+from preflight.parsing.nested import texts_in
 from preflight.parsing.suggest import did_you_mean
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions.remote import is_remote
@@ -37,14 +37,8 @@ from preflight.project.playbook.used_vars import Text, mentioned_names, reads_va
 from preflight.project.variables import OVERRIDE_FORMS
 from preflight.templating.template import has_template
 from preflight.validation.ansible_become import is_become_variable
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
-_MEANINGS = {
-    "env": "the target's environment",
-    "facts": "what the target reports",
-    "target": "the inventory entry",
-}
 _GROUPS = re.compile(r"target\W+groups|group_names")
 
 
@@ -211,31 +205,6 @@ def _passing(name: str, default: object) -> str:
         expression += f" | default({json.dumps(default, ensure_ascii=False)})"
     quoted = expression.replace("'", "''")
     return f"{name}: '{{{{ {quoted} }}}}'"
-
-
-def shadowed_vars(
-    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
-) -> Iterator[NamedWarning]:
-    """Warn where a task seems to mean the user's own ``env``, ``facts`` or ``target`` variable."""
-    fields: dict[str, set[str]] = {}
-    for plan in plans:
-        for name in _MEANINGS.keys() & plan.vars.keys():
-            fields.setdefault(name, set()).update(as_dict(plan.vars[name]))
-    if not fields:
-        return
-    from preflight.validation.conditions import lookups
-
-    for task in playbook.tasks:
-        texts = list(texts_of(task))
-        texts += [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
-        paths = {path for text in texts for path in lookups(text)}
-        for name in sorted(fields):
-            if any(path[0] == name and fields[name].issuperset(path[1:2]) for path in paths):
-                yield task.warning(
-                    Warn.HIDDEN_VARIABLE.saying(
-                        f"{name} is {_MEANINGS[name]}: write vars.{name} for your variable"
-                    )
-                )
 
 
 def unknown_groups(

@@ -33,8 +33,10 @@ class Warn(StrEnum):
     # Playbooks and templates
     CONFLICTING_TASKS = auto()
     CONSTANT_CONDITION = auto()
+    HIDDEN_BY_BUILTIN = auto()
     HIDDEN_VARIABLE = auto()
     INVALID_PARAM = auto()
+    JOINED_OVERRIDES = auto()
     LOGIN_ENVIRONMENT = auto()
     LOST_BACKSLASHES = auto()
     MISSING_SOURCE = auto()
@@ -143,6 +145,7 @@ class Warn(StrEnum):
     SERVICE_NEVER_STARTS = auto()
     SERVICE_STILL_STARTS = auto()
     SETTING_DENIED = auto()
+    SHEBANG_IGNORED = auto()
     SSH_KEY_IGNORED = auto()
     STORED_PASSWORD_LOST = auto()
     TASK_NEEDS_SIGN_IN = auto()
@@ -209,6 +212,9 @@ class Warn(StrEnum):
 
 RETIRED = frozenset({"changed_variable"})
 """The names of warnings that no longer exist. A project may still list them, without effect."""
+
+FORMER_NAMES: dict[str, str] = {Warn.HIDDEN_BY_BUILTIN: Warn.HIDDEN_VARIABLE}
+"""The name that a warning shared in an earlier release. Settings for that name still apply."""
 
 
 class NamedWarning(Problem):

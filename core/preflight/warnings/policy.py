@@ -8,7 +8,7 @@ from typing import Literal, TypeAlias
 import msgspec
 
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.warnings.names import NamedWarning, named_text
+from preflight.warnings.names import FORMER_NAMES, NamedWarning, named_text
 
 Level: TypeAlias = Literal["ignore", "error"]
 
@@ -22,13 +22,21 @@ class WarningPolicy(msgspec.Struct, frozen=True):
     def ignoring(self, names: Iterable[str]) -> WarningPolicy:
         """Return this policy with ``names`` ignored, even those that were errors."""
         by_run = self.ignored_by_run.union(names)
-        return WarningPolicy({**self.levels, **dict.fromkeys(by_run, "ignore")}, by_run)
+        levels: dict[str, Level] = {
+            name: level
+            for name, level in self.levels.items()
+            if FORMER_NAMES.get(name) not in by_run
+        }
+        return WarningPolicy({**levels, **dict.fromkeys(by_run, "ignore")}, by_run)
 
     def is_ignored(self, name: str) -> bool:
-        return self.levels.get(name) == "ignore"
+        return self._level(name) == "ignore"
 
     def is_error(self, name: str) -> bool:
-        return self.levels.get(name) == "error"
+        return self._level(name) == "error"
+
+    def _level(self, name: str) -> Level | None:
+        return self.levels.get(name) or self.levels.get(FORMER_NAMES.get(name, name))
 
     def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Return the warnings that are not ignored, by line, and once for all their tasks."""

@@ -207,3 +207,12 @@ def test_exec_reaches_the_display_of_the_account_that_it_becomes(tmp_path: Path)
     ):
         outcome = sandbox.run(*command)
     assert outcome.code == 0, outcome.out
+
+
+def test_sudo_in_exec_points_to_become(tmp_path: Path) -> None:
+    sandbox = BecomeSandbox(tmp_path, "asks")
+    inventory = "inventory: {hosts: [{name: a, transport: local}]}"
+    (sandbox.folder / "preflight.yml").write_text(inventory)
+    outcome = sandbox.run("exec", "-t", "a", "--", "sudo", "id")
+    assert outcome.code == 1
+    assert "use --become" in outcome.out + outcome.err

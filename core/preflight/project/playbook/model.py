@@ -30,6 +30,7 @@ from preflight.system import packed
 from preflight.system.paths import resolve_path
 from preflight.templating.inputs import Inputs
 from preflight.warnings import NamedWarning, Warn
+from preflight.warnings.names import FORMER_NAMES
 
 HEALTH_PREFIX = "health:"
 """Starts the key of a health check. No other key has a colon."""
@@ -322,7 +323,8 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def _task_warning(task: TaskSpec | Action, warning: NamedWarning) -> NamedWarning:
-    is_waived = warning.name in task.ignored_warnings
+    names = (warning.name, FORMER_NAMES.get(warning.name))
+    is_waived = any(name in task.ignored_warnings for name in names)
     about_task = NamedWarning(warning.name, warning.text, tasks=[task.name], is_waived=is_waived)
     return about_task.at(task.problem(""))
 
