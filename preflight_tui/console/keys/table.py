@@ -95,7 +95,7 @@ TABLE: tuple[Key, ...] = (
         "filter the output or the frames",
         "output wire",
         "filter",
-        5,
+        6,
     ),
     Key(
         "log.select",
@@ -174,7 +174,7 @@ TABLE: tuple[Key, ...] = (
         "log.follow",
         "f",
         "follow",
-        "follow the running task and its output, or pause",
+        "follow the running task, or pause the log",
         "output wire",
         "follow",
         3,

@@ -177,8 +177,10 @@ class ConsoleScreen(BaseScreen):
             labels |= {"run.retry": "apply again", "run.retry_all": ""}
         elif self.store.waves.plan is not None:
             labels["run.retry_all"] = "apply again"
-        if self.is_following:  # a run that is over has nothing to pause
-            labels["log.follow"] = "" if self.console_app.over else "pause"
+        if self.is_following and self.console_app.over:  # there is nothing to pause
+            labels["log.follow"] = ""
+        elif self.is_following:  # a rollout has a pause key of its own
+            labels["log.follow"] = "pause log" if "rollout" in self.run_conditions() else "pause"
         if not self.store.grid.problems:
             labels["run.next_failure"] = ""
         if not self._has_task_to_fix:
