@@ -13,7 +13,7 @@ from preflight_tui.console.panes.matrix import Matrix
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.logs.search import Filter, Search
 from screenshots.home_scenes import FixedHome
-from tests.tui.harness import Console, Opener, open_app
+from tests.tui.harness import Console, Opener, open_app, scene_lines
 from tests.tui.test_output import body, long_scene, output_pane
 
 SMALL = (80, 24)
@@ -269,6 +269,12 @@ async def test_the_key_bar_says_what_f_will_do(console: Opener) -> None:
         await ui.sees("END")
         assert "FOLLOW" not in ui.text
         assert " f " not in key_bar(ui)
+
+
+@pytest.mark.parametrize("tab", ["1", "2", "8"])
+async def test_a_wide_key_bar_has_the_filter_key(console: Opener, tab: str) -> None:
+    async with console(scene_lines("running"), size=(160, 45), keys=(tab,)) as ui:
+        assert "& filter" in key_bar(ui)
 
 
 async def test_sorting_keeps_the_worse_machines_in_view(console: Opener) -> None:

@@ -9,7 +9,7 @@ from typing import ClassVar, cast
 from textual.binding import BindingType
 from textual.widget import Widget
 
-from preflight_tui.console.keys.table import bindings
+from preflight_tui.console.keys.table import Key, bindings
 from preflight_tui.console.screens.output_keys import ScreenWithOutput
 from preflight_tui.views.logs.log import LogRow
 from preflight_tui.views.store import Changes
@@ -29,6 +29,10 @@ class OutputScreen(ScreenWithOutput):
     def body(self) -> Iterable[Widget]:
         """Create the pane."""
         yield self.output
+
+    def hints(self) -> list[Key]:
+        """On a screen that is all output, the filter matters as much as the copy keys."""
+        return [key._replace(rank=4) if key.id == "find.filter" else key for key in super().hints()]
 
     def show_body(self, changes: Changes | None) -> None:
         """Show the output of the cell under the cursor."""
