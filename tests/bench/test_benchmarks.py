@@ -25,6 +25,7 @@ SMALL_RUNS = {
     "halt": "--waiting 2",
     "headless": "",
     "home": "5 2",
+    "hostvars": ". 4",
     "kiosk": "--only-edit",
     "kiosk_fleet": "--names 2 --runs 1",
     "masking": "3",

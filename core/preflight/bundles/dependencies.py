@@ -30,6 +30,7 @@ from preflight.bundles.plugin_folders import PluginCall, PluginText
 from preflight.errors import ConfigError, PreflightError
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.parsing.text_file import decode, read_limited
+from preflight.plan.inventory_reads import InventoryReads
 from preflight.plan.offline import UNKNOWN, OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import (
@@ -106,6 +107,7 @@ class Dependencies:
         self.selections: set[Selection] = set()
         self.plugin_calls: dict[str, list[PluginCall]] = {}  # by plugin
         self.templates: dict[Path, str] = {}
+        self.templates_by_task: dict[str, dict[str, str]] = {}  # their texts, by written name
         self.secrets: set[str] = set()
         self.warnings: list[NamedWarning] = []
         self._playbook = playbook
@@ -114,10 +116,11 @@ class Dependencies:
         self._start = start
         self._plugin_folder = plugin_folder
         self._secret_names = secret_names
-        target = replace(plan.host, transport="local").names()
+        target = replace(plan, host=replace(plan.host, transport="local")).names()
         platform = {"family": machine.os}
         if machine.arch:
             platform["arch"] = machine.arch
+        self.inventory_reads = InventoryReads(plan.vars, target, platform)
         self._renderer = OfflineRenderer(plan.vars, target, os=platform)
         self._defaults = OfflineRenderer(plan.vars, target, use_defaults=True)
         for task in plan.all_tasks:
@@ -316,6 +319,7 @@ class Dependencies:
         if param == "content_template":
             with suppress(OSError, UnicodeDecodeError):  # reported when the task runs
                 self.templates[path] = decode(read_limited(path))
+                self.templates_by_task.setdefault(task.key, {})[name] = self.templates[path]
                 self._add_secrets(Text(self.templates[path], task.item_names, file=True), scope)
         return path
 

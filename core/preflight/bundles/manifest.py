@@ -27,6 +27,8 @@ ROLES_VERSION = 6
 """Format 5 plus the variables and search order of roles, which older engines would ignore."""
 SHARED_ROLES_VERSION = 7
 """Format 6 plus roles that share variables and search ``files`` first, and one plugin folder."""
+INVENTORY_VERSION = 8
+"""Format 7 plus the values that templates read through ``groups`` and ``hostvars``."""
 MAX_MANIFEST_BYTES = 64 * 1024 * 1024
 
 T = TypeVar("T")

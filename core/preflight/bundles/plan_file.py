@@ -7,6 +7,7 @@ import msgspec
 from preflight.bundles.manifest import decode_json
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import ProjectSettings
+from preflight.templating.inventory import Answers
 from preflight.warnings import Level
 
 PLAN_NAME = "plan.json"
@@ -20,7 +21,8 @@ class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
 
     ``playbook``, ``start`` and ``plugin_folder`` are relative to :data:`FILES_DIR`. ``start`` is
     where ``stage`` was started. Plugins run there unless ``plugin_folder`` names another folder.
-    ``facts`` holds the commands of custom facts.
+    ``facts`` holds the commands of custom facts. ``inventory`` holds what the tasks read through
+    ``groups`` and ``hostvars``, and is ``None`` if they use neither name.
     """
 
     name: str
@@ -37,6 +39,7 @@ class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     health: list[TaskSpec] = []
     warnings: dict[str, Level] = {}
     plugin_folder: str = ""
+    inventory: Answers | None = None
 
 
 def encode_plan(plan: BundledPlan) -> bytes:

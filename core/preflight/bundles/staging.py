@@ -26,6 +26,7 @@ from preflight.bundles.layout import Layout, relocate
 from preflight.bundles.manifest import (
     EXTERNAL_FILES_VERSION,
     FORMAT_VERSION,
+    INVENTORY_VERSION,
     RESULTS_VERSION,
     ROLES_VERSION,
     SHARED_ROLES_VERSION,
@@ -39,6 +40,7 @@ from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError
 from preflight.events.masking.names import is_plaintext_password
 from preflight.parsing.nested import texts_in, texts_with_paths
+from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
@@ -52,6 +54,7 @@ from preflight.secrets.vault import Vault
 from preflight.sources.digests import BUNDLED_LINKS
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
 from preflight.system.git import NoAnswerError, ask_git
+from preflight.templating.inventory import Answers
 from preflight.warnings import NamedWarning, Warn
 
 _PARTIAL_FILE = re.compile(
@@ -119,6 +122,10 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     # `tasks` keeps the controller's paths, and `relocated` has the paths inside the bundle.
     texts = list(_templates(tasks, configs, dependencies))
     in_roles = _read_in_roles(plan, tasks, dependencies)
+    variables = _variables(plan, [*texts, *map(Text, texts_in(in_roles))])
+    inventory = None
+    if may_read_inventory(texts, [variables, in_roles]):
+        inventory = _inventory_answers(tasks, configs, dependencies)
     tasks = with_only((name for variables in in_roles for name in variables), tasks)
     relocated = [
         relocate(task, lambda file: layout.name(Path(os.path.abspath(file)))) for task in tasks
@@ -129,7 +136,8 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
         playbook=layout.name(playbook).as_posix(),
         start=layout.name(start_folder).as_posix(),
         plugin_folder=layout.name(plugin_folder).as_posix() if has_own_plugin_folder else "",
-        vars=_variables(plan, [*texts, *map(Text, texts_in(in_roles))]),
+        vars=variables,
+        inventory=inventory,
         tasks=[task for task in relocated if not task.is_health],
         health=[task for task in relocated if task.is_health],
         plugins=configs,
@@ -147,7 +155,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     secrets = _secrets(plan, config, dependencies.secrets)
     commit, modified, timestamp = _provenance(config.project.folder, [playbook, *files.values()])
     manifest = Manifest(
-        format_version=_format_version(tasks, dependencies),
+        format_version=INVENTORY_VERSION if inventory else _format_version(tasks, dependencies),
         playbook=config.playbook.name,
         target=machine,
         made=timestamp,
@@ -192,7 +200,7 @@ def _add_origins(
 
 
 def _format_version(tasks: Sequence[TaskSpec], dependencies: Dependencies) -> int:
-    """Return the oldest format that can hold the bundle.
+    """Return the oldest format that can hold a bundle without values from the inventory.
 
     The first match wins, so the formats must be tested from the newest to the oldest.
     """
@@ -224,6 +232,30 @@ def _variables(plan: TargetPlan, texts: list[Text]) -> dict[str, object]:
     return variables
 
 
+def _inventory_answers(
+    tasks: Sequence[TaskSpec], configs: Mapping[str, object], dependencies: Dependencies
+) -> Answers | None:
+    """Return what the tasks read through ``groups`` and ``hostvars``.
+
+    Skipped tasks read nothing. The list is then empty instead of ``None``, so that such a task
+    fails if ``-e`` enables it, and does not take a default.
+    """
+    reads, files = dependencies.inventory_reads, dependencies.templates_by_task
+    for task in tasks:
+        reads.add_labels(task)
+        reads.add_task(task, files.get(task.key, {}), configs.get(task.module))
+    if reads.computed:
+        message = (
+            "a template needs a fact or a result, and does not name the variables that it reads "
+            "through hostvars, so the bundle would need the whole inventory: write each "
+            "variable's name, as in hostvars[name].port"
+        )
+        raise ConfigError([reads.computed[0].problem(message)])
+    answers = reads.answers()
+    mentioning = (reads.is_mentioned_by(task, files.get(task.key, {}).values()) for task in tasks)
+    return answers if answers or any(mentioning) else None
+
+
 def _templates(
     tasks: Iterable[TaskSpec], configs: object, dependencies: Dependencies
 ) -> Iterator[Text]:
@@ -249,6 +281,7 @@ def _read_in_roles(
 
 def _plaintext_warnings(plan: BundledPlan) -> Iterator[NamedWarning]:
     values: list[object] = [plan.vars, plan.plugins]
+    values += [{str(asked.path[-1]): answer.value} for asked, answer in plan.inventory or ()]
     for task in (*plan.tasks, *plan.health):
         values += [task.params, task.become, task.for_each]
         values += [action.inputs.given for action in task.actions]

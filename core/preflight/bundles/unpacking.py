@@ -118,6 +118,8 @@ def open_bundle(
             warning_levels=plan.warnings,
             hosts=[host],
             has_inventory=True,
+            is_bundled=True,
+            bundled_answers=plan.inventory,
             secrets=SecretsConfig(entries=secrets),
         ),
         plugins=content / "plugins",

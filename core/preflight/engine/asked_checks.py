@@ -40,7 +40,7 @@ async def digest_checks(
     module = cache(partial(module_inputs, discovery=prepared.discovery, configs=playbook.plugins))
     found: dict[str, str] = {}
     for plan in plans:
-        scopes = Scopes(Scope(vars=plan.vars, target=plan.host.names(), secret=lambda _: "***"))
+        scopes = Scopes(Scope(vars=plan.vars, target=plan.names(), secret=lambda _: "***"))
         parts: list[object] = [prepared.project.facts]  # commands too, which precede the checks
         for check in plan.health:
             inputs = TaskInputs(check, scopes.of(check), module(check.module), playbook.path)

@@ -238,7 +238,7 @@ class ChangeDigests:
 
 
 def _scopes(plan: TargetPlan) -> Scopes:
-    return Scopes(Scope(vars=plan.vars, target=plan.host.names()))
+    return Scopes(Scope(vars=plan.vars, target=plan.names()))
 
 
 def offline_inputs(

@@ -62,6 +62,7 @@ from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.interfaces.target import Target
 from preflight.plan.action_mistakes import FOR_ONE_MACHINE
+from preflight.plan.inventory_reads import without_unused_inventory
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder, last_failure
@@ -565,7 +566,7 @@ class Engine:
 
         setup = WorkerSetup(
             config=self._config,
-            plans=self._plans,
+            plans=without_unused_inventory(self._plans, self._prepared.playbook),
             folder=os.getcwd(),
             secrets=self._secrets,
             debug=debug_log.is_enabled(),

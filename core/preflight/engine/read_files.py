@@ -54,7 +54,7 @@ class ReadFiles:
     def _inputs(self) -> Iterator[TaskInputs]:
         """Yield those of every target if a source's name has a template, and else of one."""
         prepared, playbook = self._prepared, self._prepared.playbook
-        scopes = [Scopes(Scope(vars=p.vars, target=p.host.names())) for p in prepared.plans]
+        scopes = [Scopes(Scope(vars=p.vars, target=p.names())) for p in prepared.plans]
         for task in playbook.main_tasks:
             module = module_inputs(task.module, prepared.discovery, playbook.plugins)
             for each in scopes:

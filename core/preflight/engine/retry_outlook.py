@@ -35,7 +35,7 @@ async def needs_whole_playbook(run: PastRun) -> bool:
         return not problems_of_apply
     bases = basis_digests(prepared, Digests(read_key(prepared.state_paths.folder)))
     for plan in prepared.plans:
-        scope = Scope(vars=plan.vars, target=plan.host.names(), secret=lambda _: "***")
+        scope = Scope(vars=plan.vars, target=plan.names(), secret=lambda _: "***")
         resolve = partial(_inputs, prepared, Scopes(scope))
         for task in plan.completed:
             if await obstacle_in_project(task, plan, resolve, bases):

@@ -79,7 +79,7 @@ def calls_of_each(plans: Sequence[TargetPlan]) -> Iterator[tuple[TargetPlan, lis
 def _calls(plan: TargetPlan, uses: _Uses, scope: Scope | None) -> list[Call]:
     if not uses:
         return []
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    renderer = OfflineRenderer(plan.vars, plan.names())
     if scope is not None:
         renderer.scopes = Scopes(scope)
     return [Call(action, tasks, renderer) for action, tasks in uses]

@@ -53,7 +53,7 @@ def _template_names(task: TaskSpec, plan: TargetPlan) -> Iterator[str | None]:
         if written:
             yield str(written)
         return
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    renderer = OfflineRenderer(plan.vars, plan.names())
     items = renderer.for_each(task)
     if not items.is_exact:
         yield None

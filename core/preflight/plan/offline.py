@@ -17,6 +17,7 @@ from preflight.errors import PreflightError, Reason
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
+from preflight.templating.inventory import Inventory
 from preflight.templating.scope import FindSecret, Scope
 from preflight.templating.template import evaluate_condition, render, render_text
 
@@ -95,7 +96,9 @@ class OfflineRenderer:
             first, *others = (plan.vars.get(name, _READS_THE_TARGET) for plan in plans)
             is_shared = all(other == first for other in others)
             variables[name] = first if is_shared else _READS_THE_TARGET
-        return cls(variables)
+        renderer = cls(variables)
+        cast("_PartlyKnown", renderer.root.target).inventory = plans[0].inventory if plans else None
+        return renderer
 
     def value(self, value: object, scope: Scope) -> Rendered:
         """Render a param, or any other value that may contain templates."""
@@ -165,6 +168,8 @@ class OfflineRenderer:
 
 class _PartlyKnown(dict[str, object]):
     """A mapping that calls ``on_unknown`` when a template reads more than its known keys."""
+
+    inventory: Inventory | None = None  # as in TargetNames
 
     def __init__(self, known: Mapping[str, object], on_unknown: Callable[[], None]) -> None:
         super().__init__(known)

@@ -23,6 +23,7 @@ from msgspec.structs import replace
 from preflight.errors import ConfigError, Problem
 from preflight.events import Basis
 from preflight.parsing.nested import TextJoiner, texts_in
+from preflight.plan.inventory import inventory_of
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
@@ -30,6 +31,8 @@ from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.variables import parse_override
 from preflight.project.watch import Hours
 from preflight.templating.ansible_names import mentioned_facts
+from preflight.templating.inventory import Inventory
+from preflight.templating.scope import TargetNames
 
 _FACTS = re.compile(r"\b(facts|env)\b")
 
@@ -83,6 +86,13 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     runs_all_checks: bool = False  # and not only those up to the first unhealthy one
     in_pass: bool = False  # of watch: its health checks come first, and no barrier waits for it
     watch_hours: list[Hours] = []  # set in the runs that may find a screen dark
+    inventory: Inventory | None = None  # for groups and hostvars; all plans of a run share it
+
+    def names(self) -> TargetNames:
+        """Return the ``target`` mapping for templates, which also leads them to the inventory."""
+        names = self.host.names()
+        names.inventory = self.inventory
+        return names
 
     @property
     def all_tasks(self) -> list[TaskSpec]:
@@ -119,6 +129,8 @@ def plan(
         except ConfigError as exc:
             problems += exc.problems
 
+    inventory = inventory_of(project, valid)
+
     def common_plan(host: Host, tasks: list[TaskSpec]) -> TargetPlan:
         """Return the part of a plan that all hosts with these tasks share."""
         checks = [task for task in tasks if task.is_health and _is_selected(task, (), skip_tags)]
@@ -144,6 +156,7 @@ def plan(
             needs_facts=needs_facts,
             own_facts=project.facts,
             has_become=playbook.has_become,
+            inventory=inventory,
         )
 
     targets, joiner = PlaybookTargets(playbook, project), TextJoiner()

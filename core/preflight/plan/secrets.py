@@ -22,7 +22,7 @@ def login_secrets(
     """
     for plan in plans:
         yield from host_secrets(plan.host)
-        scopes = Scopes(Scope(vars=plan.vars, target=plan.host.names(), secret=find))
+        scopes = Scopes(Scope(vars=plan.vars, target=plan.names(), secret=find))
         tasks = [task for task in plan.all_tasks if _password(task.become)]
         unique = {(task.action and task.action.key, _password(task.become)): task for task in tasks}
         for task in unique.values():

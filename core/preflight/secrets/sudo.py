@@ -16,7 +16,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
 from preflight.secrets.hosts import SecretLookup
-from preflight.templating.scope import Scope
+from preflight.templating.scope import Scope, TargetNames
 from preflight.templating.template import render
 from preflight.warnings import NamedWarning, Warn
 
@@ -29,12 +29,14 @@ class SudoPasswords:
         self._warn = warn
         self._failures: set[str] = set()
 
-    def add_to_host(self, host: Host, variables: Mapping[str, object]) -> Host:
+    def add_to_host(
+        self, host: Host, variables: Mapping[str, object], names: TargetNames | None = None
+    ) -> Host:
         """Return the host with the password that its ``variables`` give, if any."""
         value = variables.get(PASSWORD_VARIABLE)
         if value is None or host.transport not in ("ssh", "local"):
             return host
-        scope = Scope(vars=dict(variables), target=host.names(), secret=self._find)
+        scope = Scope(vars=dict(variables), target=names or host.names(), secret=self._find)
         try:
             password = str(render(value, scope)).rstrip("\r\n")  # editors add a newline
         except (ConfigError, PreflightError) as exc:
@@ -52,7 +54,9 @@ class SudoPasswords:
     def add_to_plans(self, plans: Sequence[TargetPlan]) -> list[TargetPlan]:
         """Return the plans, with the password in the host of each one that may need it."""
         return [
-            replace(plan, host=self.add_to_host(plan.host, plan.vars)) if _may_need(plan) else plan
+            replace(plan, host=self.add_to_host(plan.host, plan.vars, plan.names()))
+            if _may_need(plan)
+            else plan
             for plan in plans
         ]
 

@@ -207,7 +207,7 @@ class UsageScanner:
         def find(name: str) -> str | None:
             return UNKNOWN if name in self._entries or SECRET_NAME.fullmatch(name) else None
 
-        variables, target = self.plan.vars, self.plan.host.names()
+        variables, target = self.plan.vars, self.plan.names()
         return OfflineRenderer(variables, target, os=os, use_defaults=True, find_secret=find)
 
     def _may_reference(self, task: TaskSpec, text: str, kind: _Kind = "value") -> bool:

@@ -105,7 +105,7 @@ def _render_tasks(plans: Sequence[TargetPlan], playbook: Playbook, derived: Deri
     for plan in plans:
         scanner = UsageScanner(plan, (), texts, joiner)
         renderer = OfflineRenderer(
-            plan.vars, plan.host.names(), find_secret=derived.find, on_derived=derived.mask_derived
+            plan.vars, plan.names(), find_secret=derived.find, on_derived=derived.mask_derived
         )
         for task in playbook.tasks:
             if not scanner.may_use_secret(task):
@@ -151,7 +151,7 @@ def _template_files(
     if has_template(written):
         names.clear()
         for plan in plans:
-            renderer = OfflineRenderer(plan.vars, plan.host.names())
+            renderer = OfflineRenderer(plan.vars, plan.names())
             items = renderer.for_each(task)
             for scope in renderer.item_scopes(task, items.value):
                 name = renderer.value(written, scope)

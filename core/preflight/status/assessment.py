@@ -536,7 +536,7 @@ class _Assessor:
             triggers = [task.earlier[key] for key in spec.on_change if key in task.earlier]
             is_due = is_owed or any(trigger.is_pending for trigger in triggers)
             if is_due:
-                without_secrets = Scopes(Scope(vars=plan.vars, target=plan.host.names()))
+                without_secrets = Scopes(Scope(vars=plan.vars, target=plan.names()))
                 is_due = may_run(spec, plan, without_secrets)
             verdict = _handler_verdict(spec, verdict, is_due=is_due)
         elif is_owed:

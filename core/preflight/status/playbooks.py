@@ -290,7 +290,7 @@ def meant_playbooks(
 
 def masked_scopes(plan: TargetPlan) -> Scopes:
     """Return a target's variables without decrypting any: each secret renders as ``***``."""
-    return Scopes(Scope(vars=plan.vars, target=plan.host.names(), secret=lambda _: "***"))
+    return Scopes(Scope(vars=plan.vars, target=plan.names(), secret=lambda _: "***"))
 
 
 def always_pending(

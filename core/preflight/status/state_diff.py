@@ -285,7 +285,7 @@ def _scopes(prepared: Prepared, plan: TargetPlan, facts: dict[str, object]) -> S
             facts=facts,
             ansible_facts=usable_facts(ansible_facts, plan),
             env=env,
-            target=plan.host.names(),
+            target=plan.names(),
             secret=secret,
         )
     )

@@ -180,8 +180,8 @@ _OTHERS = {
     "ansible_ssh_user": "write ansible_user",
     "ansible_system_vendor": "write `facts.machine.vendor`",
     "ansible_virtualization_type": f"{_CUSTOM_FACT}, such as virtual: systemd-detect-virt",
-    "ansible_play_hosts groups hostvars play_hosts": (
-        "a target cannot read about other targets: put what they share into group_vars/all"
+    "ansible_play_hosts play_hosts": (
+        "write `groups['all']` or another group, which also lists the hosts that are not selected"
     ),
     "inventory_dir playbook_dir role_path": (
         "write a relative path, which is looked up next to the action or playbook"

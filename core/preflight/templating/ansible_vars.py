@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from typing import cast
 
 from preflight.templating.ansible_names import (
     ALL_FACTS,
@@ -13,6 +14,8 @@ from preflight.templating.ansible_names import (
     PREFIX,
     has_own_hint,
 )
+from preflight.templating.inventory import INVENTORY_NAMES, Inventory
+from preflight.templating.inventory_maps import InventoryMap
 from preflight.templating.lazy import LazyMap, with_path
 from preflight.templating.results import Unavailable
 from preflight.templating.scope import Scope, TargetNames
@@ -22,10 +25,11 @@ from preflight.templating.values import Missing
 class WithAnsibleNames(Mapping[str, object]):
     """The ``own`` variables, and behind them Ansible's names, which iteration leaves out."""
 
-    __slots__ = ("_own", "_scope")
+    __slots__ = ("_like_ansible", "_own", "_scope")
     path = "vars"
 
-    def __init__(self, own: Mapping[str, object], scope: Scope) -> None:
+    def __init__(self, own: Mapping[str, object], scope: Scope, *, like_ansible: bool) -> None:
+        self._like_ansible = like_ansible
         self._own = own
         self._scope = scope
 
@@ -61,11 +65,26 @@ class WithAnsibleNames(Mapping[str, object]):
     def __repr__(self) -> str:
         return repr(self._own)
 
-    def missing(self, key: str) -> Missing:
-        """Return the undefined value for a name that is not defined."""
+    def missing(self, key: str) -> object:
+        """Return the value of a name that is not among the keys, which is usually undefined.
+
+        ``groups`` and ``hostvars`` are found only here, so that ``'groups' in vars`` and
+        ``vars.get('groups')`` still ask for the user's own variable.
+        """
+        if key in INVENTORY_NAMES:
+            return self._from_inventory(key)
         fact = key.removeprefix(PREFIX) if key.startswith(PREFIX) else ""
         candidates = [] if has_own_hint([key]) else list(self)
         return _missing(self._scope.ansible_facts, fact, f"{self.path}.{key}", candidates)
+
+    def _from_inventory(self, name: str) -> object:
+        target = self._scope.target
+        inventory = cast("Inventory | None", getattr(target, "inventory", None))
+        if inventory is not None:
+            return InventoryMap(inventory, (name,), like_ansible=self._like_ansible)
+        target.__contains__("name")  # offline, this marks the value as unknown
+        cause = f"{name} is not defined, because the inventory is not available here"
+        return Missing(path=f"{self.path}.{name}", cause=cause)
 
     def _of_host(self, name: str) -> object:
         target, compute = self._scope.target, NAMES[name].of_host
@@ -105,7 +124,7 @@ class _Facts(LazyMap):
         return _missing(self._data, key, f"{self.path}.{key}", candidates)
 
 
-WITH_OWN_ERRORS = (WithAnsibleNames, _Facts)
+WITH_OWN_ERRORS = (WithAnsibleNames, _Facts, InventoryMap)
 """The maps whose method ``missing`` explains a key that they lack."""
 
 

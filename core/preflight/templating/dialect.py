@@ -24,6 +24,11 @@ from preflight.templating.calls import CALL_FILTERS
 from preflight.templating.errors import explaining_arguments
 from preflight.templating.filters import FILTERS, TESTS
 from preflight.templating.formatting import format_operator
+from preflight.templating.inventory_maps import (
+    INVENTORY_FILTERS,
+    group_lookup,
+    undefined_if_bare,
+)
 from preflight.templating.limits import (
     bounded,
     check_parts,
@@ -111,13 +116,16 @@ class Dialect(ImmutableSandboxedEnvironment):
         filters.update(allowed, **FILTERS, bool=truth, string=as_text, _str=str)
         filters.update(_truth=truth, _counted=counted, _metered=metered, _bounded=bounded)
         filters.update(CALL_FILTERS, _or_else=or_else, _listed=listed, _chomped=_chomped)
-        filters.update(ACTION_FILTERS, _piece=_piece)
+        filters.update(ACTION_FILTERS, _piece=_piece, **INVENTORY_FILTERS)
         tests = cast("dict[str, object]", self.tests)
         tests.update(TESTS, _compare=compare)
         if like_ansible:
             ansible.adapt(filters, tests)
             self.code_generator_class = NativeCodeGenerator  # leaves the output to concat
             self.concat = cast("Callable[[Iterable[str]], str]", ansible.concat)
+        for table, names in ((filters, ("d", "default")), (tests, ("defined", "undefined"))):
+            for name in names:
+                table[name] = undefined_if_bare(cast("Callable[..., object]", table[name]))
         for table, names, check in (
             (filters, _BY_CHARACTER, _check_characters),
             (filters, _BY_WORD, _check_words),
@@ -202,7 +210,7 @@ _DISABLED_DELIMITERS = {
 }
 
 
-def _missing(obj: object, key: object) -> Missing:
+def _missing(obj: object, key: object) -> object:
     if isinstance(obj, WITH_OWN_ERRORS):
         return obj.missing(str(key))
     fields = as_map(obj)
@@ -314,6 +322,10 @@ class Rewriter(NodeTransformer):
 
     def visit(self, node: nodes.Node, *args: object, **kwargs: object) -> nodes.Node:
         """Rewrite a node, and charge the value that it creates to the budget."""
+        if lookup := group_lookup(node):
+            name, operands = lookup
+            groups, *others = (cast("nodes.Expr", self.visit(operand)) for operand in operands)
+            return self._filter(groups, name, *others)
         new = cast("nodes.Expr", super().visit(node, *args, **kwargs))
         is_copy = isinstance(node, nodes.Filter) and node.name == "list" and node.node is not None
         if (is_copy or isinstance(node, nodes.List | nodes.Dict)) and self._dialect.has_blocks:

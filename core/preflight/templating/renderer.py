@@ -80,7 +80,7 @@ class Renderer:
         self._own_vars: Names = self._vars(scope)
         self._visible_vars: Names = self._with_shared(scope)
         self.names: dict[str, object] = {
-            "vars": WithAnsibleNames(self._visible_vars, scope),
+            "vars": WithAnsibleNames(self._visible_vars, scope, like_ansible=like_ansible),
             "facts": LazyMap(scope.facts, "facts"),
             "env": LazyMap(scope.env, "env"),
             "target": LazyMap(scope.target, "target"),
@@ -173,7 +173,7 @@ class Renderer:
             of_target,
             lambda name: self._visible_vars if name in inside or name in shared else of_target,
         )
-        outside.names["vars"] = WithAnsibleNames(routed, scope)
+        outside.names["vars"] = WithAnsibleNames(routed, scope, like_ansible=self._like_ansible)
         of_roles = LazyMap(scope.vars, "vars", VarResolver(self._var))
 
         def route(name: str) -> Names:

@@ -11,6 +11,7 @@ import msgspec
 from preflight.errors import PreflightError, Reason
 from preflight.parsing.nested import as_dict, as_list
 from preflight.templating.inputs import Inputs
+from preflight.templating.inventory import Inventory
 
 HEADER = "#jinja2:"
 """The prefix of a first line that sets syntax options for a template file."""
@@ -41,6 +42,7 @@ class TargetNames(dict[str, object]):
 
     username = ""
     has_port = False  # the inventory sets it
+    inventory: Inventory | None = None  # for groups and hostvars
 
 
 class RoleNames(NamedTuple):

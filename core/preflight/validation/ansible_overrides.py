@@ -34,7 +34,7 @@ def other_endpoints(
         actual = {"address": host.address, "port": str(host.effective_port)}.get(field)
         if actual is None or name in found:
             continue
-        renderer = OfflineRenderer(plan.vars, host.names())
+        renderer = OfflineRenderer(plan.vars, plan.names())
         if str(renderer.value(plan.vars[name], renderer.root).value).lower() != actual.lower():
             found[name] = Problem(
                 f"{name} on the command line cannot redirect {host.name}, whose {field} is "

@@ -168,7 +168,7 @@ class _Finder:
         if task.builtin_action:
             return names
         for plan in self._plans:
-            renderer = OfflineRenderer(plan.vars, plan.host.names())
+            renderer = OfflineRenderer(plan.vars, plan.names())
             for scope in renderer.item_scopes(task, renderer.for_each(task).value):
                 name = renderer.value(task.params["content_template"], scope)
                 if name.is_known:
@@ -203,7 +203,7 @@ class _Finder:
     def _rendered(self, name: str, task: TaskSpec) -> object:
         """Return a variable's value on the first target that has it, for the keys of a map."""
         plan = next((plan for plan in self._plans if name in plan.vars), self._plans[0])
-        renderer = OfflineRenderer(plan.vars, plan.host.names())
+        renderer = OfflineRenderer(plan.vars, plan.names())
         return renderer.value(f"{{{{ vars['{name}'] }}}}", renderer.scopes.of(task)).value
 
     def _hides_metadata(self, chain: _Chain) -> bool:

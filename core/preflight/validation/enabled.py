@@ -24,7 +24,7 @@ def is_enabled(step: TaskSpec | Action, task: TaskSpec, plan: TargetPlan) -> boo
     """
     if isinstance(step, Action):
         task = replace(task, action=step, when=None, for_each=None, params={})
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    renderer = OfflineRenderer(plan.vars, plan.names())
     items = renderer.for_each(task)
     scopes = list(renderer.item_scopes(task, items.value)) if items.is_known else []
     for scope in scopes:
@@ -44,7 +44,7 @@ def role_values_read(
     """
     from preflight.validation.conditions import read_paths  # imports Jinja, which is slow
 
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    renderer = OfflineRenderer(plan.vars, plan.names())
     is_skipped = renderer.is_disabled(task)
     if is_skipped:  # a variable may be the reason
         if renderer.is_disabled(replace(task, when=None)):

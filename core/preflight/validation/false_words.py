@@ -136,7 +136,7 @@ def _render(text: str, task: TaskSpec, plan: TargetPlan, swap: _Swap) -> Iterato
         outer = scope.outer and swapped_scope(scope.outer)
         return replace(scope, vars=scope.vars | own, inputs=inputs, outer=outer)
 
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    renderer = OfflineRenderer(plan.vars, plan.names())
     scope = swapped_scope(renderer.scopes.of(task))
     items = renderer.value(swapped("for_each", task.for_each), scope)
     for item_scope in renderer.item_scopes(task, items.value):

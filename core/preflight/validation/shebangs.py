@@ -61,7 +61,7 @@ def _rendered_first_lines(
             continue  # rendering for each target is slow
         if all(task.key != other.key for other in plan.all_tasks):
             continue
-        renderer = OfflineRenderer(plan.vars, plan.host.names())
+        renderer = OfflineRenderer(plan.vars, plan.names())
         for scope in renderer.item_scopes(task, renderer.for_each(task).value):
             rendered = renderer.value(script, scope).value
             if isinstance(rendered, str) and "{{" not in _first_line(rendered):

@@ -61,7 +61,7 @@ class _Finder:
     def __init__(self, plan: TargetPlan, texts: TaskTexts) -> None:
         self._variables = texts.with_role_values(plan.vars)
         self._renderer = OfflineRenderer(
-            plan.vars, plan.host.names(), find_secret=lambda _name: _STAND_IN
+            plan.vars, plan.names(), find_secret=lambda _name: _STAND_IN
         )
 
     def has_unquoted_secret(self, task: TaskSpec, script: str) -> bool:

@@ -54,9 +54,11 @@ from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.variables import value_at
 from preflight.system.listing import first_few
 from preflight.templating import ansible_names
+from preflight.templating.inventory import INVENTORY_NAMES
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.template import check_template, has_template, required_vars
 from preflight.validation.enabled import is_enabled, role_values_read
+from preflight.validation.inventory_names import explain_undefined, inventory_outline
 from preflight.validation.lint import condition_params
 from preflight.validation.places import Places
 from preflight.validation.template_files import TemplateFile, TemplateFiles
@@ -190,6 +192,12 @@ def _undefined_message(
     if use.is_encrypted:
         return encrypted_message(f"vars.{name}{where}")
 
+    plan = next(plan for plan in plans if plan.host.name == hosts[0])
+    root = name.partition(".")[0]
+    is_own = root in plan.vars or root in _local_names(step)
+    if plan.inventory and root in INVENTORY_NAMES and not is_own:
+        return explain_undefined(plan.inventory, name)
+
     # The first hint that applies explains the likely cause.
     hint = (
         _role_hint(playbook, step, name)
@@ -240,7 +248,7 @@ def _advice_for_some(
 
 def _defined(plan: TargetPlan) -> dict[str, object]:
     """Return a target's variables, and the Ansible variables that preflight provides."""
-    return ansible_names.outline(plan.host.names()) | plan.vars
+    return ansible_names.outline(plan.names()) | inventory_outline(plan.inventory) | plan.vars
 
 
 def _role_action(step: TaskSpec | Action) -> Action | None:
@@ -351,7 +359,7 @@ def _certainly_starts(task: TaskSpec, plan: TargetPlan) -> bool:
     """Return whether a loop starts. Its own ``when`` is evaluated later, for each item."""
     if task.key in plan.skipped_by_tag or all(task.key != each.key for each in plan.all_tasks):
         return False
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    renderer = OfflineRenderer(plan.vars, plan.names())
     runs = renderer.runs(replace(task, when=None), renderer.root)
     return runs.is_known and bool(runs.value)
 
@@ -416,7 +424,7 @@ def _may_evaluate(condition: str, task: TaskSpec, plan: TargetPlan) -> bool:
     """Return whether a run may get as far as an undefined name in one of a task's conditions."""
     if task.key in plan.skipped_by_tag:
         return False
-    renderer = OfflineRenderer(plan.vars, plan.host.names())
+    renderer = OfflineRenderer(plan.vars, plan.names())
     for scope in renderer.item_scopes(task, renderer.for_each(task).value):
         runs = renderer.runs(task, scope)
         if not runs.is_known:

@@ -249,3 +249,14 @@ def test_staging_and_production_are_applied_separately(site: Site) -> None:
     site.run(*to_production)
     assert site.read("lobby.conf") == "server=www.example.org\n"
     assert site.read("test-bench.conf") == "server=staging.example.org\n"
+
+
+def test_controller_lists_its_players(site: Site) -> None:
+    inventory = section_blocks("groups and hostvars", "yaml")[0]
+    inventory = inventory.replace("address: 192.0.2.5, username: admin", "transport: local")
+    site.write("preflight.yml", re.sub(r"192\.0\.2\.\d+", "127.0.0.1", inventory))
+    site.write("players.j2", section_blocks("groups and hostvars", "text")[0])
+    write_example(site, "groups and hostvars", 1)
+    site.apply()
+    assert site.read("srv/show/players.conf") == "north 127.0.0.1:7000\nsouth 127.0.0.1:7001\n"
+    assert_nothing_to_do(site)

@@ -174,7 +174,7 @@ def test_account_is_withheld_only_if_the_whole_playbook_has_become(site):
 @pytest.mark.parametrize(
     ("read", "hint"),
     [
-        ("groups.dramble", "cannot read about other targets"),
+        ("play_hosts", "write `groups['all']` or another group"),
         ("ansible_facts.memfree_mb", "write `facts.memory.available_gb`"),
     ],
 )

@@ -33,6 +33,7 @@ from preflight.project.inventory.ansible_yaml import (
     is_portable,
 )
 from preflight.project.inventory.csv_hosts import MAX_HOSTS, is_spreadsheet
+from preflight.project.inventory.group_order import AnsibleOrder
 from preflight.project.inventory.variable_files import Layer, Locate
 from preflight.warnings import NamedWarning, Warn
 
@@ -68,6 +69,7 @@ class AnsibleInventory:
         self.groups: dict[str, Layer] = {}
         self.children: dict[str, dict[str, Locate]] = {}
         self.priorities: dict[str, int] = {}
+        self.order = AnsibleOrder()
         self.sources: list[Source] = []
         self.problems: list[Problem] = []
         self.warnings: list[NamedWarning] = []
@@ -79,9 +81,11 @@ class AnsibleInventory:
         if name not in self.groups:
             self.groups[name] = Layer(f"group {name} in {self._name}")
             self.children[name] = {}
+            self.order.add_group(name)
 
     def add_child(self, group: str, child: str, locate: Locate) -> None:
         """Put one group into another."""
+        self.order.add_child(group, child)
         if child == "all":
             self.problems.append(locate("'all' contains every group, so none can contain it"))
         elif group != "all":
@@ -110,6 +114,7 @@ class AnsibleInventory:
                 self.hosts[name] = AnsibleHost(Layer(f"target {name}"), {}, locate)
                 if match:  # as in Ansible, only where the host first appears
                     self.hosts[name].vars.set("ansible_port", int(match["port"][:9]), locate)
+            self.order.add_host(group, name)
             host = self.hosts[name]
             host.vars.values.update(variables.values)
             host.vars.locations.update(variables.locations)
@@ -198,6 +203,7 @@ def _read_ini(file: str, text: str, inventory: AnsibleInventory) -> None:
                 mentioned.setdefault(group, locate)
                 if kind != "vars":
                     defined.add(group)
+                    inventory.order.add_to_waiting_parents(group)
                 if kind not in ("hosts", "vars", "children"):
                     raise ValueError(f"unknown section type {kind!r}: write vars or children")
             elif line.startswith("[") and line.endswith("]"):

@@ -33,6 +33,7 @@ from preflight.project.inventory.ansible_connection import (
     lost_variables,
 )
 from preflight.project.inventory.ansible_yaml import AnsibleBuilder, VaultBuilder
+from preflight.project.inventory.group_order import AnsibleOrder
 from preflight.project.inventory.hosts import (
     HOST_PREFIX,
     LOCALHOST,
@@ -79,6 +80,7 @@ class Inventory(NamedTuple):
 
     hosts: list[Host]
     groups: list[str]
+    ansible_order: AnsibleOrder | None
     variables: InventoryVariables
     warnings: list[NamedWarning]
     login_cells: list[LoginCell]
@@ -156,6 +158,7 @@ class _Assembly:
         return Inventory(
             hosts=hosts,
             groups=list(self._groups),
+            ansible_order=self._ansible.order if self._ansible else None,
             variables=variables,
             warnings=_distinct(self._warnings),
             login_cells=self._login_cells,

@@ -22,6 +22,7 @@ from preflight.parsing.source import Source, pause_collector, read_source
 from preflight.parsing.suggest import did_you_mean
 from preflight.parsing.text_file import misnamed
 from preflight.project.inventory.assembly import RawInventory, read_inventory
+from preflight.project.inventory.group_order import AnsibleOrder
 from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, LoginCell
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.root import CONFIG_NAME, project_folder
@@ -32,6 +33,7 @@ from preflight.project.untemplated import literal_templates
 from preflight.project.variables import merge_into, parse_override, value_at
 from preflight.project.warning_names import unknown_warning
 from preflight.project.watch import WatchConfig, without_addresses
+from preflight.templating.inventory import Answers
 from preflight.warnings import Level, NamedWarning, Warn, WarningPolicy
 
 _CONTROLLER = HOST_PREFIX + LOCALHOST.name
@@ -53,6 +55,7 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     vars: dict[str, object] = {}
     facts: dict[str, str | dict[str, str]] = {}
     groups: list[str] = []
+    ansible_order: AnsibleOrder | None = None
     hosts: list[Host] = []
     variables: InventoryVariables = InventoryVariables()
     has_inventory: bool = False
@@ -68,6 +71,8 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     paths: list[Path] = []
     sources: list[Source] = []
     login_cells: list[LoginCell] = []  # they warn unless ssh_config sets their field
+    is_bundled: bool = False
+    bundled_answers: Answers | None = None  # all that a bundle knows of groups and hostvars
 
     @property
     def warning_policy(self) -> WarningPolicy:
@@ -135,6 +140,7 @@ def read_project(folder: Path, source: Source) -> Project:
             name: item if isinstance(item, str) else {**item} for name, item in config.facts.items()
         },
         groups=inventory.groups,
+        ansible_order=inventory.ansible_order,
         hosts=inventory.hosts,
         variables=inventory.variables,
         has_inventory=config.inventory is not msgspec.UNSET,

@@ -151,7 +151,11 @@ KEYWORD_HINTS = by_name(
         "post_tasks pre_tasks": "list them in order under 'tasks'",
         "remote_user": "set 'username' in the inventory",
         "roles": "call an action with 'uses' in a task",
-        "run_once": "choose one target, as in `when: target.name == 'lobby'`",
+        "run_once": (
+            "write `when: inventory_hostname == groups['NAME'][0]`; unlike with run_once, the task "
+            "runs nowhere if that host is offline or not selected, and the other hosts neither "
+            "wait for the task nor get its result"
+        ),
         "serial": "write `throttle: 1` on a task, or set 'rollout' in the playbook",
         "until": "write `{retries: 3, failed_when: result.rc != 0}`, with the opposite condition",
         "vars_files": _MOVE_VARS,

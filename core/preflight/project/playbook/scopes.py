@@ -49,6 +49,10 @@ class Scopes:
             self._inner[action.key] = inner
         return self._inner[action.key]
 
+    def of_condition(self, task: TaskSpec, action: Action) -> Scope:
+        """Return the scope for the condition of an action around ``task``."""
+        return self._with_results(task, action.outer)
+
     def is_enabled(self, task: TaskSpec) -> bool:
         """Evaluate the conditions of the enclosing actions and, without a loop, of the task."""
         if not self.actions_enabled(task):
@@ -62,7 +66,7 @@ class Scopes:
         """
         actions = [action for action in task.actions if action.when is not None]
         return all(
-            evaluate_condition(action.when, self._with_results(task, action.outer))
+            evaluate_condition(action.when, self.of_condition(task, action))
             for action in reversed(actions)
         )
 

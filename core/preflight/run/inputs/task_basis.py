@@ -6,11 +6,12 @@ trusts the result only while the two are equal. The basis has four parts:
 =============  ==========================================================================
 ``task``       the task as it is written, without its name and place
 ``login``      the transport, address, port and user
-``variables``  the unrendered variables that it mentions, and the files of its secrets
+``variables``  the unrendered variables that it mentions, the files of its secrets, and
+               the values that it reads through ``groups`` and ``hostvars``
 ``sources``    the content of the files and folders that it reads, whose names are stored
 =============  ==========================================================================
 
-None of them needs rendering or decrypting, so ``status`` needs neither a target nor a key. A run
+None of them needs a fact or a secret, so ``status`` needs neither a target nor a key. A run
 records the digests of its plugins only once, so the history and the status add them to ``sources``
 later (``with_plugin``). Facts and other connection settings, such as those of SSH, are not covered.
 """
@@ -30,6 +31,7 @@ from preflight.errors import PreflightError
 from preflight.events.types import Basis
 from preflight.interfaces.effects import CONTENT, Effects, Touch
 from preflight.parsing.nested import as_dict, as_list, texts_in
+from preflight.plan.inventory_reads import may_read_inventory
 from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.used_vars import (
     Text,
@@ -49,6 +51,7 @@ from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests, significant_fields
 from preflight.sources.digests import NAMES_AND_CONTENT
 from preflight.templating import ansible_names
+from preflight.templating.inventory import INVENTORY_WORD
 from preflight.templating.secret_names import secret_names
 
 # Labels, and the keys that differ with the playbook that imports the task.
@@ -98,7 +101,7 @@ class BasisDigests:
         return Basis(
             task=definition,
             login=self._logins[login],
-            variables=self._variables(inputs, texts, host),
+            variables=self._variables(inputs, texts, host, files),
             sources=self._digests.of_value(sources) if sources else "",
             files={param: list(names) for param, names in files.items()},
         )
@@ -181,7 +184,13 @@ class BasisDigests:
             self._definitions[spec.key] = self._digests.of_value(fields), dynamic
         return self._definitions[spec.key]
 
-    def _variables(self, inputs: TaskInputs, texts: tuple[Text, ...], host: Host) -> str:
+    def _variables(
+        self,
+        inputs: TaskInputs,
+        texts: tuple[Text, ...],
+        host: Host,
+        files: Mapping[str, Sequence[str]],
+    ) -> str:
         """Return the digest of what ``texts`` may read. A secret is represented by its file."""
         if not texts:
             return ""
@@ -210,8 +219,13 @@ class BasisDigests:
             values["secrets"] = {
                 name: digest for name, digest in self._secret_files.items() if name in names
             }
+        reads_inventory = INVENTORY_WORD.search(source) and may_read_inventory(texts, used)
+        if reads_inventory and (read := inputs.inventory_values(inputs.template_texts(files))):
+            values["inventory"] = read
         result = self._digests.of_value(values)
-        if not (used or "groups" in values or ansible_names.ANY_NAME.search(source)):
+        if not (
+            used or reads_inventory or "groups" in values or ansible_names.ANY_NAME.search(source)
+        ):
             self._common[texts] = result
         return result
 

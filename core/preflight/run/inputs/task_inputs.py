@@ -20,6 +20,7 @@ from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undec
 from preflight.interfaces.module import Args, TaskContext
 from preflight.parsing.nested import texts_in
 from preflight.parsing.text_file import decode, read_limited
+from preflight.plan.inventory_reads import InventoryReads
 from preflight.project.playbook.model import TaskSpec, playbook_folders, resolve_source
 from preflight.project.playbook.plugin_sources import (
     DESTINATION_PARAM,
@@ -283,6 +284,17 @@ class TaskInputs:
         if name not in self._template_texts:
             self._template_texts[name] = self.read_template(name)
         return self._template_texts[name]
+
+    def template_texts(self, files: Mapping[str, Sequence[str]]) -> dict[str, str]:
+        """Return the texts of the readable templates among ``files``, which are listed by param."""
+        names = (name for param in self.module.templates for name in files.get(param, ()))
+        return {name: text for name in names if (text := self.template_text(name)) is not None}
+
+    def inventory_values(self, templates: Mapping[str, str]) -> list[list[object]]:
+        """Return what the task reads through ``groups`` and ``hostvars``, for a digest."""
+        reads = InventoryReads(self.scope.root.vars, self.scope.root.target)
+        reads.add_task(self.spec, templates, self.module.config)
+        return reads.values()
 
     def read_template(self, name: str) -> str | None:
         """Return the text that a template file has now, or ``None`` if it cannot be read."""

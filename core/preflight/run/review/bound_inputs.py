@@ -16,6 +16,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Become
 from preflight.parsing.nested import texts_in
 from preflight.plan import review_formats as formats
+from preflight.plan.inventory_reads import InventoryReads, may_read_inventory
 from preflight.plan.review import Fingerprint
 from preflight.plan.review_formats import CURRENT, Format, not_covered, version_2_definition
 from preflight.project.playbook.used_vars import Text, task_vars
@@ -97,6 +98,7 @@ class BoundInputs:
         await self._hash_config_sources(lambda _: None)
         become, texts = become_as_written(spec), [*bound_texts(spec), *self._outside_texts()]
         variables = self._used_variables(texts)
+        variables = {**variables, **self._from_inventory(texts, variables)}
         strings = [*(text.text for text in texts), *texts_in(variables)]
         known = self._context.secret_names if self._binds.indirect_names else ()
         if secrets := self._secret_values(secret_names(strings, known)):
@@ -119,6 +121,10 @@ class BoundInputs:
             return list(map(value_digest, groups))
         written = self._context.written_tasks.of(spec)
         variables = self._used_variables(written.conditions)
+        if may_read_inventory(written.conditions, variables):
+            reads = InventoryReads(self._context.scope.vars, self._context.scope.target)
+            reads.add_conditions(spec)
+            variables = {**variables, **_by_name(reads.values())}
         account = become.user + become.share if become else None
         return [self._hasher.digest(written.settings, variables, *self._login(), account)]
 
@@ -198,7 +204,9 @@ class BoundInputs:
     def _name_parts(self, secrets: Mapping[str, object]) -> None:
         spec = self._inputs.spec
         written = self._context.written_tasks.of(spec)
-        variables = self._used_variables([*written.texts, *self._outside_texts()])
+        texts = [*written.texts, *self._outside_texts()]
+        variables = self._used_variables(texts)
+        variables = {**variables, **self._from_inventory(texts, variables)}
         title = f"the health check {spec.name or spec.module}" if spec.is_health else "the task"
         self.parts = {
             title: [written.settings, spec.params, spec.for_each, become_as_written(spec)],
@@ -222,6 +230,13 @@ class BoundInputs:
             return task_vars(self._context.scope.vars, self._inputs.spec, texts)
         except PreflightError:  # an invalid template, which fails the task only if it is used
             return self._inputs.scope.vars
+
+    def _from_inventory(self, texts: Iterable[Text], variables: object) -> dict[str, object]:
+        """Return what the task reads through ``groups`` and ``hostvars``, as if by variable."""
+        if not may_read_inventory(texts, variables):
+            return {}
+        files = {name: self._inputs.template_text(name) or "" for name in sorted(self._templates)}
+        return _by_name(self._inputs.inventory_values(files))
 
     def _secret_values(self, names: Iterable[str]) -> dict[str, object]:
         secrets: dict[str, object] = {}
@@ -255,6 +270,11 @@ def require_same_inputs(
     if bound:
         bound.require_same_config(expected, key)
     return key
+
+
+def _by_name(values: list[list[object]]) -> dict[str, object]:
+    """Name what was read from the inventory. No template can write such a variable's name."""
+    return {"groups or hostvars": values} if values else {}
 
 
 def _source_part(name: str) -> str:

@@ -14,6 +14,7 @@ from preflight.errors import PreflightError
 from preflight.events import Change
 from preflight.interfaces.module import ItemResult
 from preflight.parsing.nested import as_dict, texts_in
+from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.used_vars import Text, task_vars, texts_of
 from preflight.run.inputs.task_inputs import TaskInputs
@@ -68,6 +69,8 @@ def _values_read(inputs: TaskInputs, plan: TargetPlan) -> Iterator[object]:
     except PreflightError:  # an invalid template, which fails the task only if it is used
         variables = inputs.scope.vars
     yield from _leaves(variables, ("vars",))
+    if may_read_inventory(texts, variables):
+        yield from inputs.inventory_values(inputs.template_texts(inputs.param_sources()))
     source = "\n".join([*(each.text for each in texts), *texts_in(variables)])
     if "groups" in source or ("group_names" in source and "group_names" not in plan.vars):
         yield "groups", sorted(plan.host.groups)

@@ -107,7 +107,7 @@ def untested_handlers(plans: Sequence[TargetPlan]) -> list[NamedWarning]:
         for task in plan.tasks
         if task.key in plan.skipped_by_tag
         and not plan.skipped_by_tag.issuperset(task.on_change)
-        and not OfflineRenderer(plan.vars, plan.host.names()).is_disabled(task)
+        and not OfflineRenderer(plan.vars, plan.names()).is_disabled(task)
     }
     return [task.warning(_untested_handler(task.name)) for task in handlers.values()]
 

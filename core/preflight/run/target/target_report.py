@@ -316,7 +316,7 @@ def display_name(task: TaskSpec | Action, plan: TargetPlan) -> str:
     if not has_template(task.name):
         return task.name
     try:
-        scope = Scope(vars=plan.vars, target=plan.host.names())
+        scope = Scope(vars=plan.vars, target=plan.names())
         return str(render(task.name, Scopes(scope).of(task)))
     except PreflightError:
         return task.name

@@ -424,7 +424,6 @@ class TargetRun:
 
     async def _build_scope(self, target: Target) -> Scope:
         """Build the template scope, gathering facts only if a template needs them."""
-        host = self._plan.host
         facts: dict[str, object] = {}
         if self._plan.needs_facts:
             facts = await collect_facts(target, self._plan.own_facts, self.report.warn)
@@ -435,7 +434,7 @@ class TargetRun:
             facts=facts,
             ansible_facts=usable_facts(await collect_ansible_facts(target, wanted), self._plan),
             env=cast("dict[str, object]", facts.get("env", {})),
-            target=host.names(),
+            target=self._plan.names(),
             secret=secrets.find,
             on_derived=secrets.mask_derived,
             add_secret=secrets.add,

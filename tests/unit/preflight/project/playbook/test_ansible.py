@@ -170,7 +170,7 @@ def test_hints_for_variables_have_values(tmp_path):
         ("user: {name: a, update_password: on_create}", "to set it only once"),
         ("firewall_rule: {name: a, rule: limit}", "no rate limit"),
         ("reboot: ", "as in {condition: always}"),
-        ("debug: {var: hostvars.a}", "cannot read about other targets"),
+        ("debug: {var: play_hosts}", "or another group"),
     ],
 )
 def test_hint_keeps_the_meaning(tmp_path, task, hint):

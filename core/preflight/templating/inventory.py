@@ -1,0 +1,77 @@
+"""The questions that ``groups`` and ``hostvars`` ask of the inventory, and their answers.
+
+A template never holds the inventory. Each lookup becomes a small :class:`Question`, such as "the
+value at hostvars, north, port". The answers that a template has got are therefore exactly what its
+result depends on. Digests hash those answers, and a bundle stores them.
+
+``inventory_maps.py`` asks the questions, and ``plan/inventory.py`` answers them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Literal, Protocol, TypeAlias
+
+import msgspec
+
+from preflight.system.patterns import lazy_pattern
+
+GROUPS = "groups"
+HOSTVARS = "hostvars"
+INVENTORY_NAMES = (GROUPS, HOSTVARS)
+MAP_METHODS = ("get", "items", "keys", "values")
+OTHER_HOSTS = ""
+"""In place of a host's name, it stands for all hosts that have no answer of their own."""
+
+INVENTORY_WORD = lazy_pattern(r"(?<!target\.)\bgroups\b|\bhostvars\b")
+"""A text without a match uses neither name, unless one of its variables does."""
+
+KeyPath: TypeAlias = tuple[str | int, ...]
+
+
+class Question(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A question about ``path``, which begins with one of the two names. Bundles store it.
+
+    ``has`` asks whether a map has the last key, and ``member`` whether a group has the last name.
+    With ``like_ansible``, a variable is rendered as for the template file of a role.
+    """
+
+    kind: Literal["value", "keys", "has", "member"]
+    path: KeyPath
+    like_ansible: bool = False
+
+
+class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The answer to a :class:`Question`. Bundles store it.
+
+    ``data`` is in ``value``. The content of a ``map`` takes further questions, and so does that of
+    a ``list`` with maps in it, whose length is in ``value``. ``absent`` is a missing key.
+    ``undefined`` and ``error`` have a ``message``, and only the former gives way to a default.
+    ``made_from`` names the other variables from which a variable was rendered.
+    """
+
+    kind: Literal["data", "map", "list", "absent", "undefined", "error"]
+    value: object = None
+    message: str = ""
+    made_from: tuple[str, ...] = ()
+
+
+Answers: TypeAlias = list[tuple[Question, Answer]]
+
+
+class Inventory(Protocol):
+    """What templates can know about the hosts of a project."""
+
+    def answer(self, question: Question) -> Answer: ...
+
+    def candidates(self, path: KeyPath) -> Iterable[str]:
+        """Return the keys of a map, as suggestions in an error. They do not count as read."""
+        ...
+
+
+def written(path: KeyPath) -> str:
+    """Return a path as a template would write it, such as ``hostvars['north'].port``."""
+    text = str(path[0])
+    for depth, key in enumerate(path[1:]):
+        text += f".{key}" if depth and str(key).isidentifier() else f"[{key!r}]"
+    return text
