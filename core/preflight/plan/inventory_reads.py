@@ -12,6 +12,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from copy import copy
+from functools import partial
 from typing import TYPE_CHECKING, cast
 
 from msgspec.structs import replace
@@ -234,12 +235,25 @@ class InventoryReads:
         if (task.key, text) in self._searched:  # for an earlier item
             return
         self._searched.add((task.key, text))
-        mentions = Mentions()
+        like_ansible = text.file and scope.in_roles
+        mentions = Mentions(partial(self._add_variable, like_ansible=like_ansible))
         mentions.add(text.text, scope, text.names, condition=text.condition, file=text.file)
         if mentions.has_any_variable:
             self.computed.append(task)
         self._add_groups(mentions)
-        self._add_variables(mentions, like_ansible=text.file and scope.in_roles)
+        self._add_variables(mentions, like_ansible=like_ansible)
+
+    def _add_variable(self, name: str, scope: Scope, *, like_ansible: bool) -> bool:
+        """Add what a variable or input reads, and return true, if it needs no machine."""
+        if like_ansible and not scope.in_roles:
+            return False
+        self._recorder.answers = {}
+        render = self._renderer.file if like_ansible else self._renderer.value
+        outcome = render(f"{{{{ vars[{name!r}] }}}}", scope)
+        if outcome.error or outcome.depends_on_target:
+            return False
+        self._answers |= self._recorder.answers
+        return True
 
     def _add_groups(self, mentions: Mentions) -> None:
         every = self._keep(Question("keys", (GROUPS,))).value if mentions.has_any_group else []

@@ -9,7 +9,7 @@ understood here may read all its variables.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from enum import Enum, auto
 from functools import lru_cache
 from typing import cast
@@ -36,9 +36,14 @@ _BY_ATTRIBUTE = ("map", "rejectattr", "selectattr", "sort", "sum", "unique")
 
 
 class Mentions:
-    """What the templates given to :meth:`add` mention, directly or through variables."""
+    """What the templates given to :meth:`add` mention, directly or through variables.
 
-    def __init__(self) -> None:
+    A variable's value is a template too, and may need no machine. ``render_variable`` tries to
+    render a variable in a scope. If it returns true, the variable's mentions are left out.
+    """
+
+    def __init__(self, render_variable: Callable[[str, Scope], bool] | None = None) -> None:
+        self._render_variable = render_variable
         self.groups: set[str] = set()
         self.variables: set[str] = set()
         self.has_any_group = False
@@ -67,8 +72,17 @@ class Mentions:
         key = name, id(scope)
         if key not in self._shapes:
             self._shapes[key] = None  # ends a cycle
-            self._shapes[key] = self._look_up(name, scope)
+            if not self._needs_no_search(name, scope):
+                self._shapes[key] = self._look_up(name, scope)
         return self._shapes[key]
+
+    def _needs_no_search(self, name: str, scope: Scope) -> bool:
+        if self._render_variable is None:
+            return False
+        of_variable = Mentions()
+        if of_variable.shape_of_variable(name, scope) is not None:  # its user decides what is read
+            return False
+        return not of_variable or self._render_variable(name, scope)
 
     def _look_up(self, name: str, scope: Scope) -> _Shape | None:
         level, is_input = scope, False

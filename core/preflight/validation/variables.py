@@ -154,7 +154,7 @@ def _find_undefined_uses(
 
     uses: dict[tuple[str, str], _UndefinedUse] = {}
     for plan in plans:
-        visible = {scope: _inside(each, _defined(plan)) for scope, each in action_of_scope.items()}
+        visible = {scope: _visible(each, plan) for scope, each in action_of_scope.items()}
         lacks_any = any(
             any(_undefined(visible[scope], paths)) for scope, paths in needed_in_scope.items()
         )
@@ -248,7 +248,12 @@ def _advice_for_some(
 
 def _defined(plan: TargetPlan) -> dict[str, object]:
     """Return a target's variables, and the Ansible variables that preflight provides."""
-    return ansible_names.outline(plan.names()) | inventory_outline(plan.inventory) | plan.vars
+    return ansible_names.outline(plan.names()) | plan.vars
+
+
+def _visible(action: Action | None, plan: TargetPlan) -> dict[str, object]:
+    """Return all names inside an action. Even a role's default hides ``groups`` or ``hostvars``."""
+    return inventory_outline(plan.inventory) | _inside(action, _defined(plan))
 
 
 def _role_action(step: TaskSpec | Action) -> Action | None:
@@ -348,7 +353,7 @@ def _items_in_names(
             continue
         fails: list[bool] = []
         for plan in plans:
-            defined = _inside(_role_action(task), _defined(plan))
+            defined = _visible(_role_action(task), plan)
             if any(_value(defined, path) is _MISSING for path in paths):
                 fails.append(not task.reads and _certainly_starts(task, plan))
         if fails:
@@ -411,7 +416,7 @@ def _undefined_operands(task: TaskSpec, plans: Sequence[TargetPlan]) -> Iterator
             # Results are defined at run time, and lacking names have their own warning.
             if not path or path[0] in task.reads.values() or _lacking_name(path):
                 continue
-            seen = (_inside(_role_action(task), _defined(plan)) for plan in plans)
+            seen = (_visible(_role_action(task), plan) for plan in plans)
             if any(_value(variables, path) is not _MISSING for variables in seen):
                 continue
             is_guarded = any(guarded_names(other).intersection(path) for other in conditions)
@@ -504,7 +509,7 @@ def _hidden_by_role(
         for variable, value in role_values_read(task, texts, plan)
         for name in _lacking_names(value)
     }
-    undefined = _undefined(_inside(task.action, _defined(plan)), _needed(task, files))
+    undefined = _undefined(_visible(task.action, plan), _needed(task, files))
     errors = {_lacking_name(name.split(".")) for name in undefined}
     return {(variable, name) for variable, name in found if name not in errors}
 

@@ -136,6 +136,39 @@ def test_bundle_has_only_what_is_read(site: Site, template: str) -> None:
     assert site.read("desk.conf") == LISTED
 
 
+@each_template
+def test_role_reads_the_inventory_in_a_run_and_in_a_bundle(site: Site, template: str) -> None:
+    site.write("roles/show/templates/a.j2", template + "{{ first }} {{ room }}")
+    site.write("roles/show/defaults/main.yml", "first: \"{{ groups['players'][0] }}\"")
+    action = {"name": "show", "inputs": {"room": {}}, "tasks": [write_list(site)]}
+    site.write("roles/show/action.yml", json.dumps(action))
+    (site.folder / "a.j2").unlink()
+    site.edit("preflight.yml", "port: 7001", "port: 7001, room: cellar")
+    site.playbook({"uses": "show", "with": {"room": "{{ hostvars.north.room }}"}}, targets="desks")
+    site.run("validate", "site.yml")
+    site.apply("-t", "spare")
+    site.run("apply", "--bundle", str(stage(site)), "-t", "desk")
+    assert site.read("desk.conf") == site.read("spare.conf") == f"{LISTED}north attic"
+
+
+def test_bundle_of_a_kiosk_has_only_its_own_server(site: Site) -> None:
+    site.edit(
+        "preflight.yml", "desk, transport", "desk, platform: {os: linux, arch: arm64}, transport"
+    )
+    url = "http://{{ hostvars.north.ansible_host }}:{{ hostvars.north.port }}"
+    site.playbook({"uses": "preflight/linux-kiosk", "with": {"url": url}}, become=True)
+    answers = json.loads(member(stage(site), "plan.json"))["inventory"]
+    assert {question["path"][1] for question, _ in answers} == {"north"}
+
+
+def test_own_variable_of_a_role_is_not_merged_with_the_inventory(site: Site) -> None:
+    site.write("roles/user/defaults/main.yml", "groups: {extra: [video]}")
+    action = {"name": "user", "tasks": [{"debug": {"msg": "in {{ groups.extra[0] }}"}}]}
+    site.write("roles/user/action.yml", json.dumps(action))
+    site.playbook({"uses": "user"}, targets="desks")
+    assert "in video" in site.apply()
+
+
 def test_bundle_does_not_take_a_default_for_what_it_lacks(site: Site) -> None:
     site.write("a.j2", "{{ groups.players | default([]) }}")
     site.playbook(write_list(site, when="wanted | default(false)"))

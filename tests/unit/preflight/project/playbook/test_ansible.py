@@ -50,6 +50,8 @@ def test_hints_for_modules_and_keywords_give_valid_tasks(tmp_path):
     tasks += [sh("true") | yaml.safe_load(text) for text in snippets(KEYWORD_HINTS)]
     assert len(tasks) > 10
     site = Site(tmp_path)
+    site.edit("preflight.yml", '"hosts"', '"groups": {"NAME": {}}, "hosts"')
+    site.edit("preflight.yml", '"transport"', '"groups": ["NAME"], "transport"')
     for source in ("player.asc", "player.list"):
         site.write(source, "")
     loops = {"videos": {"day": 1}, "folders": ["a"], "users": [{"files": ["a"]}]}
