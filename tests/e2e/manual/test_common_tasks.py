@@ -257,6 +257,6 @@ def test_controller_lists_its_players(site: Site) -> None:
     site.write("preflight.yml", re.sub(r"192\.0\.2\.\d+", "127.0.0.1", inventory))
     site.write("players.j2", section_blocks("groups and hostvars", "text")[0])
     write_example(site, "groups and hostvars", 1)
-    site.apply()
+    site.apply("-t", "desk")
     assert site.read("srv/show/players.conf") == "north 127.0.0.1:7000\nsouth 127.0.0.1:7001\n"
-    assert_nothing_to_do(site)
+    site.run("check", "site.yml", "--exit-code", "-t", "desk")

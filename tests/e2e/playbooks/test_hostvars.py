@@ -95,7 +95,18 @@ def test_status_follows_only_what_is_read(site: Site, template: str) -> None:
     make_unrelated_edits(site)
     site.run("status", "desks", "--exit-code")
     site.edit("preflight.yml", "7001", "7002")
-    assert "variable" in site.run("status", "desks", "--output", "json")
+    site.run("status", "desks", "--exit-code", code=1)
+
+
+def test_retry_is_refused_only_after_a_value_that_was_read_has_changed(site: Site) -> None:
+    site.playbook(write_list(site), sh("test -e ready"), targets="desks")
+    site.apply(code=1)
+    site.write("ready", "")
+    site.edit("preflight.yml", "7001", "7002")
+    assert "has changed since" in site.run("retry", code=3)
+    site.edit("preflight.yml", "7002", "7001")
+    make_unrelated_edits(site)
+    site.run("retry")
 
 
 def test_review_binds_what_a_waiting_task_reads(site: Site) -> None:
