@@ -376,3 +376,49 @@ def test_warns_of_dropping_the_waves_after_a_halt(site):
     assert "--reviewed r.json --waves 1\n" in site.run("check", "site.yml", "--save", "r.json")
     assert "stopped at a: without --waves" in site.apply("-e", "value=good")
     assert "stopped at" not in site.run("check", "site.yml")
+
+
+def sync_films(**params):
+    return {"sync": {"src": "films", "dest": "copies/{{ target.name }}", **params}}
+
+
+def write_on_b(path):
+    """Return a task that writes a file after the first target has been updated."""
+    script = f"mkdir -p $(dirname {path}); echo new > {path}"
+    return {**sh(script), "when": "target.name == 'b'"}
+
+
+@pytest.mark.parametrize(
+    ("task", "litter"),
+    [
+        (sync_films(exclude=["Thumbs.db"]), "films/Thumbs.db"),
+        (sync_films(exclude=["@eaDir/"]), "films/@eaDir/intro"),
+        (sync_films(exclude="{{ ['*.tmp'] + ['*.log'] }}"), "films/a.log"),  # as in linux-app
+        (sync_films(exclude=["{{ item }}"]) | {"for_each": ["*.log"]}, "films/a.log"),
+    ],
+    ids=["file", "folder", "template", "loop"],
+)
+def test_an_excluded_file_is_no_edit_during_the_rollout(site, task, litter):
+    site.write("films/intro", "good\n")
+    site.playbook(write_on_b(litter), task, health=[LOOK])
+    site.apply("--waves", "1", "--soak", "0")
+    assert site.read(litter) == "new\n"
+    assert site.read("copies/c/intro") == "good\n"
+
+
+@pytest.mark.parametrize("flags", [(), ("--processes", "2")], ids=len)
+def test_a_file_that_is_not_excluded_is_an_edit_during_the_rollout(site, flags):
+    site.write("films/intro", "good\n")
+    site.playbook(write_on_b("films/outro"), sync_films(exclude=["*.log"]), health=[LOOK])
+    output = site.apply("--waves", "1", "--soak", "0", *flags, code=1)
+    assert "films was edited during the rollout" in " ".join(output.split())
+    assert not site.read("copies/b/intro")
+
+
+def test_a_folder_is_compared_only_under_the_same_excludes(site):
+    for name in "abc":
+        site.write(f"films/{name}", name)
+    everything = sync_films(dest="all/{{ target.name }}")
+    site.playbook(sync_films(exclude=["{{ target.name }}"]), everything, health=[LOOK])
+    site.apply("--waves", "1", "--soak", "0")
+    assert site.read("copies/c/a") == "a"

@@ -234,9 +234,13 @@ class TaskInputs:
         params = self.spec.params
         written = texts_in(params.get(self.module.exclude_param))
         patterns = [text for text in written if not has_template(text)]
-        if patterns and self.module.list_folder:
+        return self.names_without(patterns, params, folder) if patterns else None
+
+    def names_without(self, patterns: Sequence[str], args: Args, folder: Path) -> list[str] | None:
+        """Return the names that the module reads in a folder, or ``None`` for all. Blocks."""
+        if self.module.list_folder:
             with suppress(PreflightError, OSError, ValueError):  # reported when the task runs
-                return list(self.module.list_folder(folder, patterns, params))
+                return list(self.module.list_folder(folder, patterns, args))
         return None
 
     def reads(self, path: Path, source: Path) -> bool:

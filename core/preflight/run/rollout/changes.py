@@ -6,21 +6,23 @@ import hashlib
 import ntpath
 import os
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.events import Change
-from preflight.interfaces.module import ItemResult
+from preflight.interfaces.module import Args, ItemResult
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.used_vars import Text, task_vars, texts_of
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.run.rollout.gate import Sources, TaskChange
+from preflight.run.rollout.gate import Sources, TaskChange, source_key
 from preflight.run.state.digests import canonical_json
-from preflight.sources.digests import hash_source
+from preflight.sources.digests import NAMES_AND_CONTENT, hash_source
 from preflight.system.threads import run_in_thread
 
 
@@ -42,12 +44,39 @@ def identify(inputs: TaskInputs, plan: TargetPlan, results: Sequence[ItemResult]
 
 
 async def hash_sources(inputs: TaskInputs) -> Sources:
-    names = [name for _, name in _source_names(inputs)]
-    digests = {_printable(inputs.resolve(name)): await inputs.digest(name) for name in names}
+    """Hash what a task reads, to notice an edit during the rollout. Nothing here is stored."""
+    digests: Sources = {}
+    selections = _selections(inputs)
+    for _, name in _source_names(inputs):
+        path = inputs.resolve(name)
+        if name not in selections:
+            digests[_printable(path)] = await inputs.digest(name)
+            continue
+        for patterns, args in selections[name].items():
+            select = partial(inputs.names_without, patterns, args)
+            key = source_key(_printable(path), _digest(patterns))
+            digests[key] = await hash_source(path, NAMES_AND_CONTENT._replace(select=select))
     if (plugin := inputs.module.executable) is not None:
         own_files = await run_in_thread(inputs.module.own_digests)
         digests[_printable(plugin)] = _digest([await hash_source(plugin), own_files])
     return digests
+
+
+def _selections(inputs: TaskInputs) -> dict[str, dict[tuple[str, ...], Args]]:
+    """Return the rendered exclude patterns of each source, with an item's params for each list.
+
+    A source is missing if its module excludes nothing, or if the params are not known yet.
+    """
+    selections: dict[str, dict[tuple[str, ...], Args]] = {}
+    module = inputs.module
+    if module.list_folder is None:
+        return selections
+    with suppress(PreflightError):  # reported when the task runs
+        for _, args in inputs.items.runnable():
+            patterns = tuple(texts_in(args.get(module.exclude_param)))
+            for _, name in inputs.sources(args):
+                selections.setdefault(name, {})[patterns] = args
+    return selections
 
 
 def _added_lines(diff: Change) -> list[str]:

@@ -45,7 +45,14 @@ from preflight.events.types import Judgement, RolloutState, WaveState
 from preflight.events.warning_gate import warning_event
 from preflight.notes.answers import BlameAbsent
 from preflight.run.context import RunContext
-from preflight.run.rollout.gate import Answer, FirstCheckResult, Sources, Stage, TaskChange
+from preflight.run.rollout.gate import (
+    Answer,
+    FirstCheckResult,
+    Sources,
+    Stage,
+    TaskChange,
+    source_path,
+)
 from preflight.run.rollout.halt_rules import entries_about, goes_first
 from preflight.run.rollout.head_start import HeadStart
 from preflight.run.rollout.held_changes import HeldChanges, free_to_change
@@ -448,8 +455,9 @@ class Rollout:
 
     def _are_unedited(self, sources: Sources) -> bool:
         """Halt and return False if a source differs from what an earlier target received."""
-        for path, digest in sources.items():
-            if self._sources.get(path, digest) != digest:
+        for key, digest in sources.items():
+            if self._sources.get(key, digest) != digest:
+                path = source_path(key)
                 reason = (
                     f"{path} was edited during the rollout, so the targets would get different "
                     "versions: finish the edit, and apply again"

@@ -21,7 +21,16 @@ With ``stay``, it asks whether to keep its login and its slot. It may if it is c
 """
 Answer: TypeAlias = Literal["go", "wait", "stop"]
 Sources: TypeAlias = dict[str, str]
-"""The digests of files and folders on the controller, by path."""
+"""The digests of files and folders on the controller, by path or by :func:`source_key`."""
+
+
+def source_key(path: str, excludes_digest: str) -> str:
+    """Return a key under which a folder is compared only with itself under the same excludes."""
+    return f"{path}\0{excludes_digest}"
+
+
+def source_path(key: str) -> str:
+    return key.partition("\0")[0]
 
 
 class TaskChange(msgspec.Struct, frozen=True):
