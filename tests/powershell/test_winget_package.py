@@ -78,7 +78,7 @@ async def test_versions_ignore_insignificant_zeros(bench, machine, version, diff
     ("faults", "message"),
     [
         ({"cannot_start": True}, "(?s)could not be started.*log in at the screen"),
-        ({"exit_codes": {"export": 0xC0000022 - 2**32}}, "cannot start.*0xC0000022.*sign in"),
+        ({"exit_codes": {"export": 0xC0000022 - 2**32}}, "cannot start.*0xC0000022.*log in"),
         ({"exit_codes": {"export": 1}}, "exit code 1(?!.*log in)"),
         ({"broken_source": "winget"}, "0x8A15000F.*log in at the screen"),
         *(
@@ -182,19 +182,19 @@ async def test_account_without_a_source_installs_as_system(bench, machine):
 @pytest.mark.parametrize("more", [{"scope": "user"}, {"ensure": "absent"}, {"source": "museum"}])
 async def test_system_never_answers_for_an_account(bench, machine, more):
     install_for_system(machine)
-    with pytest.raises(TargetError, match=r"0x8A15000F\) for this account: sign in"):
+    with pytest.raises(TargetError, match=r"0x8A15000F\) for this account: log in"):
         await bench.check("winget_package", packages=["A.B", {"id": "Listed.App", **more}])
 
 
 async def test_system_never_installs_without_a_scope(bench, machine):
     install_for_system(machine, never_signed_in=True, exit_codes={"install": 0x8A150010 - 2**32})
-    with pytest.raises(ModuleError, match="no installer for all accounts: sign in"):
+    with pytest.raises(ModuleError, match="no installer for all accounts: log in"):
         await bench.apply("winget_package", packages=["A.B"])
 
 
 async def test_failed_retry_as_system_names_both_causes(bench, machine):
     install_for_system(machine, runtime="missing")
-    with pytest.raises(TargetError, match=r"0x8A15000F.* as SYSTEM failed .*0xC0000135.*sign in"):
+    with pytest.raises(TargetError, match=r"0x8A15000F.* as SYSTEM failed .*0xC0000135.*log in"):
         await bench.check("winget_package", packages=["A.B"])
 
 

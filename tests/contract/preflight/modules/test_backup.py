@@ -98,7 +98,7 @@ async def test_task_fails_before_any_change_if_it_cannot_save(
 @pytest.mark.parametrize("root", ["/", "D:\\", "\\\\nas\\films"])
 async def test_root_of_a_disk_has_no_place_for_a_backup(bench, root):
     goal = Goal(root, dict, [], [], False, None, "", "films", backup=True)
-    with pytest.raises(ModuleError, match="backup has cannot save files next to"):
+    with pytest.raises(ModuleError, match="backup cannot save files next to"):
         await SavedFolder.of(goal, Tree(root=root), bench.ctx)
 
 

@@ -47,7 +47,7 @@ async def test_downloads_and_repairs_drift(bench, web, film, via):
     [
         ("film", CHECKSUM),
         ("missing?token=sesame", "missing: .*HTTP 404"),
-        ("redirect?file:///none", "not a plain HTTP"),
+        ("redirect?file:///none", "other than a plain HTTP"),
     ],
 )
 async def test_failure_keeps_the_old_file(bench, web, film, via, path, message):
