@@ -256,7 +256,7 @@ class InventoryReads:
         return True
 
     def _add_groups(self, mentions: Mentions) -> None:
-        every = self._keep(Question("keys", (GROUPS,))).value if mentions.has_any_group else []
+        every = self._keep(Question("keys", (GROUPS,))).value if mentions.has_any_group else None
         for group in (*mentions.groups, *as_list(every)):
             self._keep(Question("value", (GROUPS, str(group))))
 

@@ -152,14 +152,18 @@ def _find_undefined_uses(
         action_of_scope[scope] = action
         needed_in_scope.setdefault(scope, set()).update(needed[key])
 
+    def lacks_any(visible: Mapping[str, dict[str, object]]) -> bool:
+        return any(any(_undefined(visible[name], paths)) for name, paths in needed_in_scope.items())
+
     uses: dict[tuple[str, str], _UndefinedUse] = {}
     for plan in plans:
+        # Two fast paths for most targets of a fleet. The first one needs none of Ansible's names.
+        own = {scope: _inside(each, plan.vars) for scope, each in action_of_scope.items()}
+        if not lacks_any(own):
+            continue
         visible = {scope: _visible(each, plan) for scope, each in action_of_scope.items()}
-        lacks_any = any(
-            any(_undefined(visible[scope], paths)) for scope, paths in needed_in_scope.items()
-        )
-        if not lacks_any:
-            continue  # fast path for most targets of a fleet
+        if not lacks_any(visible):
+            continue
 
         # An action is checked once, together with the last of its tasks that the tags select.
         running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
