@@ -153,8 +153,9 @@ class InventoryReads:
         for text in texts_in(task.for_each):
             self._add(task, Text(text), scope)
         items = renderer.for_each(task)
-        is_known = not items.depends_on_target and isinstance(items.value, list)
-        scopes = renderer.item_scopes(task, items.value if is_known else None)
+        values = None if items.depends_on_target else items.value
+        scopes = renderer.item_scopes(task, values)
+        is_known = isinstance(values, list)
         return [
             (each, is_known) for each in scopes if self._may_hold(task, task.when, each, is_known)
         ]
