@@ -77,8 +77,10 @@ class FileTrial(NamedTuple):
     """Returns the files that the action would use, and so must be tried."""
     run: Callable[[Mapping[str, str], RunScript], Awaitable[dict[str, str]]]
     """Gets the staged path of new files by their names. Returns a verdict on each that fails."""
-    reasons: Mapping[str, str]
-    """By verdict. Targets store the verdicts, in names of files."""
+    verdicts: Collection[str]
+    """All that ``run`` can return. Targets store the verdicts, in names of files."""
+    explain: Callable[[str, str], str]
+    """Gets a file's name and its verdict, and returns the reason."""
     lapsed: Callable[[Collection[str], RunScript], Awaitable[Collection[str]]]
     """Returns those of the stored verdicts whose cause was the target's, and has gone."""
     describe: Callable[[Folder, Mapping[str, str]], NamedWarning]

@@ -295,11 +295,16 @@ class Outlook(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     may_delete: bool = False
 
 
-class RejectedFile(msgspec.Struct, frozen=True, kw_only=True):
-    """A file that a task has kept out of its folder. ``path`` is relative to that folder."""
+class RejectedFile(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A file that a task has kept out of its folder. ``path`` is relative to that folder.
+
+    ``has_earlier_version`` says whether the folder keeps an older file at that path. Releases up
+    to 0.15 did not record it.
+    """
 
     path: str
     reason: str
+    has_earlier_version: bool | None = None
 
 
 class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):

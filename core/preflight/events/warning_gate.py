@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from preflight.errors import PreflightError, Reason
 from preflight.events.types import Diagnostic, Event, PluginWarning, RejectedFile, TargetFinished
 from preflight.warnings import NamedWarning, Warn, WarningPolicy
@@ -59,7 +61,7 @@ class WarningGate:
         """Whether the run has reported a warning as an error, which makes it fail."""
         self._pending: dict[str, dict[_Source, WarningError]] = {}  # the first errors, by target
         self._held_back: dict[tuple[str, str], str] = {}  # the first errors, by target and task
-        self._rejected: dict[tuple[str, str], dict[str, str]] = {}
+        self._rejected: dict[tuple[str, str], dict[str, RejectedFile]] = {}
 
     def decide(
         self, event: Diagnostic | PluginWarning, item: int | None = None, *, stops: bool = True
@@ -101,16 +103,16 @@ class WarningGate:
         """
         return self._held_back.pop((target, task), "")
 
-    def rejected(self, target: str, task: str) -> dict[str, str]:
-        """Return the reason for each file that a task keeps out, for the task to fill in."""
+    def rejected(self, target: str, task: str) -> dict[str, RejectedFile]:
+        """Return the files that a task keeps out, by their paths, for the task to fill in."""
         return self._rejected.setdefault((target, task), {})
 
     def rejected_files(self, target: str, task: str) -> list[RejectedFile]:
         """Take the same, for the task's result."""
-        reasons = self._rejected.pop((target, task), {})
+        files = self._rejected.pop((target, task), {})
         return [
-            RejectedFile(path=path.encode("utf-8", "backslashreplace").decode(), reason=reason)
-            for path, reason in sorted(reasons.items())
+            replace(file, path=path.encode("utf-8", "backslashreplace").decode())
+            for path, file in sorted(files.items())
         ]
 
     def task_error(self, target: str, task: str) -> WarningError | None:

@@ -93,6 +93,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     the latest apply to try the task on this basis got past it, whatever checks have found since.
     ``waits`` says that earlier changes may resolve the error; releases up to 0.8 did not store it.
     ``rejected`` has the reason for each slide that was kept out, by its path in the media folder.
+    ``has_earlier_version`` says for each whether an older file stayed; it is stored since 0.16.
     """
 
     playbook: str
@@ -112,6 +113,7 @@ class Evidence(msgspec.Struct, frozen=True, array_like=True, gc=False):
     waits: bool | None = None
     version: str = ""  # of preflight; stored since 0.13
     rejected: dict[str, str] = {}
+    has_earlier_version: dict[str, bool] = {}
 
 
 class Write(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -221,8 +223,8 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
             return
         self.evidence.pop(legacy_identity(run.playbook, event.task), None)
         entry, previous = _entry_for(run, event), self.evidence.get(_identity(event.basis))
-        has_run, rejected = _has_run(run, event, previous), _rejected(event, previous)
-        entry = replace(entry, has_run=has_run, rejected=rejected)
+        entry = replace(entry, has_run=_has_run(run, event, previous))
+        entry = _with_rejected(entry, event, previous)
         differed = previous is not None and previous.differs and event.status != "changed"
         has_begun_change = (
             previous is not None
@@ -335,11 +337,19 @@ def _has_run(run: Run, event: TaskFinished, previous: Evidence | None) -> bool:
     return is_past and not event.sources_changed
 
 
-def _rejected(event: TaskFinished, previous: Evidence | None) -> dict[str, str]:
+def _with_rejected(entry: Evidence, event: TaskFinished, previous: Evidence | None) -> Evidence:
     """A task that completes lists all such files. Another may not have got as far as to look."""
-    found = {file.path: file.reason for file in event.rejected}
+    reasons = {file.path: file.reason for file in event.rejected}
+    has_earlier_version = {
+        file.path: file.has_earlier_version
+        for file in event.rejected
+        if file.has_earlier_version is not None
+    }
     is_whole = event.status in ("ok", "changed") or event.reason == Reason.WHEN_FALSE
-    return found if is_whole or previous is None else previous.rejected | found
+    if previous is not None and not is_whole:
+        reasons = previous.rejected | reasons
+        has_earlier_version = previous.has_earlier_version | has_earlier_version
+    return replace(entry, rejected=reasons, has_earlier_version=has_earlier_version)
 
 
 def _would_change(run: Run, event: TaskFinished) -> bool:

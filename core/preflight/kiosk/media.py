@@ -38,6 +38,13 @@ _VERDICTS = {  # of try_media.sh
     "long-pdf": "over 100 pages: split it",
     "no-poppler": "a PDF needs the package poppler-utils: install that on the machine",
 }
+_OTHER_FORMAT = (
+    "not a video or image that the player can open: unpack it if it is an archive such as a zip "
+    "file, or export as MP4, JPEG or PNG"
+)
+_VIDEO_OR_IMAGE = lazy_pattern(
+    r"\.(avi|flv|m2ts|m4v|mkv|mov|mp4|mpe?g|mts|mxf|ogv|ts|webm|wmv|bmp|gif|jpe?g|png|tiff?|webp)"
+)
 # player.sh leaves out these files, and these folders with all that is in them.
 _LEFT_OUT = lazy_pattern(
     r"\..*|.*thumbs\.db|.*\.thm|@eaDir|[#@]recycle|\$RECYCLE\.BIN|System Volume Information",
@@ -123,6 +130,14 @@ async def _try_files(staged: Mapping[str, str], run: RunScript) -> dict[str, str
     return {names[int(number)]: verdict for verdict, number in found}
 
 
+def _explain(name: str, verdict: str) -> str:
+    """Suggest damage only if the file's format usually plays, since any other may be intact."""
+    usually_plays = _VIDEO_OR_IMAGE.fullmatch(_suffix(name)) or _is_sound(name)
+    if verdict == "unplayable" and not usually_plays:
+        return _OTHER_FORMAT
+    return _VERDICTS[verdict]
+
+
 async def _lapsed(verdicts: Collection[str], run: RunScript) -> list[str]:
     """A PDF gets another trial once the machine can draw it."""
     has_poppler = "no-poppler" in verdicts and await run("command -v pdfinfo")
@@ -181,7 +196,8 @@ _TRIAL = FileTrial(
     refused_names=_wrong_formats,
     candidates=_candidates,
     run=_try_files,
-    reasons=_VERDICTS,
+    verdicts=_VERDICTS,
+    explain=_explain,
     lapsed=_lapsed,
     describe=_warning,
 )

@@ -122,7 +122,8 @@ def _cause(word: str, following: str) -> str:
     if not word:
         return "the brackets are empty: remove them"
     is_time = re.search("[0-9]([ap]m|[-.:][0-9])", word)
-    pair = f"{word} {following}"
+    precedes_date = _is_date(following)  # so the fault is in the word alone
+    pair = word if precedes_date else f"{word} {following}"
     if re.search(_MONTH, pair) or re.search(_DATE_SIGN, word if is_time else pair):
         fix = f"write {_DATE_ADVICE}"
     elif is_time:
@@ -132,6 +133,11 @@ def _cause(word: str, following: str) -> str:
         )
     elif re.search("week|&|^and$", word):
         fix = "name the days, as in [mon-fri] or [sat, sun]"
+    elif precedes_date:
+        fix = (
+            f"write 'from' or 'until' before the date, as in [until {following}], "
+            "and put other text in round brackets"
+        )
     else:
         fix = (
             "write dates, days, times or a duration, as in [until 2027-03-14 sat 9am-5pm 30s], "

@@ -62,3 +62,4 @@ def test_history_has_the_rejected_slide(site, source):
     history = summarize_runs(site.folder, list_runs(site.folder))["sign"]
     evidence = history.read_ledger().evidence.values()
     assert [entry.rejected for entry in evidence if entry.rejected] == [{DAMAGED_PATH: REASON}]
+    assert not any(entry.has_earlier_version for entry in evidence)

@@ -17,6 +17,7 @@ from functools import partial
 
 from preflight.action_rules import FileTrial, Folder
 from preflight.builtin_actions import folder_rules
+from preflight.events import RejectedFile
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.undoing import is_forbidden
 from preflight.transfers.goal import Goal, Item
@@ -56,8 +57,8 @@ async def reject_known_files(goal: Goal, dest: Tree, ctx: TaskContext) -> Goal:
         items = goal.select(dest)
         for name in trial.candidates(folder):
             verdict = verdicts.get(key := _content_key(name, items[name]), "")
-            if verdict in trial.reasons and verdict not in lapsed:
-                reasons[name] = trial.reasons[verdict]
+            if verdict in trial.verdicts and verdict not in lapsed:
+                reasons[name] = trial.explain(name, verdict)
                 uploads.add(rejected_name(key, verdict))
     ctx.run.warning_gate.rejected(ctx.target.name, ctx.task).clear()  # the latest check counts
     return _reject(trial, goal._replace(postponed=goal.postponed | uploads), dest, reasons, ctx)
@@ -73,7 +74,7 @@ async def try_new_files(
     places = {n: staged.place_of(moves[n]) for n in trial.candidates(folder) if n in moves}
     paths = {name: f"{staged.root}/{place}" for name, place in places.items()}
     verdicts = await trial.run(paths, partial(_run, ctx)) if paths else {}
-    reasons = {name: trial.reasons[verdict] for name, verdict in verdicts.items()}
+    reasons = {name: trial.explain(name, verdict) for name, verdict in verdicts.items()}
     if _rejects(trial, folder, ctx):
         items = goal.select(dest)
         renames = {
@@ -104,7 +105,9 @@ def _reject(
     old = {name for name in goal.kept & dest.entries.keys() if dest.entries[name].kind == "file"}
     candidates = trial.candidates(folder._replace(names=[*folder.names, *old]))
     has_content = any(name in old or name not in goal.kept for name in candidates)
-    ctx.run.warning_gate.rejected(ctx.target.name, ctx.task).update(reasons)
+    rejected = ctx.run.warning_gate.rejected(ctx.target.name, ctx.task)
+    for name, reason in reasons.items():
+        rejected[name] = RejectedFile(path=name, reason=reason, has_earlier_version=name in old)
     ctx.warn(trial.describe(folder, reasons), stops=not has_content)
     return goal
 

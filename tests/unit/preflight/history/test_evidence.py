@@ -141,10 +141,12 @@ def test_an_error_is_kept_as_the_line_that_names_its_cause(error, summary):
 @pytest.mark.parametrize(("later", "stays"), [("failed", True), ("cancelled", True), ("ok", False)])
 def test_rejected_files_stay_until_a_complete_result_lacks_them(later, stays):
     ledger = Ledger()
-    finish(ledger, APPLY, "changed", rejected=[RejectedFile(path="hall/a.mp4", reason="damaged")])
+    file = RejectedFile(path="hall/a.mp4", reason="damaged", has_earlier_version=True)
+    finish(ledger, APPLY, "changed", rejected=[file])
     finish(ledger, CHECK, later)
     (entry,) = msgspec.json.decode(msgspec.json.encode(ledger), type=Ledger).evidence.values()
     assert entry.rejected == ({"hall/a.mp4": "damaged"} if stays else {})
+    assert entry.has_earlier_version == ({"hall/a.mp4": True} if stays else {})
 
 
 def test_a_stored_ledger_opens():
