@@ -1,7 +1,8 @@
 """Say what each kiosk with a ``media_folder`` shows, without contacting it.
 
 The playbook and the folder, as they are now, say what a screen should show. The history says
-whether its machine has those files, and which of them it has rejected.
+whether its machine has those files, and which of them it has rejected. The status adds the *bad
+news*: that the machine did not answer, that a health check failed, or that the last update failed.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 import posixpath
 import re
 import stat
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from functools import cache
@@ -17,20 +18,24 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
+from msgspec.structs import replace
+
 from preflight.action_rules import Folder
 from preflight.errors import ConfigError, ModuleError, Problem
 from preflight.history.evidence import Evidence, Ledger
-from preflight.history.findings import Cause
+from preflight.history.findings import Assessment, Cause, Uncertainty
 from preflight.kiosk import media
 from preflight.kiosk.inputs import KIOSK, is_present, screen_periods
 from preflight.kiosk.places import media_places
-from preflight.kiosk.schedule import Slide, is_screen_on, judge_slides
+from preflight.kiosk.schedule import Slide, SlideState, is_screen_on, judge_slides
+from preflight.kiosk.schedule_words import describe_schedule
 from preflight.modules import BUILTINS
 from preflight.parsing.nested import texts_in
-from preflight.parsing.periods import calendar_of
+from preflight.parsing.periods import Calendar, calendar_of
 from preflight.plan.action_calls import Call, calls_of
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec, resolve_source
+from preflight.status.answers import Condition, Configuration, condition_of, configuration_of
 from preflight.status.assessment import judge_tasks
 from preflight.status.playbooks import BrokenPlaybook, LoadedPlaybook, Playbooks, masked_scopes
 from preflight.status.targets import TargetStatus
@@ -42,28 +47,66 @@ Delivery = Literal["present", "outdated", "replaced", "unknown"]
 
 _NOTED_INPUTS = "/etc/preflight/kiosk/inputs.json"  # changes with whatever a kiosk shows
 _GIVE_VALUE = "to get a list, give it a plain value in the playbook or inventory"
-_EARLIER_VERSION = "If the screen had an earlier version of this file, it keeps that one"
+_MAY_HAVE_EARLIER_VERSION = "If the screen had an earlier version of this file, it keeps that one"
+_NEED_TECHNICIAN = (Cause.INVALID, Cause.NEWER_COMMIT, Cause.REFUSED)
+
+
+class BadNews(NamedTuple):
+    """Something that is still wrong with a machine. ``at`` is when a run last found it."""
+
+    kind: Literal["offline", "no_login", "unhealthy", "failed"]
+    at: datetime
+    detail: str
+
+
+class ListedSlide(NamedTuple):
+    """A :class:`Slide`, with its ``schedule`` in words.
+
+    ``earlier_version`` is the state of the older file that is known to stay in place of a rejected
+    one.
+    """
+
+    name: str
+    state: SlideState
+    reason: str
+    next_at: datetime | None
+    schedule: str
+    earlier_version: SlideState | None = None
 
 
 class SlideList(NamedTuple):
-    """What a screen shows when its clock reads ``at``. With a ``problem``, that is not known."""
+    """What a screen should show when its clock reads ``at``. With a ``problem``, that is not known.
+
+    The list ``is_confirmed`` if the machine has the files, and there is no bad news about it.
+    """
 
     at: datetime
     time_zone: str
     is_zone_assumed: bool
+    is_confirmed: bool
     is_on: bool = True
-    slides: tuple[Slide, ...] = ()
+    slides: tuple[ListedSlide, ...] = ()
     problem: str = ""
 
 
 class SlideScreen(NamedTuple):
-    """``checked_at`` is when a run last found the present files on it."""
+    """``checked_at`` is when a run last found the present files on it.
+
+    ``is_held_up`` means that the next update may not reach the machine, although it has no fault.
+    """
 
     target: str
     playbook: str
     shows: SlideList
     delivery: Delivery
     checked_at: datetime | None
+    bad_news: tuple[BadNews, ...]
+    is_held_up: bool
+
+
+class _Rejection(NamedTuple):
+    reason: str
+    has_earlier_version: bool | None  # None in the records of releases up to 0.15
 
 
 class _Player(NamedTuple):
@@ -79,7 +122,8 @@ async def slide_screens(
 ) -> tuple[list[SlideScreen], list[Problem]]:
     """Return the screens of the playbook ``name``, or of all, and the errors of the playbooks.
 
-    If ``at`` has no zone, it is a reading of each screen's own clock.
+    The ``targets`` need their assessments. If ``at`` has no zone, it is a reading of each screen's
+    own clock.
     """
     screens, problems = list[SlideScreen](), dict[str, Problem]()
     lister = _SlideLister()
@@ -145,10 +189,18 @@ async def _screen(
 
     zone = _time_zone(playbook.plans[target], player.kiosk)
     clock = at.astimezone(zone).replace(tzinfo=None) if at.tzinfo else at
-    shows = SlideList(clock, zone.key if zone else clock.astimezone().tzname() or "", not zone)
+    if present and _has_only_rejected(present):
+        others = [each.uncertainty for key, each in verdicts.items() if key != player.copy.key]
+        status = _with_failures_among(filter(None, others), status, playbook.name)
+    bad_news = tuple(news._replace(at=news.at.astimezone(zone)) for news in _bad_news(status))
+    shows = SlideList(
+        at=clock,
+        time_zone=zone.key if zone else clock.astimezone().tzname() or "",
+        is_zone_assumed=not zone,
+        is_confirmed=delivery == "present" and not bad_news,
+    )
     try:
-        rejected = latest.rejected if latest else {}
-        shows = lister.fill(shows, player, rejected, None if present else checked_at)
+        shows = lister.fill(shows, player, _rejections(latest), None if present else checked_at)
     except OSError as error:
         fix = "check that it exists, and that this account may open it"
         problem = f"{error.filename} cannot be read ({error.strerror}): {fix}"
@@ -156,7 +208,59 @@ async def _screen(
     except (ModuleError, ValueError) as error:
         shows = shows._replace(problem=str(error))
     checked_at = checked_at.astimezone(zone) if checked_at and delivery == "present" else None
-    return SlideScreen(target, playbook.name, shows, delivery, checked_at)
+    return SlideScreen(
+        target, playbook.name, shows, delivery, checked_at, bad_news, _is_held_up(status)
+    )
+
+
+def _bad_news(status: TargetStatus) -> Iterator[BadNews]:
+    """Yield what is wrong according to the two answers that ``preflight status`` gives."""
+    condition, sighting, health = condition_of(status), status.sighting, status.measured_health
+    if condition in (Condition.OFFLINE, Condition.NO_LOGIN):
+        kind = "offline" if condition is Condition.OFFLINE else "no_login"
+        yield BadNews(kind, datetime.fromisoformat(sighting.checked_at), sighting.error)
+    elif condition is Condition.UNHEALTHY and health:
+        yield BadNews("unhealthy", datetime.fromisoformat(health.at), health.reason)
+    if configuration_of(status) is Configuration.FAILED:
+        failure = next((each for each in status.uncertainties if each.is_failure and each.at), None)
+        if failure:
+            yield BadNews("failed", datetime.fromisoformat(failure.at), failure.detail)
+        elif result := status.last_unrefused_result:
+            yield BadNews("failed", datetime.fromisoformat(result.at), result.message)
+
+
+def _with_failures_among(
+    uncertainties: Iterable[Uncertainty], status: TargetStatus, playbook: str
+) -> TargetStatus:
+    """Return the status in which only these count as the playbook's failed tasks.
+
+    An assessment merges the failures of a playbook into one, so a single task cannot be taken out.
+    """
+    assessment = status.assessment or Assessment()
+    kept = [
+        each
+        for each in assessment.uncertainties
+        if (each.cause, each.playbook) != (Cause.FAILED, playbook)
+    ]
+    kept += [each for each in uncertainties if each.cause is Cause.FAILED]
+    return replace(status, assessment=replace(assessment, uncertainties=kept))
+
+
+def _is_held_up(status: TargetStatus) -> bool:
+    """Return whether a rollout has stopped before the machine, or an apply would be refused."""
+    assessment = status.assessment or Assessment()
+    if status.halts or status.active_run_waits or assessment.awaited or assessment.was_left_out:
+        return True
+    return any(each.cause in _NEED_TECHNICIAN for each in status.uncertainties)
+
+
+def _rejections(copy: Evidence | None) -> dict[str, _Rejection]:
+    if copy is None:
+        return {}
+    return {
+        name: _Rejection(reason, copy.has_earlier_version.get(name))
+        for name, reason in copy.rejected.items()
+    }
 
 
 def _is_set_by_another(
@@ -175,9 +279,12 @@ def _is_set_by_another(
 
 
 def _has_arrived(copy: Evidence) -> bool:
+    return not copy.differs and (copy.incomplete is None or _has_only_rejected(copy))
+
+
+def _has_only_rejected(copy: Evidence) -> bool:
     """A copy that has only kept out files is stored as failed, but without ``waits``."""
-    has_only_rejected = copy.rejected and copy.incomplete is Cause.FAILED and copy.waits is None
-    return not copy.differs and (copy.incomplete is None or bool(has_only_rejected))
+    return bool(copy.rejected) and copy.incomplete is Cause.FAILED and copy.waits is None
 
 
 def _time_zone(plan: TargetPlan, kiosk: Call) -> ZoneInfo | None:
@@ -207,10 +314,14 @@ class _SlideLister:
 
     def __init__(self) -> None:
         self._files = cache(_list_files)
-        self._lists: dict[object, tuple[Slide, ...]] = {}
+        self._lists: dict[object, tuple[ListedSlide, ...]] = {}
 
     def fill(
-        self, shows: SlideList, player: _Player, rejected: Mapping[str, str], since: datetime | None
+        self,
+        shows: SlideList,
+        player: _Player,
+        rejected: Mapping[str, _Rejection],
+        since: datetime | None,
     ) -> SlideList:
         """Add the slides. A file that has changed ``since`` its rejection has a new chance."""
         slideshow = bool(_input(player.kiosk, "slideshow", default=False))
@@ -223,20 +334,53 @@ class _SlideLister:
         roots = tuple((place, resolve_source(folder, bases)) for place, folder in places.items())
         files = self._files(roots, tuple(texts_in(player.copy.params.get("exclude"))))
         rejected = {
-            name: reason
+            name: rejection
             for name, changed_at in files.items()
-            if (reason := rejected.get(name.encode("utf-8", "backslashreplace").decode()))
+            if (rejection := rejected.get(name.encode("utf-8", "backslashreplace").decode()))
             and (since is None or changed_at <= since.timestamp())
         }
-        key = roots, slideshow, hours, shows.at, frozenset(rejected.items())
+        key = roots, slideshow, hours, shows, frozenset(rejected.items())
         if key not in self._lists:
             folder = Folder("", list(files), frozenset(["slideshow"] if slideshow else []))
-            faults = media.slides_in(folder)
-            for name, reason in rejected.items():
-                faults[name] = faults.get(name) or f"{reason}. {_EARLIER_VERSION}"
-            slides = judge_slides(faults, hours, shows.at, slideshow=slideshow)
+            slides = _list_slides(
+                media.slides_in(folder), rejected, hours, shows, slideshow=slideshow
+            )
             self._lists[key] = tuple(_as_staff_know_them(slides, places))
         return shows._replace(is_on=is_screen_on(hours, shows.at), slides=self._lists[key])
+
+
+def _list_slides(
+    format_faults: Mapping[str, str],
+    rejected: Mapping[str, _Rejection],
+    hours: Calendar | None,
+    shows: SlideList,
+    *,
+    slideshow: bool,
+) -> Iterator[ListedSlide]:
+    """Judge the files that the machine has, which include the earlier versions of rejected ones."""
+    faults = dict(format_faults)
+    for name, (reason, has_earlier_version) in rejected.items():
+        if faults.get(name):  # no version of a file in this format plays
+            continue
+        if has_earlier_version is None:
+            faults[name] = f"{reason}. {_MAY_HAVE_EARLIER_VERSION}"
+        elif not has_earlier_version:
+            faults[name] = reason
+    for slide in judge_slides(faults, hours, shows.at, slideshow=slideshow):
+        listed = ListedSlide(*slide, schedule=describe_schedule(slide.name, slideshow=slideshow))
+        if slide.name in rejected and not faults[slide.name]:
+            reason = f"{rejected[slide.name].reason}. {_describe_earlier_version(slide, shows)}"
+            listed = listed._replace(
+                state="cannot_show", reason=reason, next_at=None, earlier_version=slide.state
+            )
+        yield listed
+
+
+def _describe_earlier_version(earlier: Slide, shows: SlideList) -> str:
+    if earlier.state != "showing":
+        return "The screen keeps the earlier version of this file, which is not due at this time"
+    verb = "still shows" if shows.is_confirmed else "should still show"
+    return f"The screen {verb} the EARLIER VERSION of this file"
 
 
 def _list_files(roots: Sequence[tuple[str, Path]], exclude: Sequence[str]) -> dict[str, float]:
@@ -251,7 +395,9 @@ def _list_files(roots: Sequence[tuple[str, Path]], exclude: Sequence[str]) -> di
     return {name: files[name] for name in order}
 
 
-def _as_staff_know_them(slides: Sequence[Slide], places: Mapping[str, str]) -> Iterator[Slide]:
+def _as_staff_know_them(
+    slides: Iterable[ListedSlide], places: Mapping[str, str]
+) -> Iterator[ListedSlide]:
     """Begin the names from a list of folders with their folder's own, or its path if two match."""
     names = {place: Path(folder).name for place, folder in places.items()}
     names = names if len(set(names.values())) == len(names) else places

@@ -2,7 +2,8 @@
 
 ``preflight/slides.py`` works out each screen's list of slides without contacting the machine. This
 file only prints the lists. Screens with the same list share one heading, which also gives each
-screen's *delivery*: whether the machine is known to have the current files.
+screen's bad news and its *delivery*: whether the machine is known to have the current files. A list
+says "Showing" only for screens that have the files and no bad news, so the others get their own.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING, ConfigError
+from preflight.errors import EXIT_FAILED, EXIT_OK, EXIT_PENDING, ConfigError, Problem
 from preflight_tui.command.shared.flags import add_output_flags, add_plugin_flags
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_json, print_line, show_warning
@@ -31,16 +32,24 @@ _HEADINGS = {
     "fallback": "Fallback, for when nothing else shows",
     "expired": "Expired",
 }
+_UNCONFIRMED_HEADINGS = {"showing": "Should show", "other_times": "Should show at other times"}
 _DELIVERIES = {
     "outdated": "NOT UP TO DATE, so it may still show older slides",
     "replaced": "SET TO SHOW SOMETHING ELSE since these files were sent",
     "unknown": "NOT KNOWN to have these files",
     "present": "Has these files",
 }
-_NEXT_STEPS = {
-    "outdated": "To send the changes, wait for the next update, or ask your technician to apply",
-    "replaced": "To show these files again, ask your technician to apply",
-    "unknown": "To send the files, wait for the next update, or ask your technician to apply",
+_BAD_NEWS = {
+    "offline": "DID NOT ANSWER",
+    "no_login": "COULD NOT BE LOGGED IN TO",
+    "unhealthy": "FAILED A HEALTH CHECK",
+    "failed": "UPDATE FAILED",
+}
+_REMEDIES = {
+    "offline": "Check that it has power and a network connection. If it has, tell your technician.",
+    "no_login": "Tell your technician. The screen gets no updates until the login works again.",
+    "unhealthy": "The screen may be blank. Check its power and cables, and tell your technician.",
+    "failed": "Tell your technician, because the next update may fail in the same way.",
 }
 _YEARS = range(1971, 3000)  # which every system can convert between zones
 
@@ -75,10 +84,13 @@ def _moment(text: str) -> datetime:
 
 def run(args: Namespace) -> int:
     """Print one list for all the screens that show the same."""
-    from preflight.history.past_runs import project_runs  # slow imports
+    from msgspec.structs import replace  # slow imports
+
+    from preflight.history.past_runs import project_runs
     from preflight.history.target_history import playbook_name
     from preflight.project.inventory.loader import find_project, select
     from preflight.slides import slide_screens
+    from preflight.status.assessment import assess_against
     from preflight.status.playbooks import Playbooks
     from preflight.status.targets import fleet_status
     from preflight_tui.command.shared.running.preparation import plugin_search
@@ -88,7 +100,13 @@ def run(args: Namespace) -> int:
     targets = fleet_status(project.folder, select(project, []), project_runs(project.folder))
     playbooks, now = Playbooks(project, plugin_search(args)), datetime.now(UTC)
     at = args.at or now.replace(second=0, microsecond=0)
-    screens, problems = run_until_signal(slide_screens(playbooks, targets, name, at))
+
+    async def find_screens() -> tuple[list[SlideScreen], list[Problem]]:
+        assessments = await assess_against(playbooks, project, targets)
+        assessed = [replace(each, assessment=assessments[each.host.name]) for each in targets]
+        return await slide_screens(playbooks, assessed, name, at)
+
+    screens, problems = run_until_signal(find_screens())
     if not screens:
         where = f"in {name}" if name else "of this project"
         advice = "To set one up, see: preflight help slideshow"
@@ -124,7 +142,7 @@ def _print_text(screens: Sequence[SlideScreen], now: datetime, *, is_whole: bool
 
 
 def _heading(shows: SlideList, screens: Sequence[SlideScreen]) -> Iterator[str]:
-    """Yield the names of the screens, the time of the list, and whether each has the files."""
+    """Yield the names of the screens, the time of the list, and how each screen is doing."""
     title = ", ".join(screen.target for screen in screens)
     title = f"{'Screens' if len(screens) > 1 else 'Screen'}: {title}"
     yield from ("", title, "=" * min(len(title), 70))
@@ -132,16 +150,46 @@ def _heading(shows: SlideList, screens: Sequence[SlideScreen]) -> Iterator[str]:
     if shows.is_zone_assumed:
         zone = f"assuming the time zone {zone}, since none is set"
     yield f"On {_when(shows.at)} ({zone})"
+    for screen in screens:
+        if screen.bad_news:
+            yield from _bad_news_lines(screen)
     if shows.problem:
         return
-    for delivery, words in _DELIVERIES.items():
-        group = [screen for screen in screens if screen.delivery == delivery]
+    by_next_step: dict[str, list[SlideScreen]] = {}
+    for screen in screens:
+        if not screen.bad_news:
+            by_next_step.setdefault(_next_step(screen), []).append(screen)
+    for next_step, group in by_next_step.items():
         for screen in group:
             checked = f" (checked on {_when(screen.checked_at)})" if screen.checked_at else ""
-            yield f"  {screen.target}: {words}{checked}."
-        if group and delivery in _NEXT_STEPS:
-            playbooks = " and ".join(sorted({screen.playbook for screen in group}))
-            yield f"      {_NEXT_STEPS[delivery]} {playbooks}."
+            yield f"  {screen.target}: {_DELIVERIES[screen.delivery]}{checked}."
+        if next_step:
+            yield f"      {next_step}"
+
+
+def _bad_news_lines(screen: SlideScreen) -> Iterator[str]:
+    """Yield what went wrong and when, what to do about it, and the errors for a technician."""
+    sentences = [f"{_BAD_NEWS[news.kind]} on {_when(news.at)}." for news in screen.bad_news]
+    if screen.delivery != "present" and not screen.shows.problem:
+        sentences.append(f"{_DELIVERIES[screen.delivery]}.")
+    yield f"  {screen.target}: {' '.join(sentences)}"
+    for news in screen.bad_news:
+        yield f"      {_REMEDIES[news.kind]}"
+        if news.detail:
+            yield f"      For your technician: {news.detail.splitlines()[0]}"
+
+
+def _next_step(screen: SlideScreen) -> str:
+    """Say how a screen without bad news gets the files. Advise waiting only if that can help."""
+    ask = f"ask your technician to apply {screen.playbook}."
+    if screen.delivery == "present":
+        return ""
+    if screen.delivery == "replaced":
+        return f"To show these files again, {ask}"
+    if screen.is_held_up:
+        return f"Updates to this screen are held up, so {ask}"
+    missing = "changes" if screen.delivery == "outdated" else "files"
+    return f"To send the {missing}, wait for the next update, or {ask}"
 
 
 def _slide_lines(shows: SlideList) -> Iterator[str]:
@@ -152,13 +200,15 @@ def _slide_lines(shows: SlideList) -> Iterator[str]:
         yield from ("", "THE FOLDER HAS NO SLIDES. Put images or videos into it.")
     elif not shows.is_on:
         yield from ("", "The screen is off at this time.")
-    elif not any(slide.state == "showing" for slide in shows.slides):
-        yield from ("", "NOTHING SHOWS at this time.")
+    elif not any("showing" in (slide.state, slide.earlier_version) for slide in shows.slides):
+        condition = "" if shows.is_confirmed else "With these files, "
+        yield from ("", f"{condition}NOTHING SHOWS at this time.")
         if any(slide.state == "cannot_show" for slide in shows.slides):
             yield "Correct the files that cannot be shown, which are listed below."
         else:  # only the brackets of a slideshow keep a good file off a lit screen
             yield "To fill such gaps, add an image with a name like 'Welcome [otherwise].png'."
-    for state, heading in _HEADINGS.items():
+    headings = _HEADINGS if shows.is_confirmed else _HEADINGS | _UNCONFIRMED_HEADINGS
+    for state, heading in headings.items():
         if slides := [slide for slide in shows.slides if slide.state == state]:
             yield from ("", f"{heading}:")
         for slide in slides:
@@ -167,6 +217,8 @@ def _slide_lines(shows: SlideList) -> Iterator[str]:
                 yield f"      {slide.reason[0].upper()}{slide.reason[1:]}."
             if slide.next_at:
                 yield f"      {'From' if state == 'later' else 'Next on'} {_when(slide.next_at)}."
+            if slide.schedule:
+                yield f"      Schedule: {slide.schedule}."
 
 
 def _when(at: datetime) -> str:
@@ -184,6 +236,10 @@ def _fields(screen: SlideScreen) -> dict[str, object]:
         "is_on": None if shows.problem else shows.is_on,
         "delivery": screen.delivery,
         "checked_at": screen.checked_at,
+        "bad_news": [news._asdict() | {"detail": news.detail or None} for news in screen.bad_news],
         "problem": shows.problem or None,
-        "files": [slide._asdict() | {"reason": slide.reason or None} for slide in shows.slides],
+        "files": [
+            slide._asdict() | {"reason": slide.reason or None, "schedule": slide.schedule or None}
+            for slide in shows.slides
+        ],
     }

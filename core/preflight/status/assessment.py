@@ -100,6 +100,13 @@ async def assess(
     except OSError as exc:
         unreadable = Uncertainty(Cause.INVALID, detail=f"{exc.filename}: {exc.strerror or exc}")
         return {status.host.name: Assessment(uncertainties=[unreadable]) for status in targets}
+    return await assess_against(playbooks, project, targets)
+
+
+async def assess_against(
+    playbooks: Playbooks, project: Project, targets: Sequence[TargetStatus]
+) -> dict[str, Assessment]:
+    """Like :func:`assess`, for a caller that has the playbooks already."""
 
     @cache
     def is_live(run_id: str) -> bool:

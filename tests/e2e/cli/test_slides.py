@@ -3,8 +3,12 @@
 import json
 import socket
 
+import msgspec
 import pytest
 
+from preflight.history.evidence import Attempt, Ledger
+from preflight.history.target_history import Health, Result, TargetHistory
+from preflight.records.last_seen import Sighting
 from tests.support.command import RunningCommand
 from tests.support.site import Site
 
@@ -19,24 +23,31 @@ On Tuesday 2 March 2027 at 12:00 (Europe/Berlin)
 CANNOT SHOW:
   Talk.pptx
       Save it as PDF, or export the slides as PNG or MP4.
+      Schedule: no end date.
 
-Showing:
+Should show:
   2 Café.png
+      Schedule: no end date.
   10 Map.pdf
+      Schedule: no end date.
 
-Shows at other times:
+Should show at other times:
   Story [sat 10.00-11.00].png
       Next on Saturday 6 March 2027 at 10:00.
+      Schedule: no end date; only on Saturday, and only from 10:00 to 11:00 o'clock.
 
 Starts later:
   Fair [from 2027-04-01]/a.png
       From Thursday 1 April 2027 at 00:00.
+      Schedule: from Thursday 1 April 2027, no end date.
 
 Fallback, for when nothing else shows:
   Welcome [otherwise].png
+      Schedule: no end date; only when nothing else shows.
 
 Expired:
   Sale [until 2027-03-01].png
+      Schedule: until Monday 1 March 2027.
 """
 
 
@@ -137,7 +148,7 @@ def test_folder_that_cannot_be_listed_is_said_in_the_list(site, folder, cause):
     site.playbook(kiosk(media_folder=folder))
     output = site.run("slides", "--exit-code", code=1)
     assert cause in output.partition("THE SLIDES CANNOT BE LISTED: ")[2]
-    assert ("Showing:\n  a.png" in output) == ("target" in folder)
+    assert ("Should show:\n  a.png" in output) == ("target" in folder)
 
 
 def test_named_playbook_has_only_its_own_screens(site):
@@ -177,6 +188,70 @@ def test_list_of_folders_is_judged_as_one_and_keeps_its_order(site):
     assert states(screens(site)[0])["slides/Welcome [otherwise].png"] == "fallback"
     site.playbook(kiosk(media_folder=["old/north", "north"]))
     assert [*states(screens(site)[0])] == ["old/north/a.png", "north/b.png"]
+
+
+AT = "2021-03-02T11:15:00.000000Z"
+ANSWERED = Sighting(checked_at=AT, seen_at=AT, reachable=True)
+
+
+def remember(site, sighting=ANSWERED, **history):
+    """Store what earlier runs have found out about north."""
+    files = {
+        "last-seen": {"north": sighting},
+        "history": {"targets": {"north": TargetHistory(**history)}, "has_facts": True},
+    }
+    for name, content in files.items():
+        site.write(f".preflight/targets/{name}.json", msgspec.json.encode(content).decode())
+    site.playbook(zone("Europe/Berlin"), kiosk(), targets="north")
+
+
+def health(verdict, **fields):
+    return {"site.yml": Health(verdict, "the cause", AT, "1", "site.yml", **fields)}
+
+
+def results(*statuses):
+    return [Result(AT, each, "apply", "site.yml", each, message="the cause") for each in statuses]
+
+
+@pytest.mark.parametrize(
+    ("kind", "words", "known"),
+    [
+        ("offline", "DID NOT ANSWER", {"sighting": Sighting(checked_at=AT, error="the cause")}),
+        (
+            "no_login",
+            "COULD NOT BE LOGGED IN TO",
+            {"sighting": Sighting(checked_at=AT, error="the cause", login_failed=True)},
+        ),
+        ("unhealthy", "FAILED A HEALTH CHECK", {"health": health("unhealthy")}),
+        ("failed", "UPDATE FAILED", {"results": results("failed")}),
+    ],
+)
+def test_line_starts_with_the_bad_news_that_status_has(site, kind, words, known):
+    remember(site, **known)
+    assert json.loads(site.run("status", "north", "--output", "json"))[0]["state"] == kind
+    text = site.run("slides", "--exit-code", code=4)
+    assert f"  north: {words} on Tuesday 2 March 2021 at 12:15." in text
+    assert "wait" not in text
+    (news,) = screens(site)[0]["bad_news"]
+    assert (news["kind"], news["detail"]) == (kind, "the cause")
+
+
+@pytest.mark.parametrize(
+    "known", [{"health": health("healthy", is_closed=True)}, {"results": results("ok", "failed")}]
+)
+def test_closed_screen_and_mended_failure_are_no_bad_news(site, known):
+    remember(site, **known)
+    assert screens(site)[0]["bad_news"] == []
+    assert "wait for the next update" in site.run("slides")
+
+
+def test_waiting_is_not_advised_after_a_rollout_has_stopped(site):
+    attempt = Attempt(AT, "1", "apply", "not_started", is_in_wave=True)
+    ledger = msgspec.json.encode(Ledger(attempts={"site.yml": attempt}))
+    remember(site, raw_ledger=msgspec.Raw(ledger))
+    text = site.run("slides")
+    assert "are held up, so ask your technician" in text
+    assert "wait" not in text
 
 
 def test_name_that_is_not_utf_8_is_listed(site):

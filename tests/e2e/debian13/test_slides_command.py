@@ -166,4 +166,24 @@ def test_file_that_was_rejected_from_a_list_is_named_with_its_own_folder(tmp_pat
     text = run(tmp_path, "preflight slides")
     assert "sign: Has these files" in text
     assert "CANNOT SHOW:\n  branch/a.png\n" in text
-    assert text.endswith("Showing:\n  town/a.png\n  branch/b.png")
+    schedule = "      Schedule: no end date."
+    assert text.endswith(f"Showing:\n  town/a.png\n{schedule}\n  branch/b.png\n{schedule}")
+
+
+def test_earlier_version_of_a_damaged_file_keeps_the_fallback_off(tmp_path, machine):
+    machine.stand_in_for_systemd()
+    init(tmp_path, sign=machine)
+    for name in ("a.png", "z [otherwise].png"):
+        add_picture(tmp_path, name, "red")
+    apply(tmp_path, media_folder="films", slideshow=True)
+    for name in ("a.png", "new.png"):
+        (tmp_path / "films" / name).write_text("x")
+    apply(tmp_path, media_folder="films", slideshow=True, code=1)
+    (screen,) = json.loads(run(tmp_path, "preflight slides --output json"))
+    assert screen["bad_news"] == []
+    assert [(file["state"], file["earlier_version"]) for file in screen["files"]] == [
+        ("cannot_show", "showing"),
+        ("cannot_show", None),
+        ("fallback", None),
+    ]
+    assert "NOTHING SHOWS" not in run(tmp_path, "preflight slides")

@@ -105,8 +105,8 @@ def test_list_follows_a_skipped_or_failed_turn_and_delays_none(tmp_path):
         (share / "slides/Fair.png").symlink_to(tmp_path / "poster")  # no link counts as new
         assert turn() == "failed"  # the screen is off
         assert "sign" in reports.get(timeout=TIMEOUT_S)
-        assert "Showing:\n  Fair.png" in (share / LIST).read_text()
-        assert "sign: NOT KNOWN to have these files" in (share / LIST).read_text()
+        assert "Should show:\n  Fair.png" in (share / LIST).read_text()
+        assert "sign: DID NOT ANSWER on" in (share / LIST).read_text()
     assert {path.name for path in share.rglob("*")} == {"slides", "Fair.png", LIST}
 
 
