@@ -91,6 +91,31 @@ def test_report_and_markdown_tell_of_files_and_settings(name):
     assert "```diff\n" + "\n".join(expected) + "\n```" in markdown(lines)
 
 
+MEDIA = "/var/lib/preflight-kiosk/media"
+NEW_MODE = Change.of(f"{MEDIA}/a.png", "mode", before="0600", after="0644")
+REJECTED_UPLOAD = Change(path=f"{MEDIA}/.preflight-partial", before="an unfinished transfer")
+
+
+@pytest.mark.parametrize(
+    ("changes", "effects"),
+    [
+        ([REJECTED_UPLOAD], ["Nothing restarts."]),
+        ([NEW_MODE], ["Nothing restarts."]),
+        ([NEW_MODE, Change(path=f"{MEDIA}/b.png", after="a file")], ["The player restarts."]),
+        ([NEW_MODE, Change(path=MEDIA, after="9 more changes", omitted=9)], []),
+    ],
+)
+def test_player_restarts_only_for_new_content(changes, effects):
+    text = report(with_result(record_lines("films"), "copy-media-folder", changes=changes))
+    assert [line.strip() for line in text.splitlines() if "restart" in line] == effects
+
+
+def test_browser_does_not_restart_for_new_permissions():
+    mode = Change.of("/var/lib/preflight-kiosk/site/a.js", "mode", before="0600", after="0644")
+    text = report(with_result(record_lines("page"), "copy-site-folder", changes=[mode]))
+    assert "Nothing restarts." in text
+
+
 def test_readme_shows_a_real_check():
     assert blocks("README.md", "text")[0] in report(record_lines("edit"))
 

@@ -19,6 +19,7 @@ import msgspec
 
 from preflight.events import Change
 from preflight.kiosk.places import media_places
+from preflight.transfers.tree import STAGING_NAME
 from preflight_tui.views.changes.description import VERBS, Description, File, Setting, sign_of
 from preflight_tui.views.changes.differences import ActionSteps, Difference
 from preflight_tui.views.changes.kiosk.inputs import (
@@ -152,7 +153,11 @@ def _notes(steps: ActionSteps, changed: _Steps) -> Iterator[str]:
 
 def _effect(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> str:
     """Say what visitors see happen on the screen, or return "" if that is not certain."""
-    effect = next((texts for step, texts in _EFFECTS.items() if step in changed), _NO_EFFECT)
+    idle = {key for key in changed.keys() & _COPIED_INPUTS if _leaves_app_running(changed[key])}
+    visible = changed.keys() - idle
+    effect = next((texts for step, texts in _EFFECTS.items() if step in visible), _NO_EFFECT)
+    if effect == _NO_EFFECT and any(each.omitted for key in idle for each in changed[key].changes):
+        return ""  # the changes that are not listed may have replaced a file
     if _SERVICE in new_files and effect == _RESTART:
         effect = _TAKEOVER
     if effect == _NO_EFFECT and changed.keys() & _REMOVALS:
@@ -161,6 +166,17 @@ def _effect(steps: ActionSteps, changed: _Steps, new_files: set[str]) -> str:
         return ""  # a step that has not run may restart the whole screen
     in_check, in_apply = effect
     return in_apply if steps.is_apply else in_check
+
+
+def _leaves_app_running(copy: Difference) -> bool:
+    """Return whether a copy lists only changes for which ``sync`` does not close the app.
+
+    Those are new permissions, and the removal of an upload that was rejected or never finished.
+    """
+    listed = [change for change in copy.changes if not change.omitted]
+    if not listed:
+        return False
+    return all(change.attribute or change.path.endswith(f"/{STAGING_NAME}") for change in listed)
 
 
 def _folders(source: str) -> list[str]:
