@@ -18,7 +18,7 @@ LIST_SERVICE, LIST = "preflight-slides-list.service", "What shows.txt"
 class Inbox(BaseHTTPRequestHandler):
     def do_POST(self):
         self.server.messages.put(self.rfile.read(int(self.headers["Content-Length"])).decode())
-        self.send_response(200)
+        self.send_response(self.server.status)
         self.end_headers()
 
 
@@ -27,6 +27,7 @@ def open_inbox():
     """Yield a server whose ``messages`` are the reports of failed turns."""
     with HTTPServer(("127.0.0.1", 0), Inbox) as server:
         server.messages = queue.Queue()
+        server.status = 200
         threading.Thread(target=server.serve_forever).start()
         try:
             yield server
@@ -42,6 +43,7 @@ def write_units(folder, address="http://127.0.0.1"):
         "/home/exhibits": folder,
         "/mnt/signs": folder / "share",
         "/var/log": folder,
+        "/var/lib": folder,
         "https://ntfy.example.org": address,
     }
     units = folder / "units"

@@ -68,12 +68,19 @@ def turn(tmp_path, inbox):
         yield turn
 
 
+def draw_slide(path, colour):
+    """Draw a slide with a white middle, since the guide's check fails on a single colour."""
+    slide = Image.new("RGB", (160, 90), colour)
+    slide.paste("white", (60, 30, 100, 60))
+    slide.save(path)
+
+
 def write_project(folder, **machines):
     """Write the guide's playbook with the recipe's notice, and a share with a blue slide."""
     project, slides = folder / "museum", folder / "share/slides"
     project.mkdir()
     slides.mkdir(parents=True)
-    Image.new("RGB", (160, 90), "blue").save(slides / "a.png")
+    draw_slide(slides / "a.png", "blue")
     for machine in machines.values():
         machine.stand_in_for_systemd()
     init(project, **machines)
@@ -94,7 +101,7 @@ def test_dropped_file_reaches_every_screen_and_trouble_is_reported(tmp_path, tur
         project, slides = write_project(tmp_path, first=first, second=second)
         on, off = f'"port": {second.port},', '"port": 1,'
         edit(project / "preflight.yml", on, off)
-        Image.new("RGB", (160, 90), "lime").save(slides / "b.png")
+        draw_slide(slides / "b.png", "lime")
         (slides / "a.png").unlink()
         assert "offline" in turn()
         wait_for_colour(first, "#0f0")
@@ -130,7 +137,7 @@ def test_damaged_film_in_one_branch_stops_no_poster_and_no_deletion(tmp_path, tu
     project.mkdir()
     for name in ("city/Old.png", "north/Old talk.png", "south/Old quiz.png"):
         (slides / name).parent.mkdir(parents=True)
-        Image.new("RGB", (160, 90), "blue").save(slides / name)
+        draw_slide(slides / name, "blue")
     folders = re.search(r"`(\[/mnt/signs.*\])`", (ROOT / GUIDE).read_text())[1]
     text = blocks(GUIDE, "yaml")[0].replace("/mnt/signs/slides", folders)
     playbook = yaml.safe_load(text.replace("/mnt/signs", str(share)))
@@ -151,7 +158,7 @@ def test_damaged_film_in_one_branch_stops_no_poster_and_no_deletion(tmp_path, tu
         for old in list(slides.glob("*/Old*")):
             old.unlink()
         poster = slides / "city/Fair [1.1.2020 to 31.12.2099].png"
-        Image.new("RGB", (160, 90), "lime").save(poster)
+        draw_slide(poster, "lime")
         os.utime(poster, (time.time() + 365 * 86400,) * 2)
         (slides / "north/Tour.mp4").write_bytes(bytes(500))  # north is the first wave
         turn("failed")
@@ -173,10 +180,12 @@ def test_damaged_film_in_one_branch_stops_no_poster_and_no_deletion(tmp_path, tu
                 assert f"{name}: Has these files" in screens[name]["all"]
                 assert "Old" not in screens[name]["all"]
         assert on_each("pgrep -x mpv") == players
+        assert inbox.messages.empty()  # the second run failed with the same error
         assert on_each(files) == [[poster.name]] * 2
 
         (slides / "north/Tour.mp4").unlink()
-        turn()
+        assert "Nothing restarted." in turn()
+        assert on_each("pgrep -x mpv") == players
         assert "Tour" not in (share / LIST).read_text()
 
 

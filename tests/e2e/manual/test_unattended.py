@@ -74,9 +74,10 @@ def test_file_from_the_future_skips_no_turn_but_a_fast_clock_does(tmp_path, seco
 
 
 @contextmanager
-def turns(folder):
+def turns(folder, status=200):
     """Yield ``systemctl``, the reports, and a function that starts a turn as the guide does."""
     with open_inbox() as inbox:
+        inbox.status = status
         units = write_units(folder, f"http://127.0.0.1:{inbox.server_port}")
         with user_systemd(units) as systemctl:
 
@@ -108,6 +109,58 @@ def test_list_follows_a_skipped_or_failed_turn_and_delays_none(tmp_path):
         assert "Should show:\n  Fair.png" in (share / LIST).read_text()
         assert "sign: DID NOT ANSWER on" in (share / LIST).read_text()
     assert {path.name for path in share.rglob("*")} == {"slides", "Fair.png", LIST}
+
+
+def write_failing_project(folder):
+    """Write a playbook that fails with the text of the returned file, while that file exists."""
+    site, trouble = Site(folder / "museum"), folder / "trouble"
+    (folder / "share").mkdir()
+    site.write("preflight.yml", "inventory: {hosts: [{name: sign, transport: local}]}")
+    is_fine = ["test", "!", "-e", str(trouble)]
+    site.playbook({"shell": {"script": f"! cat {trouble} >&2", "unless": is_fine}})
+    return trouble
+
+
+@needs_root
+def test_alarm_is_repeated_only_for_other_errors_or_after_a_success(tmp_path):
+    trouble = write_failing_project(tmp_path)
+    with turns(tmp_path) as (_, reports, turn):
+
+        def messages_of_turn(state):
+            assert turn() == state, (tmp_path / "preflight-slides.log").read_text()
+            return [reports.get() for _ in range(reports.qsize())]
+
+        trouble.write_text("Talk 1.pptx")
+        assert "Talk 1.pptx" in messages_of_turn("failed")[0]
+        assert messages_of_turn("failed") == []
+
+        (tmp_path / "share/PAUSE").touch()  # a skipped run is no success
+        assert messages_of_turn("inactive") == []
+        (tmp_path / "share/PAUSE").unlink()
+        offline = "{name: hall, address: 127.0.0.1, port: 1, username: admin}"
+        hosts = f"inventory: {{hosts: [{{name: sign, transport: local}}, {offline}]}}"
+        (tmp_path / "museum/preflight.yml").write_text(hosts)
+        assert messages_of_turn("failed") == []
+
+        trouble.write_text("Talk 2.pptx")
+        assert "Talk 2.pptx" in messages_of_turn("failed")[0]
+        trouble.unlink()
+        assert messages_of_turn("inactive") == []
+        trouble.write_text("Talk 2.pptx")
+        assert "Talk 2.pptx" in messages_of_turn("failed")[0]
+
+        for mistake in ("first_typo", "second_typo"):  # errors from before the run starts
+            (tmp_path / "museum/site.yml").write_text(f"tasks: [{{{mistake}: {{}}}}]")
+            assert mistake in messages_of_turn("failed")[0]
+        assert messages_of_turn("failed") == []
+
+
+@needs_root
+def test_alarm_that_was_not_delivered_is_sent_again(tmp_path):
+    write_failing_project(tmp_path).write_text("Talk.pptx")
+    with turns(tmp_path, status=503) as (_, reports, turn):
+        assert [turn(), turn()] == ["failed", "failed"]
+        assert reports.qsize() == 2
 
 
 @needs_root
