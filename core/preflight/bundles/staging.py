@@ -251,6 +251,10 @@ def _inventory_answers(
             "variable's name, as in hostvars[name].port"
         )
         raise ConfigError([reads.computed[0].problem(message)])
+    for task, error in reads.failures:
+        if not task.tolerates_failure:
+            problem = task.problem(f"if it runs on the machine, it fails: {error.message}")
+            dependencies.warnings.append(Warn.BUNDLE_INCOMPLETE.saying(str(problem)))
     answers = reads.answers()
     mentioning = (reads.is_mentioned_by(task, files.get(task.key, {}).values()) for task in tasks)
     return answers if answers or any(mentioning) else None

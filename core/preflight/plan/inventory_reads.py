@@ -100,6 +100,7 @@ class InventoryReads:
     """Collects what tasks read on one target. ``os`` is as in :class:`OfflineRenderer`.
 
     ``computed`` lists the tasks in which the name of a host's variable is known only in the run.
+    ``failures`` lists the templates that read the inventory, and that fail if their task runs.
     """
 
     def __init__(
@@ -109,6 +110,7 @@ class InventoryReads:
         os: Mapping[str, object] | None = None,
     ) -> None:
         self.computed: list[TaskSpec] = []
+        self.failures: list[tuple[TaskSpec, PreflightError]] = []
         self._inventory = target.inventory if isinstance(target, TargetNames) else None
         self._answers: dict[Question, Answer] = {}
         self._searched: set[tuple[str, Text]] = set()
@@ -228,6 +230,8 @@ class InventoryReads:
             self._add_mentioned(task, text, scope)
             return None
         self._answers |= self._recorder.answers
+        if outcome.error is not None and self._recorder.answers:
+            self.failures.append((task, outcome.error))
         return outcome
 
     def _add_mentioned(self, task: TaskSpec, text: Text, scope: Scope) -> None:

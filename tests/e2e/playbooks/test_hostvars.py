@@ -187,6 +187,15 @@ def test_bundle_does_not_take_a_default_for_what_it_lacks(site: Site) -> None:
     assert "stage it again" in site.run(*arguments, code=1)
 
 
+@pytest.mark.parametrize("variable", ["room", "ansible_default_ipv4.address"])
+def test_stage_warns_of_a_value_that_a_host_does_not_have(site: Site, variable: str) -> None:
+    assert "bundle_incomplete" not in site.run("stage", "site.yml", "-t", "desk")
+    site.write("a.j2", PLAYERS.replace("port", variable))
+    output = site.run("stage", "site.yml", "-t", "desk")
+    assert "bundle_incomplete" in output
+    assert f"{variable.partition('.')[0]} is not defined" in output
+
+
 def test_stage_refuses_a_computed_variable_next_to_a_fact(site: Site) -> None:
     site.write("a.j2", "{{ hostvars.north[facts.hostname] }}")
     assert "write each variable's name" in site.run("stage", "site.yml", "-t", "desk", code=2)
