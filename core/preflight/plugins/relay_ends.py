@@ -279,12 +279,12 @@ def _queued_in_kernel(transport: asyncio.Transport) -> int:
 
     Linux takes more data only when a third of the queue is free, which can be over a megabyte.
     """
-    sock = _own_socket(transport)
-    if sys.platform != "linux" or sock is None:
-        return 0
-    import fcntl  # Windows has neither module
-    import termios
+    if sys.platform == "linux":
+        import fcntl  # Windows has neither module
+        import termios
 
-    with suppress(OSError, ValueError):
-        return struct.unpack("i", fcntl.ioctl(sock.fileno(), termios.TIOCOUTQ, bytes(4)))[0]
+        if sock := _own_socket(transport):
+            with suppress(OSError, ValueError):
+                queued = fcntl.ioctl(sock.fileno(), termios.TIOCOUTQ, bytes(4))
+                return struct.unpack("i", queued)[0]
     return 0
