@@ -21,6 +21,7 @@ class Advice(StrEnum):
     ASK_SUDO_PASSWORD = ", or add --ask-sudo-password"  # not a password
     CHANGE_CONTROLLER = "; to change this computer instead, pass -t {name}"
     CHOOSE_FOLDER = ", or choose another --dir"
+    EXEC_AS_ROOT = ", or use exec --become"
     EXEC_AS_USER = ", or exec --become-user NAME"
     GO_BACK = "roll back on purpose with --ignore-warning {warning}"
     GROUP_IS_SELECTED = ", which -t {name} selects"

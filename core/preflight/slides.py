@@ -367,7 +367,13 @@ def _list_slides(
         elif not has_earlier_version:
             faults[name] = reason
     for slide in judge_slides(faults, hours, shows.at, slideshow=slideshow):
-        listed = ListedSlide(*slide, schedule=describe_schedule(slide.name, slideshow=slideshow))
+        listed = ListedSlide(
+            name=slide.name,
+            state=slide.state,
+            reason=slide.reason,
+            next_at=slide.next_at,
+            schedule=describe_schedule(slide.name, slideshow=slideshow),
+        )
         if slide.name in rejected and not faults[slide.name]:
             reason = f"{rejected[slide.name].reason}. {_describe_earlier_version(slide, shows)}"
             listed = listed._replace(

@@ -215,7 +215,7 @@ async def test_a_filter_shows_only_the_lines_that_match_and_follows_new_ones(
         await ui.sees("&77 !770 19 of 1 003 lines")
         await ui.press("escape", "f")
         await ui.sees("1 003 lines", "another", "FOLLOW")
-        assert "&" not in ui.text
+        assert "&" not in ui.text.replace("& filter", "")  # the key bar offers it
 
 
 async def test_filter_without_matches_shows_a_hint(

@@ -47,14 +47,18 @@ def blocking_errors(prepared: Prepared, *, may_start_plugins: bool = True) -> li
     A run that has not claimed its targets yet must not start a plugin, which can take seconds.
     Without ``may_start_plugins``, this raises :class:`PluginStartNeededError` instead.
     """
-    _ask_about_become(prepared, may_start=may_start_plugins)
     files = selected_files(prepared.templates, only_warns=False)
     undefined = undefined_vars(
         prepared.playbook, prepared.plans, on_all=True, files=files, project=prepared.project
     )
     undefined += items_in_names(prepared.playbook, prepared.plans)
+    in_templates = [*undefined, *template_problems(files)]
+    placeholder = _unasked_placeholder(prepared)
+    if in_templates or placeholder:  # the run is refused anyway, and will never need a claim
+        may_start_plugins = True
+    _ask_about_become(prepared, may_start=may_start_plugins)
     params = param_errors(prepared, conditional_sources=True, may_start_plugins=may_start_plugins)
-    return [*undefined, *template_problems(files), *params, *_unasked_placeholder(prepared)]
+    return [*in_templates, *params, *placeholder]
 
 
 def _unasked_placeholder(prepared: Prepared) -> list[Problem]:

@@ -101,6 +101,7 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
+from preflight.advice import Advice
 from preflight.errors import ErrorParts, ModuleError, NotStartedError
 from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
@@ -175,7 +176,7 @@ _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touc
 _SUDO_CANNOT_ASK = lazy_pattern(
     r"(?i)sudo(-rs)?: (a (password|terminal) is required|no tty present|interactive authentication)"
 )
-_BECOME_HINT = "instead of sudo, use --become with exec, or 'become: true' in a task"
+_BECOME_HINT = f"instead of sudo, set 'become: true' in the task{Advice.EXEC_AS_ROOT}"
 _VARIABLE = re.compile(r"\$\{?([A-Z][A-Z_]+)\}?/")
 _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)

@@ -111,7 +111,7 @@ class ProjectInventory:
         secrets: Collection[str],
     ) -> None:
         self._groups = cache(list_groups)
-        self._members = cache(lambda group: frozenset(self._groups().get(group, ())))
+        self._members = cache(self._members_of)
         self._names = names
         self._hosts = hosts
         self._secrets = secrets
@@ -121,8 +121,11 @@ class ProjectInventory:
 
     def __reduce__(self) -> tuple[object, ...]:
         """Give a worker the merged variables. The project would include every host's login."""
-        groups = partial(dict, self._groups())
+        groups = self._groups().copy  # a bound method can be pickled, unlike a lambda
         return ProjectInventory, (groups, self._names, dict(self._hosts), self._secrets)
+
+    def _members_of(self, group: str | int) -> frozenset[str]:
+        return frozenset(self._groups().get(group, ()) if isinstance(group, str) else ())
 
     def answer(self, question: Question) -> Answer:
         if question.path[0] == GROUPS:

@@ -165,7 +165,9 @@ class InventoryReads:
     def add_task(self, task: TaskSpec, files: Mapping[str, str], config: object = None) -> None:
         """Add what a task reads. ``files`` has the texts of its template files by name."""
         item_scopes = self.add_conditions(task)
-        for text in texts_in(config) if item_scopes else ():
+        if not item_scopes:
+            return
+        for text in texts_in(config):
             self._add(task, Text(text), self._renderer.root)
         for scope, is_known in item_scopes:
             names = task.item_names
@@ -180,7 +182,9 @@ class InventoryReads:
 
     def add_labels(self, task: TaskSpec) -> None:
         """Add the names of a task and of its actions, which are rendered even if it is skipped."""
-        for step in (task, *task.actions) if self._inventory else ():
+        if not self._inventory:
+            return
+        for step in (task, *task.actions):
             self._add(task, Text(step.name), self._renderer.scopes.of(step))
 
     def is_mentioned_by(self, task: TaskSpec, files: Iterable[str]) -> bool:

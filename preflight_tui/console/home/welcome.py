@@ -69,6 +69,6 @@ class WelcomeScreen(HomeScreen):
             await home.reload()
             add = key_hint(home.app, "home.add", "adds a machine; ")
             check = key_hint(home.app, "home.check", "checks it.")
-            home.app.toast([("Project created. On the home screen, ", ""), add, check])
+            home.app.toast([("Project created. Here, ", ""), add, check])
 
         home.jobs.start("init", "creating the project", create)

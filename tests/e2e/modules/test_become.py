@@ -215,4 +215,4 @@ def test_sudo_in_exec_points_to_become(tmp_path: Path) -> None:
     (sandbox.folder / "preflight.yml").write_text(inventory)
     outcome = sandbox.run("exec", "-t", "a", "--", "sudo", "id")
     assert outcome.code == 1
-    assert "use --become" in outcome.out + outcome.err
+    assert "use exec --become" in outcome.out + outcome.err
