@@ -43,10 +43,12 @@ class Anchors:
         """Index a form. With ``may_be_cut``, its start and end are also found on their own."""
         end = max(0, len(form) - ANCHOR_CHARS)
         inner = range(BLOCK_CHARS, len(form) - BLOCK_CHARS, BLOCK_CHARS)
+        searchable = replace_surrogates(form)
+        has_padding = squeeze(form) != form
         for offset in dict.fromkeys((0, end, *inner)):
-            anchor = replace_surrogates(form[offset : offset + ANCHOR_CHARS])
+            anchor = searchable[offset : offset + ANCHOR_CHARS]
             places = self._places_of(anchor)
-            if not places and squeeze(anchor) != anchor:
+            if has_padding and not places and squeeze(anchor) != anchor:
                 self._add_unwrapped(anchor)
             if len(places) < _MAX_PLACES:
                 places.append((form, offset))

@@ -2,7 +2,7 @@
 
 An Aho-Corasick automaton cannot be extended, and a plugin may mask a new token in every task.
 Rebuilding one automaton for each token would take quadratic time. So the anchors are spread over a
-few automata of very different sizes, and new anchors rebuild only the smallest ones.
+few automata of different sizes, and only small ones are merged and built again.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 _Automaton: TypeAlias = "AhoCorasick | RegexSearch"
 
 _MAX_DFA_PATTERNS = 1000  # a DFA of this size takes a few megabytes
+_PARTS_TO_MERGE = 7  # with more, building gets cheaper and searching slower
 
 
 class _Part(NamedTuple):
@@ -33,7 +34,7 @@ class GrowingSearch:
 
     def __init__(self) -> None:
         self._patterns: list[str] = []
-        self._parts: list[_Part] = []  # each is more than twice as large as the next
+        self._parts: list[_Part] = []  # roughly from the largest to the smallest
 
     def add(self, pattern: str) -> None:
         """Add a pattern that has not been added before."""
@@ -60,18 +61,24 @@ class GrowingSearch:
         return matches
 
     def _current_parts(self) -> list[_Part]:
-        """Return parts for all patterns. New ones are compiled with the parts not much larger.
+        """Return parts for all patterns. New patterns become a part, which may absorb others.
 
-        A pattern is compiled again only when its part grows by half, or while that part is small.
-        The few secrets of an ordinary run therefore share one automaton.
+        The parts merge like the digits of a counter, so a pattern is compiled only a few times.
+        The few secrets of an ordinary run share one automaton.
         """
         parts, end = self._parts, len(self._patterns)
         first = parts[-1].end if parts else 0
         if first == end:
             return parts
         parts = parts.copy()  # another thread may be searching with the old list
-        while parts and first - parts[-1].first <= max(2 * (end - first), _MAX_DFA_PATTERNS):
-            first = parts.pop().first
+        if end < _MAX_DFA_PATTERNS:
+            parts, first = [], 0
+        while len(parts) >= _PARTS_TO_MERGE:
+            oldest = parts[-_PARTS_TO_MERGE]
+            if oldest.end - oldest.first > (end - oldest.end) // 2:
+                break  # that part is too large to be compiled again for so few new patterns
+            first = oldest.first
+            del parts[-_PARTS_TO_MERGE:]
         # A DFA searches twice as fast, but takes five times as long to build, and much memory.
         as_dfa = not parts and end < _MAX_DFA_PATTERNS
         parts.append(_Part(first, end, _build_automaton(self._patterns[first:end], as_dfa=as_dfa)))
