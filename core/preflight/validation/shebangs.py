@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from preflight.modules import BUILTINS
 from preflight.parsing.nested import TextJoiner
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
@@ -27,8 +28,11 @@ _WRAPPERS = ("env", "busybox")
 def ignored_shebangs(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
     """Warn about each task whose script would run in another program than it names."""
     for task in playbook.tasks:
-        script = task.params.get("script")
-        if task.module != "shell" or not isinstance(script, str) or task.builtin_action:
+        if task.builtin_action or task.module not in BUILTINS:
+            continue
+        param = BUILTINS[task.module].sh_script_param
+        script = task.params.get(param) if param else None
+        if not isinstance(script, str):
             continue
         first_line = _first_line(script)
         lines = {first_line}
