@@ -269,7 +269,6 @@ class Engine:
 
     async def __aenter__(self) -> Engine:
         try:
-            await self._read_checkout()
             await self._open_record()
             # A plain run goes ahead even if other runs use its targets. Any other run waits or
             # leaves.
@@ -285,6 +284,7 @@ class Engine:
                 await self._validate_plugins()
             if to_ask:
                 self._use_config_paths(await with_config_paths(self._prepared, to_ask))
+            await self._read_checkout()  # only now are all the files known that the run reads
             await self._recall_halts()
             await self._note_asked_checks()
             self._workers = await self._start_workers()

@@ -535,3 +535,36 @@ def test_a_target_that_cannot_store_a_note_works_as_before(team):
     assert "warning" not in laptop.apply()
     assert laptop.pages() == ["one", "one"]
     assert laptop.json("status")[0]["last_change"] is None
+
+
+LOGO_PLUGIN = """#!/usr/bin/env python3
+from preflight_sdk import ApplyResult, CheckResult, serve
+
+class Logo:
+    name, version = "logo", "1"
+    config_schema = {"properties": {"logo": {"format": "controller-path"}}}
+
+    def check(self, ctx, args, handle):
+        return CheckResult(True)
+
+    def apply(self, ctx, args, handle):
+        return ApplyResult()
+
+serve(Logo)
+"""
+
+
+def test_an_edit_of_a_file_in_a_plugins_config_stops_a_colleague(team):
+    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    laptop.user = "ben"
+    office.write("plugins/preflight-plugin-logo", LOGO_PLUGIN).chmod(0o755)
+    office.write("logo.txt", "committed")
+    plugins = {"logo": {"config": {"logo": "logo.txt"}}}
+    office.playbook({"module": "logo", "params": {}}, plugins=plugins, targets=["a"])
+    office.git("add", "site.yml", "plugins", "logo.txt")
+    office.git("commit", "-m", "Logo")
+    laptop.git("pull")
+
+    office.write("logo.txt", "edited")
+    office.apply()
+    assert "uncommitted edits (such as logo.txt)" in " ".join(laptop.apply(code=1).split())
