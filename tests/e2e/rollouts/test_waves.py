@@ -422,3 +422,18 @@ def test_a_folder_is_compared_only_under_the_same_excludes(site):
     site.playbook(sync_films(exclude=["{{ target.name }}"]), everything, health=[LOOK])
     site.apply("--waves", "1", "--soak", "0")
     assert site.read("copies/c/a") == "a"
+
+
+def test_an_edit_halts_before_the_next_target_although_dest_needs_a_result(site):
+    site.write("films/intro", "good\n")
+    site.playbook(
+        {**sh("echo copies"), "register": "where", "read_only": True},
+        sh("touch begun-{{ target.name }}", creates="begun-{{ target.name }}"),
+        sync_films(dest="{{ where.stdout }}/{{ target.name }}", exclude=["*.log"]),
+        {**sh("echo new > films/intro"), "when": "target.name == 'a'"},
+        health=[LOOK],
+    )
+    output = site.apply("--waves", "1", "--soak", "0", code=1)
+    assert "films was edited during the rollout" in " ".join(output.split())
+    assert site.read("copies/a/intro") == "good\n"
+    assert site.read("begun-b") is None

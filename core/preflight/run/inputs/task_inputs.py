@@ -231,16 +231,15 @@ class TaskInputs:
 
         A pattern with a template does not count: it may differ by item, or depend on a result.
         """
-        params = self.spec.params
-        written = texts_in(params.get(self.module.exclude_param))
+        written = texts_in(self.spec.params.get(self.module.exclude_param))
         patterns = [text for text in written if not has_template(text)]
-        return self.names_without(patterns, params, folder) if patterns else None
+        return self.names_without(patterns, folder) if patterns else None
 
-    def names_without(self, patterns: Sequence[str], args: Args, folder: Path) -> list[str] | None:
+    def names_without(self, patterns: Sequence[str], folder: Path) -> list[str] | None:
         """Return the names that the module reads in a folder, or ``None`` for all. Blocks."""
         if self.module.list_folder:
             with suppress(PreflightError, OSError, ValueError):  # reported when the task runs
-                return list(self.module.list_folder(folder, patterns, args))
+                return list(self.module.list_folder(folder, patterns, self.spec.params))
         return None
 
     def reads(self, path: Path, source: Path) -> bool:

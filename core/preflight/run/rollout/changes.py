@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.events import Change
-from preflight.interfaces.module import Args, ItemResult
+from preflight.interfaces.module import ItemResult
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
@@ -52,8 +52,8 @@ async def hash_sources(inputs: TaskInputs) -> Sources:
         if name not in selections:
             digests[_printable(path)] = await inputs.digest(name)
             continue
-        for patterns, args in selections[name].items():
-            select = partial(inputs.names_without, patterns, args)
+        for patterns in selections[name]:
+            select = partial(inputs.names_without, patterns)
             key = source_key(_printable(path), _digest(patterns))
             digests[key] = await hash_source(path, NAMES_AND_CONTENT._replace(select=select))
     if (plugin := inputs.module.executable) is not None:
@@ -62,20 +62,26 @@ async def hash_sources(inputs: TaskInputs) -> Sources:
     return digests
 
 
-def _selections(inputs: TaskInputs) -> dict[str, dict[tuple[str, ...], Args]]:
-    """Return the rendered exclude patterns of each source, with an item's params for each list.
+def _selections(inputs: TaskInputs) -> dict[str, set[tuple[str, ...]]]:
+    """Return each source's rendered lists of exclude patterns. A loop's items may differ in them.
 
-    A source is missing if its module excludes nothing, or if the params are not known yet.
+    A source is missing if its module excludes nothing, or if the patterns are not known yet. No
+    other param is rendered, because it may need the result of a task that has not run yet.
     """
-    selections: dict[str, dict[tuple[str, ...], Args]] = {}
+    selections: dict[str, set[tuple[str, ...]]] = {}
     module = inputs.module
     if module.list_folder is None:
         return selections
+    params = [
+        param
+        for param in inputs.spec.params
+        if param == module.exclude_param or inputs.is_source(param)
+    ]
     with suppress(PreflightError):  # reported when the task runs
-        for _, args in inputs.items.runnable():
+        for _, args in inputs.items.runnable(params):
             patterns = tuple(texts_in(args.get(module.exclude_param)))
             for _, name in inputs.sources(args):
-                selections.setdefault(name, {})[patterns] = args
+                selections.setdefault(name, set()).add(patterns)
     return selections
 
 
