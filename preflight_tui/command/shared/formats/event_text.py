@@ -143,6 +143,7 @@ class TextView:
         self._verifying: set[tuple[str, str]] = set()  # their last report would add nothing
         self._unreachable: set[str] = set()
         self._unstarted: set[str] = set()  # targets of which it was said why no task runs
+        self._begun: set[str] = set()  # targets with a task that has ended without being skipped
         self._not_as_reviewed: set[str] = set()  # targets on which the review refused a task
         self._explained: set[str] = set()  # targets with a line of their own among the failures
         self._waiting_tasks = 0
@@ -233,6 +234,8 @@ class TextView:
             case TaskFinished():
                 self._partly_failed_tasks += event.status == "changed" and bool(event.error)
                 self._waiting_tasks += event.status == "ignored" and is_waiting(event)
+                if event.status != "skipped":
+                    self._begun.add(event.target)
                 has_shown_output = self._verbose and not self._actions.is_folded(event)
                 is_summed_up, complete = self._actions.add(event)
                 if is_summed_up:
@@ -398,8 +401,7 @@ class TextView:
         """Return whether this is a target's first task to be skipped for a later task's error."""
         if event.reason != Reason.DEPENDENCY_FAILED or event.message_facts.stopped_by:
             return False
-        has_failed_already = bool(self._results.problems.kinds_of(event.target))
-        return not has_failed_already and event.target not in self._unstarted
+        return event.target not in self._begun and event.target not in self._unstarted
 
     def _task_finished(self, event: TaskFinished, has_shown_output: bool) -> None:
         """Print a task's line, and below it the task's message, diff and last output."""
