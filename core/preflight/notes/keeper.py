@@ -159,7 +159,7 @@ class NoteKeeper:
         await self._update(edit)
         return self._note == self._stored
 
-    async def release(self, entries: Collection[Halt], tasks: Collection[str]) -> None:
+    async def lift_hold(self, entries: Collection[Halt], tasks: Collection[str]) -> None:
         """Lift the hold on ``tasks`` in these entries, although the tasks have made no change."""
         released = partial(halts.without_suspects, entries, tasks)
         self._found = released(self._found)  # so that a pass does not count as their proof

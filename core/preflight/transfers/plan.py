@@ -184,7 +184,7 @@ class SyncPlan:
             self.links[name] = link
             self._link_changes.append(Change(path=self._display(name), before=before, after=link))
 
-    def spare(self, names: Collection[str]) -> None:
+    def keep_unless_in_the_way(self, names: Collection[str]) -> None:
         """Delete these entries only if they are in the way. Call before :meth:`finish`."""
         self._spared.update(names)
 

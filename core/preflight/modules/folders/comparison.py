@@ -25,7 +25,7 @@ Four attributes of the goal make a task leave something alone:
   that this checkout may not change, or rejected files. They are not written, even if missing, and
   a mirror does not delete them unless they are in the way.
 - ``spared`` is derived: the patterns of ``exclude`` and ``keep`` together. Here it protects entries
-  from deletion. Despite its name, ``plan.spare`` takes names such as ``kept``, and not these.
+  from deletion.
 - ``postponed`` has names in the *staging folder*, and not in the destination. They are uploads that
   stay there for a later update, so they do not count as leftovers to clean up.
 """
@@ -454,7 +454,7 @@ def _plan_removals(
     """
     is_mirror = goal.delete
     if is_mirror:
-        plan.spare(managed_by_others(goal, source_items, dest, ctx) | goal.kept)
+        plan.keep_unless_in_the_way(managed_by_others(goal, source_items, dest, ctx) | goal.kept)
     not_in_source = dest.entries.keys() - source_items
     surplus_files = (name for name in not_in_source if dest.entries[name].kind == "file")
     plan.tolerate([name for name in surplus_files if goal.is_litter(name, dest.entries)])

@@ -108,7 +108,7 @@ class HaltGuard:
         if self._context.review is not None:  # it skips what was not approved
             done = {task for task in done if statuses[task] == "ok"}
         same = [halt for halt, is_edited in self._is_edited.items() if is_edited is False]
-        await self._context.note.release(same, done - self._plan.skipped_by_tag)
+        await self._context.note.lift_hold(same, done - self._plan.skipped_by_tag)
 
     def notices(self, changes: Collection[str]) -> list[HaltNotice]:
         notices = [

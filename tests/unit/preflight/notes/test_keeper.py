@@ -272,7 +272,7 @@ def test_note_has_the_name_that_earlier_releases_gave_it():
 
 async def test_released_task_does_not_end_the_wait(machine):
     keeper = machine.keeper(Note(halts=(HALT,)))
-    await keeper.release([HALT], ["page"])
+    await keeper.lift_hold([HALT], ["page"])
     await play(keeper, "after")
     assert machine.note.halts == (replace(HALT, suspects={"volume"}),)
 
