@@ -13,6 +13,7 @@ pytestmark = [pytest.mark.tier("full"), *keeper.REAL_BROWSER]
 kiosk, site = keeper.kiosk, keeper.site
 
 SAY = "setInterval(() => fetch('/shown', {method: 'POST', body: '%s'}), 300)"
+REPEATED = "the page has not arrived: loading it once more"
 APP = (200, "<script src=/app.js></script>")
 FRAME = (200, "<iframe src=/frame></iframe>")
 # The routes during the fault, those after it, and what the page then says.
@@ -31,10 +32,29 @@ def test_one_refresh_ends_a_wrong_page(kiosk, site, name):
     site.routes, repaired, words = WRONG_PAGES[name]
     kiosk.show(site.url, refresh_seconds=8)
     wait_until(lambda: site.loads)
+    if name == "no answer":
+        kiosk.wait_for_log(REPEATED)  # which must fail too, so that only the refresh can help
     time.sleep(2)  # for the page's parts to fail
     site.routes, site.loads = repaired, []
     site.wait_for_page(words)
     assert site.loads.count("/") == 1
+
+
+def test_first_load_that_never_arrives_is_repeated_before_the_first_refresh(kiosk, site):
+    site.routes = {"/": None}
+    kiosk.install(site.url, refresh_seconds=3600)
+    kiosk.boot()
+    kiosk.wait_for_log(keeper.WATCHED)
+    site.routes = {}
+    site.wait_for_page()
+    kiosk.wait_for_report("shown")
+
+
+def test_slow_server_gets_only_one_repeated_load(kiosk, site):
+    kiosk.show(f"{site.url}/slow", refresh_seconds=3600)
+    kiosk.wait_for_log(REPEATED)
+    time.sleep(8)  # four times the keeper's wait
+    assert kiosk.log().count(REPEATED) == 1
 
 
 def test_pages_take_turns_and_those_without_an_answer_are_skipped(kiosk, site):

@@ -43,7 +43,7 @@ const askHost = (request) => chrome.runtime.sendNativeMessage("preflight.page_ke
 const log = (text) => askHost(`log ${text}`);
 
 function memoryOf(tabId) {
-  if (!tabs.has(tabId)) tabs.set(tabId, { aliveAt: clock(), triedAt: -Infinity, busy: [] });
+  if (!tabs.has(tabId)) tabs.set(tabId, { aliveAt: clock(), triedAt: -Infinity, repeatAt: Infinity, busy: [] });
   return tabs.get(tabId);
 }
 
@@ -598,11 +598,28 @@ async function refreshIfDue() {
   await (usedAt === null ? loadAfresh(own, page) : endVisit(own));
 }
 
+// The permission that a refresh needs can make Chromium lose the loads of its command line, if its
+// network process starts slowly. It sends no request and shows no error, so the tab would stay blank
+// until the first refresh. A slow server looks the same to us, so we repeat each load only once.
+async function planToRepeatFirstLoads() {
+  for (const tab of await listTabs()) memoryOf(tab.id).repeatAt = clock() + RETRY_S;
+}
+
+// A tab has no address until its first page has begun to arrive.
+const isFirstLoadOverdue = (tab) => !tab.url && clock() >= memoryOf(tab.id).repeatAt;
+
+async function repeatFirstLoad(tab) {
+  memoryOf(tab.id).repeatAt = Infinity;
+  await log("the page has not arrived: loading it once more");
+  await replaceWithStartPage(tab);
+}
+
 // --- The loop
 
 // The oldest window answers for the browser's health.
 async function lookAt(tab, windowNumber) {
   if ((tab.pendingUrl ?? tab.url) === WAITING_PAGE) return leaveWaitingPage(tab);
+  if (isFirstLoadOverdue(tab)) return repeatFirstLoad(tab);
   const page = await inspect(tab);
   const memory = memoryOf(tab.id);
   await keepPage(tab, page, memory);
@@ -628,6 +645,7 @@ async function start() {
   if (kiosk?.forget_visitors && (await chrome.storage.local.get()).mustForget) usedAt ??= -Infinity;
   if (!session.tabUrls) {
     await noteTabsOfArgs(toUrls(settings.tab_urls));
+    if (refreshS) await planToRepeatFirstLoads();
     // The first load began before we could answer for it.
     if (await findLogin(startPages[0])) await replaceWithStartPage(await findOwnTab());
   }
