@@ -49,6 +49,10 @@ If the server compresses the file with gzip, the task decompresses it. The disk 
 both the compressed and the decompressed file, and a POSIX target needs the program `gzip`. Other
 compression formats are refused.
 
+The file stays compressed if the compressed file matches `checksum`. Without a checksum, the file
+stays compressed if `url` or `dest` has an extension such as `.gz`, or if `headers` contains
+`Accept-Encoding`.
+
 ## Resume an interrupted download
 
 An interrupted download resumes only if the task has a `checksum`. The task keeps trying as long as

@@ -39,7 +39,8 @@ firewalld. You get a warning if the reload affects rules that were never saved p
 
 If the rule exists, the task enables it and sets its `action`. If you leave out any other param, the
 rule keeps its current value for that setting. The defaults in the table of params therefore apply
-only to new rules. To clear `program`, remove the rule and create it again.
+only to new rules. To clear `program`, remove the rule and create it again. If you change the
+protocol of an ICMP rule, the rule is briefly disabled, and loses its ICMP types.
 
 If several rules have the same name, the task edits the rules that match the task's `direction`,
 `protocol` and `program`. If no rule matches, the task edits all rules of that name.

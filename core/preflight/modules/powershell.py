@@ -9,9 +9,9 @@
 ```
 
 The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
-not needed. If the script runs external programs, such as an `.exe`, the exit code of the last
-program decides whether the task fails. To ignore that exit code, end the script with `exit 0`. A
-failed task reports the last PowerShell error and its line, even if that error was harmless.
+not needed. If the script runs external programs, such as an `.exe`, the task also fails if the last
+of these programs fails. To ignore that program's exit code, end the script with `exit 0`. A failed
+task reports the last PowerShell error and its line, even if that error was harmless.
 
 PowerShell treats whatever `{{ value }}` inserts as code. To use the value as a literal string,
 write `{{ value | quote('powershell') }}`, or pass it in `args` or `env`.

@@ -28,10 +28,10 @@ Video players show a black screen between clips, so the task passes as soon as o
 good.
 
 With `motion`, the image must change three times, so that the task also detects a player that
-freezes just after starting. The first change must come within `frames` captures. For slides that
-last 20 seconds, use `frames: 5` and `interval: 6s`, which span 24 seconds. If the task's `timeout`
-runs out after only one or two changes, the task passes with a warning, because a freeze cannot be
-ruled out.
+freezes just after starting. The first change must come within `frames` captures, and each later
+change within three times as many. For slides that last 20 seconds, use `frames: 5` and
+`interval: 6s`, which span 24 seconds. If the task's `timeout` runs out after only one or two
+changes, the task passes with a warning, because a freeze cannot be ruled out.
 
 ## Compare the screen with a reference image
 

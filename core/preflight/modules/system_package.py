@@ -41,8 +41,9 @@ the package index, and fails if the update fails.
 
 ## Remove unused packages and leftover configuration
 
-`autoremove` never removes the packages that this task lists, or packages that other tasks of the
-playbook install.
+`autoremove` keeps the packages that this task lists. It also keeps the packages that other tasks of
+the playbook install, unless the package manager cannot make this task's change without removing
+them. With dnf, the packages that an upgrade leaves unused are removed only in the next run.
 
 With apt, `purge` also deletes the leftover configuration of an `absent` package that is already
 uninstalled. With dnf, `purge` has no effect: dnf always deletes unmodified configuration files, and
