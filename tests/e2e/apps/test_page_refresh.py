@@ -40,6 +40,7 @@ def test_one_refresh_ends_a_wrong_page(kiosk, site, name):
     assert site.loads.count("/") == 1
 
 
+@pytest.mark.tier("ci")
 def test_first_load_that_never_arrives_is_repeated_before_the_first_refresh(kiosk, site):
     site.routes = {"/": None}
     kiosk.install(site.url, refresh_seconds=3600)
