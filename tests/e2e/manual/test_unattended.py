@@ -131,7 +131,9 @@ def test_alarm_is_repeated_only_for_other_errors_or_after_a_success(tmp_path):
             return [reports.get() for _ in range(reports.qsize())]
 
         trouble.write_text("Talk 1.pptx")
-        assert "Talk 1.pptx" in messages_of_turn("failed")[0]
+        (message,) = messages_of_turn("failed")
+        assert message.startswith("The slides failed:\n! "), "the error comes first"
+        assert "Talk 1.pptx" in message
         assert messages_of_turn("failed") == []
 
         (tmp_path / "share/PAUSE").touch()  # a skipped run is no success
