@@ -65,7 +65,10 @@ class KioskMachine(VirtualMachine):
         command[command.index("-accel") + 1] = "tcg,tb-size=2047"  # room for all of Chromium
         command[command.index("-append") + 1] += f" {self.boot_options}"
         if self._slow_clock:
-            command += ["-icount", "shift=2"]  # 4 ns for each instruction
+            # Each instruction takes 1 ns, which is QEMU's minimum. With more, the clock races ahead
+            # on a fast host while apt hashes a package. At over three times the real speed, the
+            # guest takes the controller's heartbeats for missing, and kills the installation.
+            command += ["-icount", "shift=0"]
         screen = "VGA,xres={},yres={}".format(*SCREEN_SIZE)
         for device in self.devices:
             command += ["-device", device]
