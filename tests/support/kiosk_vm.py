@@ -12,6 +12,11 @@ from tests.support.qemu import VirtualMachine
 SCREEN_SIZE = (1024, 768)
 Point = tuple[int, int]
 
+# With a slow clock, each instruction takes 2**shift nanoseconds. The bare disk needs the minimum,
+# or its clock races ahead on a fast host while apt hashes a package. At over three times the real
+# speed, the guest takes the controller's heartbeats for missing, and kills the installation.
+_CLOCK_SHIFTS = {"bare": 0, "installed": 2}
+
 
 class KioskMachine(VirtualMachine):
     """Debian 13 without a desktop. ``disk`` is "bare" or "installed".
@@ -24,6 +29,7 @@ class KioskMachine(VirtualMachine):
         folder.mkdir(parents=True, exist_ok=True)
         super().__init__(require_lab("kiosk") / disk, folder, resume=False)
         self._slow_clock = slow_clock
+        self._clock_shift = _CLOCK_SHIFTS[disk]
         self.boot_options = ""
         """What a technician adds to the kernel's command line, from the next boot."""
         self.devices: list[str] = []
@@ -65,10 +71,7 @@ class KioskMachine(VirtualMachine):
         command[command.index("-accel") + 1] = "tcg,tb-size=2047"  # room for all of Chromium
         command[command.index("-append") + 1] += f" {self.boot_options}"
         if self._slow_clock:
-            # Each instruction takes 1 ns, which is QEMU's minimum. With more, the clock races ahead
-            # on a fast host while apt hashes a package. At over three times the real speed, the
-            # guest takes the controller's heartbeats for missing, and kills the installation.
-            command += ["-icount", "shift=0"]
+            command += ["-icount", f"shift={self._clock_shift}"]
         screen = "VGA,xres={},yres={}".format(*SCREEN_SIZE)
         for device in self.devices:
             command += ["-device", device]
