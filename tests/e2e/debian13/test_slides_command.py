@@ -170,6 +170,7 @@ def test_file_that_was_rejected_from_a_list_is_named_with_its_own_folder(tmp_pat
     assert text.endswith(f"Showing:\n  town/a.png\n{schedule}\n  branch/b.png\n{schedule}")
 
 
+@pytest.mark.tier("ci")
 def test_earlier_version_of_a_damaged_file_keeps_the_fallback_off(tmp_path, machine):
     machine.stand_in_for_systemd()
     init(tmp_path, sign=machine)
@@ -187,3 +188,20 @@ def test_earlier_version_of_a_damaged_file_keeps_the_fallback_off(tmp_path, mach
         ("fallback", None),
     ]
     assert "NOTHING SHOWS" not in run(tmp_path, "preflight slides")
+
+
+@pytest.mark.tier("ci")
+def test_screen_that_has_the_files_but_does_not_answer_is_not_showing(tmp_path, machine):
+    machine.stand_in_for_systemd()
+    init(tmp_path, sign=machine)
+    add_picture(tmp_path, "a.png", "red")
+    apply(tmp_path, media_folder="films", slideshow=True)
+    assert "Showing:\n  a.png" in run(tmp_path, "preflight slides")
+
+    machine.run("ln -sf /bin/false /usr/sbin/sshd")  # each new connection is closed at once
+    run(tmp_path, "preflight apply site.yml", 1)
+    (screen,) = json.loads(run(tmp_path, "preflight slides --output json"))
+    assert screen["delivery"] == "present"
+    text = run(tmp_path, "preflight slides")
+    assert "sign: DID NOT ANSWER" in text
+    assert "Should show:\n  a.png" in text
