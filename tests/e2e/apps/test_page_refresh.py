@@ -51,10 +51,12 @@ def test_first_load_that_never_arrives_is_repeated_before_the_first_refresh(kios
     kiosk.wait_for_report("shown")
 
 
-def test_slow_server_gets_only_one_repeated_load(kiosk, site):
-    kiosk.show(f"{site.url}/slow", refresh_seconds=3600)
+@pytest.mark.parametrize("is_app", [False, True])  # an app window keeps its tab for a new load
+def test_slow_server_gets_only_one_repeated_load(kiosk, site, is_app):
+    url = f"{site.url}/slow"
+    kiosk.show(url, *([f"--app={url}"] if is_app else []), refresh_seconds=3600)
     kiosk.wait_for_log(REPEATED)
-    time.sleep(8)  # four times the keeper's wait
+    time.sleep(8)  # that nothing happens is no event to wait for
     assert kiosk.log().count(REPEATED) == 1
 
 
