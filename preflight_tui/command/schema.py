@@ -70,7 +70,7 @@ def editor_schema(file: str) -> _Schema:
     if "tasks" in _properties(schema):
         _properties(schema)["tasks"] = {"type": "array", "items": _task_schema()}
     if "warnings" in _properties(schema):
-        level = {"enum": ["ignore", "error"]}
+        level = {"enum": ["ignore", "warn", "error"]}
         _properties(schema)["warnings"]["properties"] = {name.value: level for name in Warn}
     if "health" in _properties(schema):
         _properties(schema)["health"] = {

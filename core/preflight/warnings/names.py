@@ -3,203 +3,226 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from enum import StrEnum, auto
+from enum import Enum, StrEnum, auto
+from typing import Self
 
 from preflight.errors import Problem
 
 _MAX_TASK_NAMES = 3
 
 
-class Warn(StrEnum):
-    """The stable name of a warning. Each has an entry in docs/reference/warnings.md.
+class Default(Enum):
+    """What a warning does if the project has set no level for it."""
 
-    Both have the same groups, each in alphabetical order. A released name that is deleted moves
-    to ``RETIRED``.
+    WARN = auto()
+    """The warning is shown, and the run continues."""
+    ERROR = auto()
+    """The result would certainly be wrong, so preflight refuses."""
+    GUARD = auto()
+    """An error that protects a machine against a loss, a leak or a change that halted a rollout.
+
+    Only a guard can refuse a bundle or a saved review, whose playbook was judged when it was saved.
     """
 
+
+class Warn(StrEnum):
+    """The stable name and the default level of a warning.
+
+    Each name has an entry in docs/reference/warnings.md. Both files have the same groups, each in
+    alphabetical order. A released name that is deleted moves to ``RETIRED``.
+    """
+
+    default: Default
+
+    def __new__(cls, name: str, default: Default = Default.WARN) -> Self:
+        member = str.__new__(cls, name)
+        member._value_ = name
+        member.default = default
+        return member
+
     # The project and the inventory
-    ANSIBLE_SETTING_LOST = auto()
-    ANSIBLE_VAULT = auto()
-    DUPLICATE_ADDRESS = auto()
-    HOST_LEFT_OUT = auto()
-    HOST_NAMED_LIKE_GROUP = auto()
-    INVALID_WATCH_SETTING = auto()
-    MISREAD_VALUE = auto()
-    TEMPLATE_NOT_RENDERED = auto()
-    TOTALS_ROW = auto()
-    UNUSED_LOGIN_COLUMN = auto()
-    VARS_FILE_IGNORED = auto()
+    ANSIBLE_SETTING_LOST = "ansible_setting_lost", Default.ERROR
+    ANSIBLE_VAULT = "ansible_vault", Default.ERROR
+    DUPLICATE_ADDRESS = "duplicate_address", Default.ERROR
+    HOST_LEFT_OUT = "host_left_out", Default.WARN
+    HOST_NAMED_LIKE_GROUP = "host_named_like_group", Default.ERROR
+    INVALID_WATCH_SETTING = "invalid_watch_setting", Default.WARN
+    MISREAD_VALUE = "misread_value", Default.ERROR
+    TEMPLATE_NOT_RENDERED = "template_not_rendered", Default.ERROR
+    TOTALS_ROW = "totals_row", Default.WARN
+    UNUSED_LOGIN_COLUMN = "unused_login_column", Default.WARN
+    VARS_FILE_IGNORED = "vars_file_ignored", Default.ERROR
 
     # Playbooks and templates
-    CONFLICTING_TASKS = auto()
-    CONSTANT_CONDITION = auto()
-    HIDDEN_BY_BUILTIN = auto()
-    HIDDEN_VARIABLE = auto()
-    INVALID_PARAM = auto()
-    JOINED_OVERRIDES = auto()
-    LOGIN_ENVIRONMENT = auto()
-    LOST_BACKSLASHES = auto()
-    MISSING_SOURCE = auto()
-    NEVER_TAG = auto()
-    NOTHING_TO_DO = auto()
-    PARAMS_NOT_VALIDATED = auto()
-    UNDEFINED_NAME = auto()
-    UNEXPANDED_PATH = auto()
-    UNKNOWN_GROUP = auto()
-    UNUSED_OVERRIDE = auto()
-    VALUE_IS_TEXT = auto()
-    WRONG_VERSION_TEST = auto()
+    CONFLICTING_TASKS = "conflicting_tasks", Default.WARN
+    CONSTANT_CONDITION = "constant_condition", Default.ERROR
+    HIDDEN_BY_BUILTIN = "hidden_by_builtin", Default.ERROR
+    HIDDEN_VARIABLE = "hidden_variable", Default.ERROR
+    INVALID_PARAM = "invalid_param", Default.WARN
+    JOINED_OVERRIDES = "joined_overrides", Default.ERROR
+    LOGIN_ENVIRONMENT = "login_environment", Default.WARN
+    LOST_BACKSLASHES = "lost_backslashes", Default.ERROR
+    MISSING_SOURCE = "missing_source", Default.WARN
+    NEVER_TAG = "never_tag", Default.ERROR
+    NOTHING_TO_DO = "nothing_to_do", Default.WARN
+    PARAMS_NOT_VALIDATED = "params_not_validated", Default.WARN
+    UNDEFINED_NAME = "undefined_name", Default.ERROR
+    UNEXPANDED_PATH = "unexpanded_path", Default.ERROR
+    UNKNOWN_GROUP = "unknown_group", Default.ERROR
+    UNUSED_OVERRIDE = "unused_override", Default.ERROR
+    VALUE_IS_TEXT = "value_is_text", Default.ERROR
+    WRONG_VERSION_TEST = "wrong_version_test", Default.ERROR
 
     # Secrets and security
-    HOST_KEY_NOT_SAVED = auto()
-    HOST_NOT_VERIFIED = auto()
-    PLAINTEXT_PASSWORD = auto()
-    READABLE_SECRET = auto()
-    SECRET_AS_TEXT = auto()
-    SECRET_UNREADABLE = auto()
-    UNQUOTED_SECRET = auto()
-    WRONG_RECIPIENTS = auto()
+    HOST_KEY_NOT_SAVED = "host_key_not_saved", Default.WARN
+    HOST_NOT_VERIFIED = "host_not_verified", Default.WARN
+    PLAINTEXT_PASSWORD = "plaintext_password", Default.WARN
+    READABLE_SECRET = "readable_secret", Default.GUARD
+    SECRET_AS_TEXT = "secret_as_text", Default.ERROR
+    SECRET_UNREADABLE = "secret_unreadable", Default.WARN
+    UNQUOTED_SECRET = "unquoted_secret", Default.GUARD
+    WRONG_RECIPIENTS = "wrong_recipients", Default.WARN
 
     # Runs
-    BROKEN_TARGET_ABSENT = auto()
-    BUNDLE_INCOMPLETE = auto()
-    BUNDLED_PLUGIN_MAY_FAIL = auto()
-    CHANGES_NOT_KEPT = auto()
-    CHECKOUT_OUTDATED = auto()
-    CLUSTER_WORKER_MISSING = auto()
-    CUSTOM_FACT_FAILED = auto()
-    EARLIER_RESULT_DIFFERS = auto()
-    EMPTY_TAGS = auto()
-    EMPTY_WAVE = auto()
-    ENGINE_FOR_ONE_PLATFORM = auto()
-    ENGINE_OUTDATED = auto()
-    FETCH_INCOMPLETE = auto()
-    NEWER_COMMIT = auto()
-    OLD_REVIEW = auto()
-    ON_CHANGE_NOT_RUN = auto()
-    OWNER_NOT_KEPT = auto()
-    RETRY_DIFFERS = auto()
-    REVIEW_ALREADY_APPLIED = auto()
-    ROLLOUT_STOPPED = auto()
-    STATE_NOT_KEPT = auto()
-    STDIN_NOT_READ = auto()
-    TARGET_BUSY = auto()
-    TARGET_LEFT_OUT = auto()
-    TASK_REMOVED = auto()
-    UNLISTED_DELETION = auto()
+    BROKEN_TARGET_ABSENT = "broken_target_absent", Default.GUARD
+    BUNDLE_INCOMPLETE = "bundle_incomplete", Default.WARN
+    BUNDLED_PLUGIN_MAY_FAIL = "bundled_plugin_may_fail", Default.WARN
+    CHANGES_NOT_KEPT = "changes_not_kept", Default.ERROR
+    CHECKOUT_OUTDATED = "checkout_outdated", Default.GUARD
+    CLUSTER_WORKER_MISSING = "cluster_worker_missing", Default.WARN
+    CUSTOM_FACT_FAILED = "custom_fact_failed", Default.ERROR
+    EARLIER_RESULT_DIFFERS = "earlier_result_differs", Default.WARN
+    EMPTY_TAGS = "empty_tags", Default.ERROR
+    EMPTY_WAVE = "empty_wave", Default.WARN
+    ENGINE_FOR_ONE_PLATFORM = "engine_for_one_platform", Default.WARN
+    ENGINE_OUTDATED = "engine_outdated", Default.WARN
+    FETCH_INCOMPLETE = "fetch_incomplete", Default.WARN
+    NEWER_COMMIT = "newer_commit", Default.GUARD
+    OLD_REVIEW = "old_review", Default.WARN
+    ON_CHANGE_NOT_RUN = "on_change_not_run", Default.WARN
+    OWNER_NOT_KEPT = "owner_not_kept", Default.GUARD
+    RETRY_DIFFERS = "retry_differs", Default.WARN
+    REVIEW_ALREADY_APPLIED = "review_already_applied", Default.GUARD
+    ROLLOUT_STOPPED = "rollout_stopped", Default.GUARD
+    STATE_NOT_KEPT = "state_not_kept", Default.WARN
+    STDIN_NOT_READ = "stdin_not_read", Default.WARN
+    TARGET_BUSY = "target_busy", Default.WARN
+    TARGET_LEFT_OUT = "target_left_out", Default.WARN
+    TASK_REMOVED = "task_removed", Default.WARN
+    UNLISTED_DELETION = "unlisted_deletion", Default.WARN
 
     # Files and folders
-    AMBIGUOUS_LINE = auto()
-    ARCHIVE_ENCODING_GUESSED = auto()
-    CHECKOUT_OWNED_BY_ROOT = auto()
-    DECOMPOSED_NAME = auto()
-    DOWNLOAD_IS_WEB_PAGE = auto()
-    FILE_HAS_MOVED = auto()
-    FILES_STRIPPED = auto()
-    FOLDER_EMPTIED = auto()
-    FOLDER_NOT_SEARCHABLE = auto()
-    GROUP_WRITTEN_AS_TEXT = auto()
-    IGNORED_FILES_KEPT = auto()
-    INLINE_TEMPLATE_TAG = auto()
-    LFS_POINTER = auto()
-    LINE_IN_MATCH_BLOCK = auto()
-    LINK_INTO_MEMORY = auto()
-    LITERAL_WILDCARD = auto()
-    LOCAL_CHANGES_DISCARDED = auto()
-    LOW_DISK_SPACE = auto()
-    MATCH_SPANS_LINES = auto()
-    MIXED_ENCODING = auto()
-    NOT_EXECUTABLE = auto()
-    OLDER_VERSION = auto()
-    OTHERS_FILES_DELETED = auto()
-    PRIVATE_FILE_IN_HOME = auto()
-    PRIVATE_SOURCE = auto()
-    SUBMODULE_MISSING = auto()
+    AMBIGUOUS_LINE = "ambiguous_line", Default.ERROR
+    ARCHIVE_ENCODING_GUESSED = "archive_encoding_guessed", Default.WARN
+    CHECKOUT_OWNED_BY_ROOT = "checkout_owned_by_root", Default.WARN
+    DECOMPOSED_NAME = "decomposed_name", Default.WARN
+    DOWNLOAD_IS_WEB_PAGE = "download_is_web_page", Default.GUARD
+    FILE_HAS_MOVED = "file_has_moved", Default.ERROR
+    FILES_STRIPPED = "files_stripped", Default.WARN
+    FOLDER_EMPTIED = "folder_emptied", Default.GUARD
+    FOLDER_NOT_SEARCHABLE = "folder_not_searchable", Default.ERROR
+    GROUP_WRITTEN_AS_TEXT = "group_written_as_text", Default.ERROR
+    IGNORED_FILES_KEPT = "ignored_files_kept", Default.WARN
+    INLINE_TEMPLATE_TAG = "inline_template_tag", Default.ERROR
+    LFS_POINTER = "lfs_pointer", Default.GUARD
+    LINE_IN_MATCH_BLOCK = "line_in_match_block", Default.WARN
+    LINK_INTO_MEMORY = "link_into_memory", Default.ERROR
+    LITERAL_WILDCARD = "literal_wildcard", Default.ERROR
+    LOCAL_CHANGES_DISCARDED = "local_changes_discarded", Default.GUARD
+    LOW_DISK_SPACE = "low_disk_space", Default.WARN
+    MATCH_SPANS_LINES = "match_spans_lines", Default.GUARD
+    MIXED_ENCODING = "mixed_encoding", Default.ERROR
+    NOT_EXECUTABLE = "not_executable", Default.WARN
+    OLDER_VERSION = "older_version", Default.GUARD
+    OTHERS_FILES_DELETED = "others_files_deleted", Default.GUARD
+    PRIVATE_FILE_IN_HOME = "private_file_in_home", Default.WARN
+    PRIVATE_SOURCE = "private_source", Default.GUARD
+    SUBMODULE_MISSING = "submodule_missing", Default.WARN
 
     # Commands and the system
-    APPS_REMOVED_FOR_ONE_ACCOUNT = auto()
-    AUTOLOGIN_MAY_FAIL = auto()
-    BACKGROUND_PROCESS_KILLED = auto()
-    CONDITION_NOT_EVALUATED = auto()
-    CONSOLE_SIGNED_IN = auto()
-    FIREWALL_INACTIVE = auto()
-    FIREWALL_SETTINGS_LOST = auto()
-    FIREWALL_WIDE_OPEN = auto()
-    FROM_SCRIPT = auto()
-    HOSTNAME_MAY_REVERT = auto()
-    INCOMPLETE_DIFF = auto()
-    LOGIN_IMPOSSIBLE = auto()
-    NEEDS_FIRST_SIGN_IN = auto()
-    ON_CHANGE_WITHOUT_RESTART = auto()
-    OTHER_PACKAGES_REMOVED = auto()
-    OUTBOUND_LOCAL_PORTS = auto()
-    PACKAGE_HELD = auto()
-    PACKAGE_OPERATION_REPAIRED = auto()
-    PACKAGE_SCOPE_IGNORED = auto()
-    PACKAGE_SOURCE_UNREADABLE = auto()
-    PASSWORD_NOT_COMPARED = auto()
-    PROFILE_FOLDER_TAKEN = auto()
-    SCREEN_CHECK_TOO_SHORT = auto()
-    SCREEN_DARK = auto()
-    SCRIPT_ERROR_IGNORED = auto()
-    SERVICE_NEVER_STARTS = auto()
-    SERVICE_STILL_STARTS = auto()
-    SETTING_DENIED = auto()
-    SHEBANG_IGNORED = auto()
-    SSH_KEY_IGNORED = auto()
-    STORED_PASSWORD_LOST = auto()
-    TASK_NEEDS_SIGN_IN = auto()
-    UNEXPANDED_VARIABLE = auto()
+    APPS_REMOVED_FOR_ONE_ACCOUNT = "apps_removed_for_one_account", Default.WARN
+    AUTOLOGIN_MAY_FAIL = "autologin_may_fail", Default.WARN
+    BACKGROUND_PROCESS_KILLED = "background_process_killed", Default.WARN
+    CONDITION_NOT_EVALUATED = "condition_not_evaluated", Default.ERROR
+    CONSOLE_SIGNED_IN = "console_signed_in", Default.WARN
+    FIREWALL_INACTIVE = "firewall_inactive", Default.WARN
+    FIREWALL_SETTINGS_LOST = "firewall_settings_lost", Default.WARN
+    FIREWALL_WIDE_OPEN = "firewall_wide_open", Default.ERROR
+    FROM_SCRIPT = "from_script", Default.WARN
+    HOSTNAME_MAY_REVERT = "hostname_may_revert", Default.WARN
+    INCOMPLETE_DIFF = "incomplete_diff", Default.WARN
+    LOGIN_IMPOSSIBLE = "login_impossible", Default.GUARD
+    NEEDS_FIRST_SIGN_IN = "needs_first_sign_in", Default.WARN
+    ON_CHANGE_WITHOUT_RESTART = "on_change_without_restart", Default.ERROR
+    OTHER_PACKAGES_REMOVED = "other_packages_removed", Default.GUARD
+    OUTBOUND_LOCAL_PORTS = "outbound_local_ports", Default.ERROR
+    PACKAGE_HELD = "package_held", Default.WARN
+    PACKAGE_OPERATION_REPAIRED = "package_operation_repaired", Default.WARN
+    PACKAGE_SCOPE_IGNORED = "package_scope_ignored", Default.WARN
+    PACKAGE_SOURCE_UNREADABLE = "package_source_unreadable", Default.WARN
+    PASSWORD_NOT_COMPARED = "password_not_compared", Default.WARN
+    PROFILE_FOLDER_TAKEN = "profile_folder_taken", Default.WARN
+    SCREEN_CHECK_TOO_SHORT = "screen_check_too_short", Default.WARN
+    SCREEN_DARK = "screen_dark", Default.WARN
+    SCRIPT_ERROR_IGNORED = "script_error_ignored", Default.WARN
+    SERVICE_NEVER_STARTS = "service_never_starts", Default.WARN
+    SERVICE_STILL_STARTS = "service_still_starts", Default.WARN
+    SETTING_DENIED = "setting_denied", Default.WARN
+    SHEBANG_IGNORED = "shebang_ignored", Default.ERROR
+    SSH_KEY_IGNORED = "ssh_key_ignored", Default.WARN
+    STORED_PASSWORD_LOST = "stored_password_lost", Default.GUARD
+    TASK_NEEDS_SIGN_IN = "task_needs_sign_in", Default.WARN
+    UNEXPANDED_VARIABLE = "unexpanded_variable", Default.ERROR
 
     # Apps and the desktop
-    APP_BACKGROUND_SERVER = auto()
-    APP_CANNOT_WRITE = auto()
-    APP_COMMAND_MISSING = auto()
-    APP_EDITS_SAVED = auto()
-    APP_EXCLUDED_FILES_STAY = auto()
-    APP_EXIT_CODE_LOST = auto()
-    APP_KILLED = auto()
-    APP_LINK_LEAVES_BUILD = auto()
-    APP_OTHER_COPY = auto()
-    APP_REMARK = auto()
-    APP_RESTARTS_ITSELF = auto()
-    APP_UNKNOWN = auto()
-    APP_UNKNOWN_FILES = auto()
-    BROWSER_ACCOUNT_MISSING = auto()
-    BROWSER_MISSING = auto()
-    BROWSER_NOT_CLOSED = auto()
-    BROWSER_PAGE_MISSING = auto()
-    DESKTOP_MISSING = auto()
-    DESKTOP_WILL_CLOSE = auto()
-    KIOSK_CONTENT_EMPTY = auto()
-    KIOSK_EXTRAS_MISSING = auto()
-    KIOSK_HOURS_AMBIGUOUS = auto()
-    KIOSK_OUTPUT_MISSING = auto()
-    KIOSK_OWNS_SCREEN = auto()
-    KIOSK_URL_IS_FILE = auto()
-    MEDIA_UNPLAYABLE = auto()
-    POINTER_STAYS_VISIBLE = auto()
-    SLIDE_RULE_UNREAD = auto()
+    APP_BACKGROUND_SERVER = "app_background_server", Default.WARN
+    APP_CANNOT_WRITE = "app_cannot_write", Default.WARN
+    APP_COMMAND_MISSING = "app_command_missing", Default.WARN
+    APP_EDITS_SAVED = "app_edits_saved", Default.GUARD
+    APP_EXCLUDED_FILES_STAY = "app_excluded_files_stay", Default.WARN
+    APP_EXIT_CODE_LOST = "app_exit_code_lost", Default.WARN
+    APP_KILLED = "app_killed", Default.WARN
+    APP_LINK_LEAVES_BUILD = "app_link_leaves_build", Default.WARN
+    APP_OTHER_COPY = "app_other_copy", Default.WARN
+    APP_REMARK = "app_remark", Default.WARN
+    APP_RESTARTS_ITSELF = "app_restarts_itself", Default.WARN
+    APP_UNKNOWN = "app_unknown", Default.WARN
+    APP_UNKNOWN_FILES = "app_unknown_files", Default.WARN
+    BROWSER_ACCOUNT_MISSING = "browser_account_missing", Default.WARN
+    BROWSER_MISSING = "browser_missing", Default.WARN
+    BROWSER_NOT_CLOSED = "browser_not_closed", Default.WARN
+    BROWSER_PAGE_MISSING = "browser_page_missing", Default.WARN
+    DESKTOP_MISSING = "desktop_missing", Default.WARN
+    DESKTOP_WILL_CLOSE = "desktop_will_close", Default.WARN
+    KIOSK_CONTENT_EMPTY = "kiosk_content_empty", Default.ERROR
+    KIOSK_EXTRAS_MISSING = "kiosk_extras_missing", Default.WARN
+    KIOSK_HOURS_AMBIGUOUS = "kiosk_hours_ambiguous", Default.ERROR
+    KIOSK_OUTPUT_MISSING = "kiosk_output_missing", Default.WARN
+    KIOSK_OWNS_SCREEN = "kiosk_owns_screen", Default.ERROR
+    KIOSK_URL_IS_FILE = "kiosk_url_is_file", Default.ERROR
+    MEDIA_UNPLAYABLE = "media_unplayable", Default.GUARD
+    POINTER_STAYS_VISIBLE = "pointer_stays_visible", Default.WARN
+    SLIDE_RULE_UNREAD = "slide_rule_unread", Default.WARN
 
     # Plugins
-    FROM_PLUGIN = auto()
-    PLUGIN_BAD_SCHEMA = auto()
-    PLUGIN_CLEANUP_FAILED = auto()
-    PLUGIN_CONFIG_CHANGED = auto()
-    PLUGIN_DATA_UNDELIVERED = auto()
-    PLUGIN_FILES_UNPINNED = auto()
-    PLUGIN_LARGE_MESSAGE = auto()
-    PLUGIN_LEFT_PROCESSES = auto()
-    PLUGIN_LOGIN_BUNDLED = auto()
-    PLUGIN_NEEDS_UV = auto()
-    PLUGIN_PATH_UNDECLARED = auto()
-    PLUGIN_PROTOCOL_VIOLATION = auto()
-    PLUGIN_SLOW_START = auto()
-    PLUGIN_STDOUT_NOISE = auto()
-    PLUGIN_WORLD_WRITABLE = auto()
-    PLUGIN_WROTE_IN_CHECK = auto()
-    SOURCE_IN_CURRENT_FOLDER = auto()
-    WIRE_TRACE_INCOMPLETE = auto()
+    FROM_PLUGIN = "from_plugin", Default.WARN
+    PLUGIN_BAD_SCHEMA = "plugin_bad_schema", Default.WARN
+    PLUGIN_CLEANUP_FAILED = "plugin_cleanup_failed", Default.WARN
+    PLUGIN_CONFIG_CHANGED = "plugin_config_changed", Default.GUARD
+    PLUGIN_DATA_UNDELIVERED = "plugin_data_undelivered", Default.WARN
+    PLUGIN_FILES_UNPINNED = "plugin_files_unpinned", Default.WARN
+    PLUGIN_LARGE_MESSAGE = "plugin_large_message", Default.WARN
+    PLUGIN_LEFT_PROCESSES = "plugin_left_processes", Default.WARN
+    PLUGIN_LOGIN_BUNDLED = "plugin_login_bundled", Default.ERROR
+    PLUGIN_NEEDS_UV = "plugin_needs_uv", Default.WARN
+    PLUGIN_PATH_UNDECLARED = "plugin_path_undeclared", Default.WARN
+    PLUGIN_PROTOCOL_VIOLATION = "plugin_protocol_violation", Default.WARN
+    PLUGIN_SLOW_START = "plugin_slow_start", Default.WARN
+    PLUGIN_STDOUT_NOISE = "plugin_stdout_noise", Default.WARN
+    PLUGIN_WORLD_WRITABLE = "plugin_world_writable", Default.WARN
+    PLUGIN_WROTE_IN_CHECK = "plugin_wrote_in_check", Default.ERROR
+    SOURCE_IN_CURRENT_FOLDER = "source_in_current_folder", Default.WARN
+    WIRE_TRACE_INCOMPLETE = "wire_trace_incomplete", Default.WARN
 
     def saying(self, text: str) -> NamedWarning:
         """Return this warning with its text, which gives the cause and the fix."""
@@ -221,7 +244,7 @@ class NamedWarning(Problem):
     """A warning. Its ``message`` is its ``text`` after the names of the ``tasks`` it concerns.
 
     ``is_waived`` means that its task ignores it. ``str()`` leaves out the name: see ``labelled``.
-    One that ``is_advisory`` stays a warning even if the project has made its name an error.
+    One that ``is_advisory`` is only a guess, so it stays a warning even if its name is an error.
     """
 
     __slots__ = ("is_advisory", "is_waived", "name", "tasks", "text")

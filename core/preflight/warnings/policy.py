@@ -1,4 +1,4 @@
-"""What the user has decided about each warning: to ignore it, or to make it an error."""
+"""What the user has decided about each warning: to ignore it, to show it, or to refuse."""
 
 from __future__ import annotations
 
@@ -8,13 +8,17 @@ from typing import Literal, TypeAlias
 import msgspec
 
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.warnings.names import FORMER_NAMES, NamedWarning, named_text
+from preflight.warnings.names import FORMER_NAMES, Default, NamedWarning, Warn, named_text
 
-Level: TypeAlias = Literal["ignore", "error"]
+Level: TypeAlias = Literal["ignore", "warn", "error"]
+
+_DEFAULT_LEVELS: dict[str, Level] = {
+    name: "warn" if name.default is Default.WARN else "error" for name in Warn
+}
 
 
 class WarningPolicy(msgspec.Struct, frozen=True):
-    """The ``levels`` of the warnings that are not simply shown, by name."""
+    """The ``levels`` that the user has chosen, by name. Other warnings have their default level."""
 
     levels: Mapping[str, Level] = {}
     ignored_by_run: frozenset[str] = frozenset()  # as opposed to the project's standing choices
@@ -36,7 +40,8 @@ class WarningPolicy(msgspec.Struct, frozen=True):
         return self._level(name) == "error"
 
     def _level(self, name: str) -> Level | None:
-        return self.levels.get(name) or self.levels.get(FORMER_NAMES.get(name, name))
+        chosen = self.levels.get(name) or self.levels.get(FORMER_NAMES.get(name, name))
+        return chosen or _DEFAULT_LEVELS.get(name)
 
     def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Return the warnings that are not ignored, by line, and once for all their tasks."""
@@ -73,5 +78,5 @@ def _merged(group: Sequence[NamedWarning]) -> NamedWarning:
 
 
 def error_text(text: str, name: str) -> str:
-    """Return the text of a warning that the project has made an error."""
-    return named_text(text, f"{name}, set to error")
+    """Return the text of a refusal: the cause and the fix, and then how to continue anyway."""
+    return named_text(f"{text.rstrip('.')}. To allow this, pass --ignore-warning {name}", name)

@@ -204,8 +204,8 @@ def _misplaced_key_hint(violation: Violation) -> Violation:
         case (*_, "become_password" as key) if violation.key:
             hint = "it belongs under the 'vars' of a host, a group or the inventory"
             return violation._replace(message=f"unknown key {key!r}: {hint}")
-        case ("warnings",) | ("warnings", "ignore" | "error"):
-            form = "write a line 'NAME: ignore' or 'NAME: error' for each warning"
+        case ("warnings",) | ("warnings", "ignore" | "warn" | "error"):
+            form = "write a line 'NAME: ignore', 'NAME: warn' or 'NAME: error' for each warning"
             return violation._replace(message=f"{form}, directly under 'warnings'")
         case _:
             return violation
