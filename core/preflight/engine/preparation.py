@@ -141,7 +141,9 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     @property
     def warning_policy(self) -> WarningPolicy:
         """What the project decides about warnings, unless the request ignores them."""
-        return self.project.warning_policy.ignoring(self.request.ignored_warnings)
+        policy = self.project.warning_policy.ignoring(self.request.ignored_warnings)
+        is_stored = self.request.bundle or self.request.review is not None
+        return msgspec.structs.replace(policy, only_guards_refuse=is_stored)
 
     @property
     def playbook_name(self) -> str:

@@ -15,6 +15,7 @@ Level: TypeAlias = Literal["ignore", "warn", "error"]
 _DEFAULT_LEVELS: dict[str, Level] = {
     name: "warn" if name.default is Default.WARN else "error" for name in Warn
 }
+_GUARDS = frozenset(name.value for name in Warn if name.default is Default.GUARD)
 
 
 class WarningPolicy(msgspec.Struct, frozen=True):
@@ -22,6 +23,7 @@ class WarningPolicy(msgspec.Struct, frozen=True):
 
     levels: Mapping[str, Level] = {}
     ignored_by_run: frozenset[str] = frozenset()  # as opposed to the project's standing choices
+    only_guards_refuse: bool = False  # for a bundle or a review, which was judged when it was saved
 
     def ignoring(self, names: Iterable[str]) -> WarningPolicy:
         """Return this policy with ``names`` ignored, even those that were errors."""
@@ -31,13 +33,15 @@ class WarningPolicy(msgspec.Struct, frozen=True):
             for name, level in self.levels.items()
             if FORMER_NAMES.get(name) not in by_run
         }
-        return WarningPolicy({**levels, **dict.fromkeys(by_run, "ignore")}, by_run)
+        levels.update(dict.fromkeys(by_run, "ignore"))
+        return msgspec.structs.replace(self, levels=levels, ignored_by_run=by_run)
 
     def is_ignored(self, name: str) -> bool:
         return self._level(name) == "ignore"
 
     def is_error(self, name: str) -> bool:
-        return self._level(name) == "error"
+        may_refuse = name in _GUARDS or not self.only_guards_refuse
+        return may_refuse and self._level(name) == "error"
 
     def _level(self, name: str) -> Level | None:
         chosen = self.levels.get(name) or self.levels.get(FORMER_NAMES.get(name, name))
