@@ -132,7 +132,7 @@ def _undefined_if_enabled(prepared: Prepared) -> Iterator[NamedWarning]:
     playbook, plans, files = prepared.playbook, prepared.plans, prepared.templates
     found = undefined_vars(playbook, plans, conditional=True, files=files, project=prepared.project)
     for problem in found:
-        yield playbook.as_warning(Warn.UNDEFINED_NAME, problem)
+        yield playbook.as_warning(Warn.UNDEFINED_NAME, problem, is_advisory=True)
 
 
 def _undefined_in_optional_templates(prepared: Prepared) -> Iterator[NamedWarning]:
@@ -142,7 +142,7 @@ def _undefined_in_optional_templates(prepared: Prepared) -> Iterator[NamedWarnin
         plans, project = prepared.plans, prepared.project
         for problem in undefined_vars(playbook, plans, files=files, each_use=True, project=project):
             if problem.file in paths:
-                yield playbook.as_warning(Warn.UNDEFINED_NAME, problem)
+                yield playbook.as_warning(Warn.UNDEFINED_NAME, problem, is_advisory=True)
 
 
 def validate_only_errors(prepared: Prepared) -> list[NamedWarning]:

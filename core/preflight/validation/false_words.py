@@ -62,7 +62,8 @@ def false_words(plans: Sequence[TargetPlan], files: TemplateFiles) -> Iterator[N
                 for name, word in _taken_for_true(file.text, task, plan):
                     text = f"{name} is the text {word!r}, which {file.path.name} takes for true"
                     fix = "write false without quotes, or add '| bool' to the template's test"
-                    yield task.warning(Warn.VALUE_IS_TEXT.saying(f"{text}: {fix}"))
+                    warning = Warn.VALUE_IS_TEXT.saying(f"{text}: {fix}", is_advisory=True)
+                    yield task.warning(warning)
 
 
 def _is_false_word(text: str) -> bool:

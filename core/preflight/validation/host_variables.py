@@ -45,7 +45,7 @@ def overridden_host_vars(
             f"vars.{'.'.join(path)} overrides the value set for {first_few(hosts, _MAX_LISTED)}: "
             "to make it a default, move it to 'vars' in preflight.yml"
         )
-        yield Warn.HIDDEN_VARIABLE.about(Problem(message, file=file))
+        yield Warn.HIDDEN_VARIABLE.about(Problem(message, file=file), is_advisory=True)
 
 
 def _lost(

@@ -34,4 +34,6 @@ def miscased_vars(
         other = spellings.get(name.lower())
         if other and name not in used and other not in layer.values:
             text = f"the inventory's variable {name!r} is not used, but {other!r} is: rename it"
-            yield Warn.HIDDEN_VARIABLE.about(layer.locations.get(name, Problem)(text))
+            yield Warn.HIDDEN_VARIABLE.about(
+                layer.locations.get(name, Problem)(text), is_advisory=True
+            )

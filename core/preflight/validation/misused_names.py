@@ -151,7 +151,9 @@ def hidden_vars(
             yield action.warning(
                 Warn.HIDDEN_VARIABLE.saying(
                     f"the default of the input {name!r} hides {hidden}: to use it, add "
-                    f"{passing} under 'with'; to keep the default, {keep}"
+                    f"{passing} under 'with'; to keep the default, {keep}",
+                    is_advisory=name not in from_flags
+                    or reads_variable(playbook, affected[0].vars, name),
                 )
             )
 
@@ -222,11 +224,12 @@ def unknown_groups(
             tested = tested_groups(text, with_group_names=not is_own)
             for name in (name for name in tested if name not in project.groups):
                 hint = did_you_mean(name, sorted(project.groups))
+                is_advisory = not hint
                 if not hint and name != "all" and task.action is None:
                     hint = ": correct the name, or add it to the inventory's groups"
                 if hint:
                     message = f"the inventory has no group {name!r}{hint}"
-                    yield task.warning(Warn.UNKNOWN_GROUP.saying(message))
+                    yield task.warning(Warn.UNKNOWN_GROUP.saying(message, is_advisory=is_advisory))
 
 
 def misused_versions(playbook: Playbook) -> Iterator[NamedWarning]:

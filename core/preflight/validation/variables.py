@@ -328,7 +328,9 @@ def undefined_on_some(
 ) -> list[NamedWarning]:
     """Warn before an apply about undefined variables that will fail some of its targets."""
     problems = undefined_vars(playbook, plans, files=files, each_use=True, project=project)
-    return [playbook.as_warning(Warn.UNDEFINED_NAME, problem) for problem in problems]
+    return [
+        playbook.as_warning(Warn.UNDEFINED_NAME, problem, is_advisory=True) for problem in problems
+    ]
 
 
 def items_in_names(playbook: Playbook, plans: Sequence[TargetPlan]) -> list[Problem]:
@@ -342,7 +344,7 @@ def items_in_conditional_names(
 ) -> list[NamedWarning]:
     """Warn about the other names that read the loop variable: their tasks may never run."""
     tasks = (task for task, always in _items_in_names(playbook, plans) if not always)
-    return [task.warning(Warn.UNDEFINED_NAME.saying(item_in_name_message(task))) for task in tasks]
+    return [task.warning(_may_be_undefined(item_in_name_message(task))) for task in tasks]
 
 
 def _items_in_names(
@@ -396,7 +398,7 @@ def undefined_in_conditions(
                 hint = _advice_for_some(project, plans, name, hosts) or hint
                 hint = hint or _quoting_hint(condition, name) or ": add it to vars"
                 message = f"vars.{name} is not defined, but a condition reads it{hint}"
-                warning = task.warning(Warn.UNDEFINED_NAME.saying(message))
+                warning = task.warning(_may_be_undefined(message))
                 if not warning.is_waived:
                     problems.setdefault((condition, name), warning)
     return list(problems.values())
@@ -543,7 +545,12 @@ def _lacking_name(path: Sequence[str]) -> str:
 
 def _ansible_variable(name: str, place: str = "") -> NamedWarning:
     hint = ansible_names.hint_for(name.split("."))
-    return Warn.UNDEFINED_NAME.saying(f"{place}{name} is only defined in Ansible{hint}")
+    return _may_be_undefined(f"{place}{name} is only defined in Ansible{hint}")
+
+
+def _may_be_undefined(text: str) -> NamedWarning:
+    """A variable may be optional, and a task that does need it fails, so this never refuses."""
+    return Warn.UNDEFINED_NAME.saying(text, is_advisory=True)
 
 
 def _local_names(step: TaskSpec | Action) -> Iterator[str]:

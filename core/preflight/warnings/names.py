@@ -224,13 +224,13 @@ class Warn(StrEnum):
     SOURCE_IN_CURRENT_FOLDER = "source_in_current_folder", Default.WARN
     WIRE_TRACE_INCOMPLETE = "wire_trace_incomplete", Default.WARN
 
-    def saying(self, text: str) -> NamedWarning:
+    def saying(self, text: str, *, is_advisory: bool = False) -> NamedWarning:
         """Return this warning with its text, which gives the cause and the fix."""
-        return NamedWarning(self, text)
+        return NamedWarning(self, text, is_advisory=is_advisory)
 
-    def about(self, problem: Problem) -> NamedWarning:
+    def about(self, problem: Problem, *, is_advisory: bool = False) -> NamedWarning:
         """Return this warning with the text and the location of ``problem``."""
-        return self.saying(problem.message).at(problem)
+        return self.saying(problem.message, is_advisory=is_advisory).at(problem)
 
 
 RETIRED = frozenset({"changed_variable"})

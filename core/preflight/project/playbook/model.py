@@ -326,6 +326,7 @@ def _task_warning(task: TaskSpec | Action, warning: NamedWarning) -> NamedWarnin
     names = (warning.name, FORMER_NAMES.get(warning.name))
     is_waived = any(name in task.ignored_warnings for name in names)
     about_task = NamedWarning(warning.name, warning.text, tasks=[task.name], is_waived=is_waived)
+    about_task.is_advisory = warning.is_advisory
     return about_task.at(task.problem(""))
 
 
@@ -500,15 +501,19 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
 
     def warning(self, warning: NamedWarning, key: str) -> NamedWarning:
         """Return ``warning`` located at a ``key`` of this playbook, such as ``vars``."""
-        return warning.name.about(Problem(f"{key}: {warning.text}", file=str(self.path)))
+        problem = Problem(f"{key}: {warning.text}", file=str(self.path))
+        return warning.name.about(problem, is_advisory=warning.is_advisory)
 
-    def as_warning(self, name: Warn, problem: Problem) -> NamedWarning:
+    def as_warning(
+        self, name: Warn, problem: Problem, *, is_advisory: bool = False
+    ) -> NamedWarning:
         """Return a problem as a warning, which the tasks at its location may ignore."""
         steps = (*self.tasks, *actions_of(self.tasks))
         there = [step for step in steps if step.line == problem.line]
         there = [step for step in there if str(step.file) == problem.file]
         is_waived = bool(there) and all(name in step.ignored_warnings for step in there)
-        return NamedWarning(name, problem.message, is_waived=is_waived).at(problem)
+        warning = NamedWarning(name, problem.message, is_waived=is_waived, is_advisory=is_advisory)
+        return warning.at(problem)
 
     @property
     def has_health(self) -> bool:
