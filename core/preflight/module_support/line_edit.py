@@ -11,7 +11,7 @@ Terms:
 - The *section* is where the pattern is searched: the whole file, or the lines below an anchor that
   is an INI heading such as ``[all]``.
 - The *stanza* is the lines that belong to the anchor; see ``_stanza``. A match in the stanza is
-  preferred, and a match outside it gets a warning.
+  preferred. A match in another stanza is refused, and any other match gets a warning.
 - An *active* line is one that is not commented out.
 """
 
@@ -49,7 +49,9 @@ _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _COMMENTED_HEADING = re.compile(r"\s*(\[.*?\])\s*[#;]")
 _COMMENT = re.compile(r"^\s*[#;]")
 _LIGHTDM_SEATS = "[Seat:*]"  # the name of a section, never a pattern for the other seats
-_SSHD_MATCH = re.compile(r"\s*Match\s+(all|User|Group|Host|Address|LocalAddress|LocalPort)\b")
+_SSHD_MATCH = re.compile(r"\s*Match\s+(?i:(all|User|Group|Host|Address|Local(?:Address|Port)))\b")
+_FLAT_STANZAS = {"Host", "Match", "interface", "iface"}  # their lines need no indentation
+_NOT_ASCII = re.compile(r"[^\x00-\x7f]")
 _UNDECODED = re.compile("[\udc80-\udcff]")
 _MEANT_MULTILINE = re.compile(r"\n|\\[nrR]|\(\?\w*s|\\s\\S|\\S\\s")
 _REGEX_ANCHOR = re.compile(r"^\^|\$$|\.[*+]|\\[][sdb.]")
@@ -126,28 +128,45 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError("is not a text file: save it as UTF-8, or as UTF-16 with a BOM")
         if "\r" in text.strip() and "\n" not in text and self.replace is None:
             raise ValueError("has lines that end with CR alone: convert them to LF or CRLF")
-        warnings = list(self._warnings(text))
+        warnings: list[NamedWarning] = []
         try:
             edit = self._edit_lines if self.replace is None else self._substitute
-            text = edit(text, warnings)
+            edited = edit(text, warnings)
+            warnings += self._encoding_warnings(text, edited)
+            warnings += self._group_warnings(text)
         except TimeoutError as exc:
             message = f"takes more than {_time_limit(len(text)):.0f} s to search: simplify regex"
             raise ValueError(message) from exc
-        content = bom + text.encode(encoding, "surrogateescape")
+        content = bom + edited.encode(encoding, "surrogateescape")
         if len(content) > MAX_BYTES:
             raise ValueError(TOO_LARGE)
         return Edited(content, warnings)
 
-    def _warnings(self, text: str) -> Iterator[NamedWarning]:
-        wanted = self.line + self.like + self.regex + self.block + (self.replace or "")
-        if not wanted.isascii() and _UNDECODED.search(text):
-            yield Warn.MIXED_ENCODING.saying(
-                "the file is not UTF-8, unlike the task's non-ASCII text: convert the file"
-            )
+    def _encoding_warnings(self, text: str, edited: str) -> Iterator[NamedWarning]:
+        written = self.line + self.block + (self.replace or "")
+        if (written + self.like + self.regex).isascii() or not _UNDECODED.search(text):
+            return
+        is_mostly_utf8 = 2 * len(_UNDECODED.findall(text)) < len(_NOT_ASCII.findall(text))
+        adds_utf8 = edited != text and not (self.absent or written.isascii())
+        yield NamedWarning(
+            Warn.MIXED_ENCODING,
+            "the file is not UTF-8, unlike the task's non-ASCII text: convert the file",
+            is_advisory=is_mostly_utf8 or not adds_utf8,
+        )
+
+    def _group_warnings(self, text: str) -> Iterator[NamedWarning]:
         dollar = re.search(r"\$\{?([1-9])", self.replace or self.line)
-        if dollar and self.regex and int(dollar[1]) <= compile_regex(self.regex).groups:
-            hint = rf"write \{dollar[1]} in replace for the group, or (?:…) in regex"
-            yield Warn.GROUP_WRITTEN_AS_TEXT.saying(f"${dollar[1]} is written as text: {hint}")
+        if not (dollar and self.regex and int(dollar[1]) <= compile_regex(self.regex).groups):
+            return
+        is_certain = False
+        # An author who also writes \1 knows how to insert a group.
+        if self.replace and not re.search(r"\\[1-9g]", self.replace):
+            pattern, unix = compile_regex(self.regex, re.MULTILINE), text.replace("\r\n", "\n")
+            matched = [found[0] for found in pattern.finditer(unix, timeout=_time_limit(len(text)))]
+            is_certain = bool(matched) and not any(dollar[0] in each for each in matched)
+        hint = rf"write \{dollar[1]} in replace for the group, or (?:…) in regex"
+        message = f"${dollar[1]} is plain text here: {hint}"
+        yield NamedWarning(Warn.GROUP_WRITTEN_AS_TEXT, message, is_advisory=not is_certain)
 
     def _edit_lines(self, text: str, warnings: list[NamedWarning]) -> str:
         edited = self._edit_lines_once(text, warnings)
@@ -176,20 +195,15 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError(f"replace is invalid: {exc}") from exc
 
     def _substitute(self, text: str, warnings: list[NamedWarning]) -> str:
-        edited, crossed = self._substitute_once(text)
+        edited, spanning = self._substitute_once(text)
         if edited != text and self._substitute_once(edited)[0] != edited:
             raise ValueError("would change again on every run: make regex skip the replaced text")
-        if crossed and not _MEANT_MULTILINE.search(self.regex):
-            hint = r"\s and [^…] match line breaks too: write [ \t] or [^…\n]"
-            warnings.append(
-                Warn.MATCH_SPANS_LINES.saying(
-                    f"a match of regex continues past line {crossed}, because {hint}"
-                )
-            )
+        if spanning and not _MEANT_MULTILINE.search(self.regex):
+            warnings.append(spanning)
         return edited
 
-    def _substitute_once(self, text: str) -> tuple[str, int]:
-        """Return the new text, and the first line whose end was replaced, or 0.
+    def _substitute_once(self, text: str) -> tuple[str, NamedWarning | None]:
+        """Return the new text, and a warning if a match has run past the end of its line.
 
         The pattern sees every line ending as LF. Those outside a match keep their form.
         """
@@ -211,7 +225,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         pieces: list[str] = []
         copied = 0  # the offset in text up to which pieces is complete
         size = 0  # of all replacements
-        first_joined_line = 0
+        spanning: NamedWarning | None = None
         previous_end = -1
         pattern = compile_regex(self.regex, re.MULTILINE)
         for found in pattern.finditer(unix, timeout=_time_limit(len(text))):
@@ -229,12 +243,24 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             size += len(new)
             if size > MAX_BYTES:
                 raise ValueError(TOO_LARGE)
-            if not first_joined_line and found[0].count("\n") > new.count("\n"):
-                first_joined_line = unix.count("\n", 0, start) + 1
+            if "\n" in found[0] and (spanning is None or spanning.is_advisory):
+                takes_text = self._takes_later_text(found[0], new)
+                if takes_text or (spanning is None and _joins_lines(unix, start, end, new)):
+                    spanning = _spanning_warning(unix, start, is_advisory=not takes_text)
             pieces.append(text[copied : start + bisect_left(crlf, start)])
             pieces.append(new.replace("\n", ending))
             copied = end + bisect_left(crlf, end)
-        return "".join(pieces) + text[copied:], first_joined_line
+        return "".join(pieces) + text[copied:], spanning
+
+    def _takes_later_text(self, old: str, new: str) -> bool:
+        """Return whether replacing the match ``old`` with ``new`` loses text of a later line."""
+        first, _, later = old.strip().partition("\n")
+        if not later or later.strip() in new:
+            return False
+        if old.count("\n") > new.count("\n"):
+            return True
+        # A group has kept the line breaks. That is meant, unless the first line alone matches too.
+        return bool(self._matching([first]))
 
     def _set_block(self, lines: list[str]) -> None:
         begin, end = (self.marker.replace("{mark}", mark) for mark in ("BEGIN", "END"))
@@ -246,7 +272,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         positions = [index for index, line in enumerate(lines) if line.strip() in markers]
         if not positions:
             if block:
-                self._insert(lines, block)
+                self._insert(lines, block, len(lines))
         elif [lines[index].strip() for index in positions] != markers:
             raise ValueError(f"must have one {begin!r}, then one {end!r}: repair the markers")
         elif block:
@@ -281,7 +307,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         warnings += self._anchor_warnings(lines, chosen)
         for index in chosen:
             lines[index] = self._rewritten(lines[index])
-        position = chosen[0] if chosen else self._insert(lines, [self.line])
+        if not chosen:
+            self._insert(lines, [self.line], conditional.start if conditional else len(lines))
 
         if self.match is not None:  # the task says which match it means, so nothing is ambiguous
             return
@@ -292,18 +319,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
                 "write match: last for Ansible's behaviour, or narrow the pattern; "
                 "match: all overwrites every match"
             )
-            warnings.append(
-                Warn.AMBIGUOUS_LINE.saying(
-                    f"line {other} matches too, but only the last match is set: {hint}"
-                )
-            )
-        elif conditional and conditional.start <= position <= conditional.stop:
-            hint = "for a global setting, add match: first and before: 'Match *'"
-            warnings.append(
-                Warn.LINE_IN_MATCH_BLOCK.saying(
-                    f"line {position + 1} applies only within a Match block: {hint}"
-                )
-            )
+            message = f"line {other} matches too, but only the last match is set: {hint}"
+            warnings.append(NamedWarning(Warn.AMBIGUOUS_LINE, message, is_advisory=True))
 
     def _places_to_search(
         self, lines: list[str], selected: set[str], conditional: range
@@ -319,8 +336,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         edits_anchor = any(matches(self.after or self.before, line) for line in selected)
         if stanza_has_match and not edits_anchor and self.match != "all":
             places.append(stanza)
-        if conditional:  # a setting of sshd that exists globally is meant globally
+        if conditional and not self.match:  # a setting of sshd is meant globally
             places.append(range(conditional.start))
+            if not self.before:
+                return [*places, range(conditional.stop, len(lines))]
         places.append(self._section(lines))
         return places
 
@@ -372,14 +391,14 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         }
 
     def _conditional_lines(self, lines: list[str]) -> range:
-        """Return the lines in the Match blocks of an sshd_config, unless the task aims at them."""
-        if self.after or self.match or self.line[0].isspace() or _SSHD_MATCH.match(self.line):
+        """Return the Match blocks of an sshd_config, unless the task aims at them."""
+        if self.after or self.line[0].isspace() or _SSHD_MATCH.match(self.line):
             return range(0)
         blocks = [(i, found[1]) for i, found in enumerate(map(_SSHD_MATCH.match, lines)) if found]
         if not blocks:
             return range(0)
         last, criterion = blocks[-1]
-        return range(blocks[0][0] + 1, last if criterion == "all" else len(lines))
+        return range(blocks[0][0], last if criterion.lower() == "all" else len(lines))
 
     def _section(self, lines: list[str]) -> range:
         """Return the lines from an INI heading in ``after`` to the next heading, or else all."""
@@ -437,12 +456,33 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         if not stanza and not _is_active(anchor):
             return []  # a commented-out default, which the line itself has replaced
         param = "after" if self.after else "before"
-        problem = f"line {outside[0] + 1} matches, but is not where {param}: {anchor!r} points"
-        return [
-            Warn.AMBIGUOUS_LINE.saying(
-                f"{problem}: narrow the pattern, use block, or remove {param}"
-            )
-        ]
+        foreign = self._first_in_other_stanza(lines, outside) if stanza else None
+        number = (outside[0] if foreign is None else foreign) + 1
+        problem = f"line {number} matches, but is not where {param}: {anchor!r} points"
+        message = f"{problem}: narrow the pattern, use block, or remove {param}"
+        return [NamedWarning(Warn.AMBIGUOUS_LINE, message, is_advisory=foreign is None)]
+
+    def _first_in_other_stanza(self, lines: list[str], outside: list[int]) -> int | None:
+        """Return the first of the ``outside`` lines that is in a stanza of the anchor's kind."""
+        if self.match == "all" or (self.absent and self.before):
+            return None  # the task asks for every match
+        anchor, candidates = self._anchor(lines), set(outside)
+        keyword = _first_word(lines[anchor])
+        heading: int | None = None
+        for index, line in enumerate(lines):
+            if not (line.strip() and _is_active(line)):
+                continue
+            if _first_word(line) == keyword:
+                heading = None if self.after and index == anchor else index
+            elif heading is None:
+                continue
+            elif keyword not in _FLAT_STANZAS and _indentation(line) <= _indentation(
+                lines[heading]
+            ):
+                heading = None
+            elif index in candidates:
+                return index
+        return None
 
     def _anchor(self, lines: list[str]) -> int:
         """Return the index of the line that ``after`` or ``before`` names, or raise ``ValueError``.
@@ -481,19 +521,16 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             f"the {which} matching line is used"
         )
 
-    def _insert(self, lines: list[str], new_lines: list[str]) -> int:
-        """Insert lines at the anchor, or at the end, and return the index of the first."""
+    def _insert(self, lines: list[str], new_lines: list[str], index: int) -> None:
+        """Insert lines at the anchor, or at ``index`` if the edit has no anchor."""
         if self.after:
             index = self._anchor(lines) + 1
         elif self.before:
             index = self._anchor(lines)
-        else:
-            index = len(lines)
         ending = "\r\n" if lines and lines[0].endswith("\r\n") else "\n"
         if index and not _line_ending(lines[index - 1]):
             lines[index - 1] += ending
         lines[index:index] = [line + ending for line in new_lines]
-        return index
 
 
 def matches(pattern: str, line: str) -> bool:
@@ -512,6 +549,20 @@ def matches(pattern: str, line: str) -> bool:
             return False
         index += len(part)
     return text.endswith(tail) and len(text) - len(tail) >= index
+
+
+def _joins_lines(text: str, start: int, end: int, new: str) -> bool:
+    """Return whether replacing a part of ``text`` with ``new`` pulls the next line up."""
+    ends_line = (text[max(0, start - 1) : start] + new)[-1:] in ("", "\n")
+    rest_is_empty = text[end : end + 1] in ("", "\n")
+    return "\n" in text[start:end].lstrip() and "\n" not in new and not (ends_line or rest_is_empty)
+
+
+def _spanning_warning(text: str, start: int, *, is_advisory: bool) -> NamedWarning:
+    number = text.count("\n", 0, start) + 1
+    hint = r"\s and [^…] match line breaks too: write [ \t] or [^…\n]"
+    message = f"a match of regex continues past line {number}, because {hint}"
+    return NamedWarning(Warn.MATCH_SPANS_LINES, message, is_advisory=is_advisory)
 
 
 def _time_limit(characters: int) -> float:

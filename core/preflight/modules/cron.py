@@ -400,9 +400,10 @@ class CronModule(StateModule[CronParams, Crontab]):
 
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     name = str(task.params.get("variable"))
-    if re.search(rf"\$\{{?{re.escape(name)}\b", str(task.params.get("value"))):
+    is_set = task.params.get("ensure") != "absent"
+    if is_set and re.search(rf"\$\{{?{re.escape(name)}\b", str(task.params.get("value"))):
         yield Warn.UNEXPANDED_VARIABLE.saying(
-            f"cron does not expand ${name}, so the old value is lost: write the whole value"
+            f"cron does not expand ${name}, so the old value would be lost: write the whole value"
         )
 
 

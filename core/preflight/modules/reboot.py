@@ -311,8 +311,10 @@ def _lint(task: TaskSpec, reads: Sequence[TaskSpec]) -> Iterator[NamedWarning]:
     is_triggered = task.on_change or (has_own_reason and task.when is not None)
     if is_triggered and "condition" not in task.params:
         problem = "by default, reboot restarts only if the system itself requires it"
-        yield Warn.ON_CHANGE_WITHOUT_RESTART.saying(
-            f"{problem}: write condition: always, or condition: if_needed if that is meant"
+        yield NamedWarning(
+            Warn.ON_CHANGE_WITHOUT_RESTART,
+            f"{problem}: write condition: always, or condition: if_needed if that is meant",
+            is_advisory=not task.on_change,
         )
 
 

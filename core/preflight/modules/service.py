@@ -750,9 +750,10 @@ def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     state = task.params.get("state")
     is_plain_start = state in ("running", "started") and "startup_type" not in task.params
     if task.on_change and is_plain_start:
-        yield Warn.ON_CHANGE_WITHOUT_RESTART.saying(
+        message = (
             f"state: {state} leaves a running service as it is: for on_change, write restarted"
         )
+        yield NamedWarning(Warn.ON_CHANGE_WITHOUT_RESTART, message, is_advisory=True)
 
 
 def _trial(machine: Machine) -> Trial | None:

@@ -514,7 +514,11 @@ def _lint_arguments(cmd: str, args: list[str]) -> Iterator[NamedWarning]:
     for arg in args:
         problem = f"args: {arg!r} is not expanded, because no shell runs"
         if match := _VARIABLE.match(arg):  # Preflight 1.0 expanded these over SSH
-            yield Warn.UNEXPANDED_VARIABLE.saying(f"{problem}: write {{{{ env.{match[1]} }}}}")
+            yield NamedWarning(
+                Warn.UNEXPANDED_VARIABLE,
+                f"{problem}: write {{{{ env.{match[1]} }}}}",
+                is_advisory=not _FILE_TOOL.fullmatch(cmd),  # ssh or sed may be meant to get it
+            )
         elif _FILE_TOOL.fullmatch(cmd) and _PATTERN.search(_untemplated(arg)):
             yield Warn.LITERAL_WILDCARD.saying(f"{problem}: write the command as script")
 

@@ -296,19 +296,23 @@ class UserModule(StateModule[UserParams, Account]):
         return msgspec.structs.replace(account, shell_missing="noshell" in fields(result.text))
 
     def warnings(
-        self, params: UserParams, account: Account, _diff: Diff, ctx: TaskContext
+        self, params: UserParams, account: Account, diff: Diff, ctx: TaskContext
     ) -> list[NamedWarning]:
         """Warn about params that the account tools accept, but that prevent every login."""
         found: list[NamedWarning] = []
         if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.secret[1]):
             problem = f"password_hash of {params.name} is not a hash, so no password matches it"
-            found.append(Warn.LOGIN_IMPOSSIBLE.saying(f"{problem}: use password for plain text"))
+            message = f"{problem}: use password for plain text"
+            is_set = params.ensure == "present" and bool(diff.changes)
+            found.append(NamedWarning(Warn.LOGIN_IMPOSSIBLE, message, is_advisory=not is_set))
         # These shells are meant to prevent a login, so it does not matter if they are missing.
         is_barrier = posixpath.basename(params.shell or "") in ("nologin", "false", "true")
         if account.shell_missing and not (is_barrier or ctx.unapplied):
             found.append(
-                Warn.LOGIN_IMPOSSIBLE.saying(
-                    f"{params.name} cannot log in until the shell {params.shell} is installed"
+                NamedWarning(
+                    Warn.LOGIN_IMPOSSIBLE,
+                    f"{params.name} cannot log in until the shell {params.shell} is installed",
+                    is_advisory=True,  # a later task may install it
                 )
             )
         if account.password == "unknown":

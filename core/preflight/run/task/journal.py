@@ -26,7 +26,7 @@ from preflight.run.state.model import PartialApply
 from preflight.run.state.recorder import INTERRUPTED
 from preflight.run.state.triggers import keeps_due_items
 from preflight.run.task.task_report import TaskReport
-from preflight.warnings import Warn
+from preflight.warnings import NamedWarning, Warn
 
 _ABSOLUTE = re.compile(r"[/\\~]|[A-Za-z]:")
 
@@ -87,9 +87,11 @@ class TaskJournal:
         for name in sorted(await self._inputs.written_config() - self._written_config):
             self._written_config.add(name)
             ctx.warn(
-                Warn.PLUGIN_CONFIG_CHANGED.saying(
+                NamedWarning(
+                    Warn.PLUGIN_CONFIG_CHANGED,
                     f"{name}, in the config of plugin {self._inputs.spec.module}, was saved during "
-                    "the run: start again, or use ignore_warnings if the plugin itself writes there"
+                    "the run: start again, or use ignore_warnings if the plugin writes there",
+                    is_advisory=True,
                 )
             )
 

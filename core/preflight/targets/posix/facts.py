@@ -144,7 +144,8 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True):
             f"the overlay file system will discard changes to / on {name} at the next boot: "
             "turn it off (on Raspberry Pi OS with `raspi-config`) and restart first"
         )
-        return [Warn.CHANGES_NOT_KEPT.saying(message)] if self.overlay_root else []
+        warning = NamedWarning(Warn.CHANGES_NOT_KEPT, message, is_advisory=True)
+        return [warning] if self.overlay_root else []
 
 
 def probe_for(name: str, note_file: str) -> str:

@@ -334,11 +334,12 @@ async def write_filter_warnings(target: ScriptTarget, name: str) -> list[NamedWa
         volumes = (await target.call(scripts.load("write-filter"), {}))["volumes"]
     except TargetError as exc:
         message = f"the Unified Write Filter may discard changes on {name} at the next boot"
-        return [Warn.CHANGES_NOT_KEPT.saying(f"{message}; its state cannot be read: {exc.message}")]
+        message += f"; its state cannot be read: {exc.message}"
+        return [NamedWarning(Warn.CHANGES_NOT_KEPT, message, is_advisory=True)]
     if not volumes:
         return []
     message = (
         f"the Unified Write Filter will discard changes to {volumes} on {name} at the next boot, "
         "except in its exclusions: run `uwfmgr filter disable` and restart first"
     )
-    return [Warn.CHANGES_NOT_KEPT.saying(message)]
+    return [NamedWarning(Warn.CHANGES_NOT_KEPT, message, is_advisory=True)]
