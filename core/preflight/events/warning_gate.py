@@ -1,6 +1,6 @@
 """Apply the user's decisions to the warnings that arise during a run.
 
-A warning that is set to ``error`` becomes an error event, and waits here until it has failed what
+A warning whose level is ``error`` becomes an error event, and waits here until it has failed what
 it is about. A task asks for its own errors after its check and after its apply. A target asks
 before its tasks, and at its end takes whatever is left. Any other error only fails the run.
 """

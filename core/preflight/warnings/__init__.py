@@ -3,7 +3,7 @@
 A warning is made as ``Warn.NAME.saying(text)``, and then takes one of two routes:
 
 - Found before a run, it is returned in a list. :meth:`WarningPolicy.sift` drops what the user
-  ignores, merges what holds for several tasks, and raises what is set to ``error``.
+  ignores, merges what holds for several tasks, and raises those that are errors.
 - Found during a run, it becomes an event, to which :mod:`preflight.events.warning_gate` applies
   the same policy.
 """

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from enum import Enum, StrEnum, auto
-from typing import Self
+from typing import NamedTuple, Self
 
 from preflight.errors import Problem
 
@@ -240,6 +240,22 @@ FORMER_NAMES: dict[str, str] = {Warn.HIDDEN_BY_BUILTIN: Warn.HIDDEN_VARIABLE}
 """The name that a warning shared in an earlier release. Settings for that name still apply."""
 
 
+class Subject(NamedTuple):
+    """What a warning about the inventory or a variable concerns.
+
+    ``owners`` are names of hosts and groups, and ``None`` stands for every host. ``variable`` is
+    the path of the variable that has the doubtful ``value``.
+    """
+
+    owners: frozenset[str] | None = None
+    variable: tuple[str, ...] = ()
+    value: object = None
+
+    def includes(self, host: str, groups: Iterable[str]) -> bool:
+        """Return whether this concerns the host of that name, which is in ``groups``."""
+        return self.owners is None or not self.owners.isdisjoint(("all", host, *groups))
+
+
 class NamedWarning(Problem):
     """A warning. Its ``message`` is its ``text`` after the names of the ``tasks`` it concerns.
 
@@ -247,7 +263,7 @@ class NamedWarning(Problem):
     One that ``is_advisory`` is only a guess, so it stays a warning even if its name is an error.
     """
 
-    __slots__ = ("is_advisory", "is_waived", "name", "tasks", "text")
+    __slots__ = ("is_advisory", "is_waived", "name", "subject", "tasks", "text")
 
     def __init__(
         self,
@@ -264,6 +280,7 @@ class NamedWarning(Problem):
         self.tasks = tuple(tasks)
         self.is_waived = is_waived
         self.is_advisory = is_advisory
+        self.subject = Subject()
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, NamedWarning) and self._identity() == other._identity()
@@ -285,20 +302,37 @@ class NamedWarning(Problem):
     def at(self, place: Problem) -> NamedWarning:
         """Return this warning at the location of ``place``."""
         moved = NamedWarning(self.name, self.text, tasks=self.tasks, is_waived=self.is_waived)
-        moved.is_advisory = self.is_advisory
+        moved.is_advisory, moved.subject = self.is_advisory, self.subject
         moved.file, moved.line = place.file, place.line
         moved.column, moved.pointer = place.column, place.pointer
         return moved
 
+    def concerning(
+        self, owners: Iterable[str] | None, variable: Iterable[str] = (), value: object = None
+    ) -> NamedWarning:
+        """Return this warning with a :class:`Subject`, so that it cannot stop other hosts."""
+        warning = self.at(self)
+        names = None if owners is None else frozenset(owners)
+        warning.subject = Subject(names, tuple(variable), value)
+        return warning
+
+    def with_advisory(self, is_advisory: bool) -> NamedWarning:
+        """Return this warning as one that is only shown, or as one that may refuse a run."""
+        warning = self.at(self)
+        warning.is_advisory = is_advisory
+        return warning
+
     def with_text(self, text: str) -> NamedWarning:
         """Return this warning with another text, such as its own after a path."""
-        return NamedWarning(
+        warning = NamedWarning(
             self.name,
             text,
             tasks=self.tasks,
             is_waived=self.is_waived,
             is_advisory=self.is_advisory,
-        ).at(self)
+        )
+        warning.subject = self.subject
+        return warning.at(self)
 
 
 class OwnCommitWarning(NamedWarning):

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Literal, TypeAlias
 
 import msgspec
 
+from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.warnings.names import FORMER_NAMES, Default, NamedWarning, Warn, named_text
 
@@ -24,9 +26,10 @@ class WarningPolicy(msgspec.Struct, frozen=True):
     levels: Mapping[str, Level] = {}
     ignored_by_run: frozenset[str] = frozenset()  # as opposed to the project's standing choices
     only_guards_refuse: bool = False  # for a bundle or a review, which was judged when it was saved
+    has_flag: bool = False  # the command accepts --ignore-warning
 
     def ignoring(self, names: Iterable[str]) -> WarningPolicy:
-        """Return this policy with ``names`` ignored, even those that were errors."""
+        """Return this policy for a command whose ``--ignore-warning`` has given ``names``."""
         by_run = self.ignored_by_run.union(names)
         levels: dict[str, Level] = {
             name: level
@@ -34,7 +37,7 @@ class WarningPolicy(msgspec.Struct, frozen=True):
             if FORMER_NAMES.get(name) not in by_run
         }
         levels.update(dict.fromkeys(by_run, "ignore"))
-        return msgspec.structs.replace(self, levels=levels, ignored_by_run=by_run)
+        return msgspec.structs.replace(self, levels=levels, ignored_by_run=by_run, has_flag=True)
 
     def is_ignored(self, name: str) -> bool:
         return self._level(name) == "ignore"
@@ -50,9 +53,14 @@ class WarningPolicy(msgspec.Struct, frozen=True):
     def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Return the warnings that are not ignored, by line, and once for all their tasks."""
         alike: dict[object, list[NamedWarning]] = {}
-        for warning in sort_problems(dict.fromkeys(warnings)):
+        distinct: dict[NamedWarning, NamedWarning] = {}
+        for warning in warnings:  # a mistake that is certain for one host is not only a guess
+            if warning not in distinct or not warning.is_advisory:
+                distinct[warning] = warning
+        for warning in sort_problems(distinct.values()):
             if not (warning.is_waived or self.is_ignored(warning.name)):
-                key = (warning.name, warning.text) if warning.tasks else warning
+                refuses = self._refuses(warning)
+                key = (warning.name, warning.text, refuses) if warning.tasks else warning
                 alike.setdefault(key, []).append(warning)
         return [_merged(group) for group in alike.values()]
 
@@ -67,20 +75,31 @@ class WarningPolicy(msgspec.Struct, frozen=True):
         """Return the error for ``problems`` and the warnings that are errors, with the others."""
         errors, others = list(problems), list[NamedWarning]()
         for warning in self.visible(warnings):
-            if self.is_error(warning.name) and not warning.is_advisory:
-                errors.append(warning.with_text(error_text(warning.text, warning.name)))
+            if self._refuses(warning):
+                text = error_text(warning.text, warning.name)
+                errors.append(warning.with_text(text if self.has_flag else without_flag(text)))
             else:
                 others.append(warning)
         return ConfigError(errors, others)
 
+    def _refuses(self, warning: NamedWarning) -> bool:
+        return self.is_error(warning.name) and not warning.is_advisory
+
 
 def _merged(group: Sequence[NamedWarning]) -> NamedWarning:
     first, tasks = group[0], [task for warning in group for task in warning.tasks]
-    return NamedWarning(first.name, first.text, tasks=tasks, is_advisory=first.is_advisory).at(
-        first
-    )
+    merged = NamedWarning(first.name, first.text, tasks=tasks, is_advisory=first.is_advisory)
+    merged.subject = first.subject
+    return merged.at(first)
 
 
 def error_text(text: str, name: str) -> str:
     """Return the text of a refusal: the cause and the fix, and then how to continue anyway."""
-    return named_text(f"{text.rstrip('.')}. To allow this, pass --ignore-warning {name}", name)
+    way = Advice.IGNORE_WARNING.format(warning=name)
+    return named_text(f"{text.rstrip('.')}. To allow this, {way}", name)
+
+
+def without_flag(refusal: str) -> str:
+    """Reword a refusal for a command that has no ``--ignore-warning``."""
+    flag = Advice.IGNORE_WARNING.format(warning=r"(\w+)")
+    return re.sub(flag, r"set '\1: warn' under warnings in preflight.yml", refusal)
