@@ -272,13 +272,13 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         overrides = _overrides(self.request)
         warnings = misspelt_vars(self.playbook, self.project, self.plans, overrides)
         warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)
-        warnings += overridden_import_vars(self.playbook, self.plans)
+        warnings += overridden_import_vars(self.playbook, self.plans, overrides)
         warnings += guarded_ansible_vars(self.playbook, self.plans, self.templates)
         warnings += ansible_vars_in_roles(self.playbook, self.plans, self.templates)
         warnings += undefined_in_conditions(self.playbook, self.plans, self.project)
         warnings += items_in_conditional_names(self.playbook, self.plans)
         warnings += misused_versions(self.playbook)
-        warnings += silent_mistakes(self.playbook, self.plans, self.templates)
+        warnings += silent_mistakes(self.playbook, self.project, self.plans, self.templates)
         warnings += false_words(self.plans, self.templates)
         warnings += miscased_vars(self.playbook, self.project, self.plans, self.templates)
         warnings += overridden_host_vars(
@@ -304,7 +304,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += self.playbook.role_warnings
         warnings += encrypted_variables(self.playbook, self.project, self.plans)
         lint_warnings = lint_playbook(
-            self.playbook, own_facts=self.project.facts, secrets=self.vault.names
+            self.playbook, self.plans, own_facts=self.project.facts, secrets=self.vault.names
         )
         variables = self.plans[0].vars if self.plans else self.playbook.vars
         of_project = project_warnings(

@@ -60,8 +60,8 @@ def _content_mistakes(kiosk: Use, uses: Sequence[Use]) -> Iterator[Mistake]:
     if content and is_empty and not any(map(_may_run_own_app, uses)):
         names = tuple(content)
         yield Mistake(kiosk, partial(_empty_content, names), names, is_certain=bool(kiosk.runs))
-    if _url_is_own_file(kiosk):  # a server may still have that name
-        yield Mistake(kiosk, _own_file, ("url",), is_certain=False)
+    if _url_is_own_file(kiosk):
+        yield Mistake(kiosk, _own_file, ("url",), is_certain=bool(kiosk.runs))
 
 
 def _hours_mistakes(kiosk: Use) -> Iterator[Mistake]:

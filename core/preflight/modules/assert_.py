@@ -78,7 +78,8 @@ class AssertModule:
             if isinstance(value, str) and _COMPARISON.search(value) and value not in condition:
                 ctx.warn(
                     Warn.CONDITION_NOT_EVALUATED.saying(
-                        f"{condition} is a string, which is not evaluated: list the conditions here"
+                        f"{condition} is a string, which is not evaluated: "
+                        "list the conditions here, or compare the string with ''"
                     )
                 )
             # The value may come from the target, so it is tested as data.

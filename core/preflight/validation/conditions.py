@@ -1,6 +1,6 @@
 """Inspect the syntax trees of conditions and templates, for the other validation checks.
 
-Some functions yield the text of a warning, such as :func:`always_true`. The others return what a
+Some functions yield warnings or their texts, such as :func:`always_true`. The others return what a
 template reads or tests, such as :func:`read_paths`. ``results`` always maps the name of each
 registered result that a task sees to the module that produces it. A template with a syntax error
 counts as empty here, because that error is reported elsewhere.
@@ -11,7 +11,7 @@ Callers import this module on first use, because it needs Jinja, which is slow t
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import lru_cache
 
@@ -34,6 +34,7 @@ from preflight.templating.references import (
 )
 from preflight.templating.results import OUTPUT_FIELDS, STATUS_FIELDS
 from preflight.templating.template import mentioned_vars
+from preflight.warnings import NamedWarning, Warn
 
 _BOOLEAN_WORDS = ("", "true", "false", "yes", "no", "on", "off", "0", "1")
 _RESULT_NAMES = (
@@ -47,51 +48,79 @@ _REBOOT_HINT = "write reboot: {condition: if_needed} without this test"
 
 def always_true(
     condition: str, names: tuple[str, ...], results: Mapping[str, str]
-) -> Iterator[str]:
+) -> Iterator[NamedWarning]:
     """Warn about each constant operand of a condition. ``names`` are the loop variables."""
     for node in _operands(condition, names):
-        match node:
-            case nodes.Const(value=str(text)) if text.strip().lower() not in _BOOLEAN_WORDS:
-                yield f"the text {text!r} is always true: remove its quotes, or compare it"
-            case nodes.Const(value=int(number) | float(number)) if number not in (0, 1):
-                yield f"{number} alone is always true: compare it, as in x in [1, {number}]"
-            case nodes.Tuple(items=[_, *_]) | nodes.List(items=[_, *_]):
-                yield "a list inside a condition is always true: join its parts with 'and'"
-            case nodes.Compare(
-                ops=[nodes.Operand(op="eq" | "ne", expr=nodes.Const(value=str(name)))]
-            ) if lookup_path(node.expr) == ("target", "groups"):
-                yield f"target.groups is a list, never a name: write {name!r} in target.groups"
-            case nodes.Compare(ops=[nodes.Operand(op=operator, expr=right)]):
-                yield from _compared_result(node.expr, operator, right, results)
-            case nodes.Test(name="defined" | "undefined"):
-                yield from _defined_flag(lookup_path(node.node), results)
-            case _:
-                yield from _whole_result(lookup_path(node), results)
+        for message in _constant_operand(node, results):
+            is_guard = _only_guards(node, Text(condition, names, condition=True))
+            yield Warn.CONSTANT_CONDITION.saying(message, is_advisory=is_guard)
 
 
-def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[str]:
+def _only_guards(node: nodes.Node, condition: Text) -> bool:
+    """Return whether an operand is needless but harmless, like ``s`` in ``s and s.exists``."""
+    match node:
+        case nodes.Compare(ops=[nodes.Operand(expr=nodes.Const(value=None))]):
+            tested = lookup_path(node.expr)
+        case nodes.Test():
+            tested = lookup_path(node.node)
+        case _:
+            tested = lookup_path(node)
+    others = (part for part in _operands(condition.text, condition.names) if part is not node)
+    return bool(tested) and any(
+        len(path) > 1 and path[0] == tested[1] for part in others for path in mentioned_paths(part)
+    )
+
+
+def _constant_operand(node: nodes.Node, results: Mapping[str, str]) -> Iterator[str]:
+    match node:
+        case nodes.Const(value=str(text)) if text.strip().lower() not in _BOOLEAN_WORDS:
+            yield f"the text {text!r} is always true: remove its quotes, or compare it"
+        case nodes.Const(value=int(number) | float(number)) if number not in (0, 1):
+            yield f"{number} alone is always true: compare it, as in x in [1, {number}]"
+        case nodes.Tuple(items=[_, *_]) | nodes.List(items=[_, *_]):
+            yield "a list inside a condition is always true: join its parts with 'and'"
+        case nodes.Compare(
+            ops=[nodes.Operand(op="eq" | "ne", expr=nodes.Const(value=str(name)))]
+        ) if lookup_path(node.expr) == ("target", "groups"):
+            yield f"target.groups is a list, never a name: write {name!r} in target.groups"
+        case nodes.Compare(ops=[nodes.Operand(op=operator, expr=right)]):
+            yield from _compared_result(node.expr, operator, right, results)
+        case nodes.Test(name="defined" | "undefined"):
+            yield from _defined_flag(lookup_path(node.node), results)
+        case _:
+            yield from _whole_result(lookup_path(node), results)
+
+
+def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[NamedWarning]:
     """Warn about fields that a built-in module never returns, such as those of Ansible.
 
-    In a param, a field with a fallback such as ``default`` is fine. In a condition it still gets a
-    warning, because the condition then always has the same value.
+    A condition, or a fallback for a misspelt field, hides the mistake. In a param, another field
+    with a fallback is fine, and one without a fallback fails its task, if that ever runs.
     """
     if not results:
         return
-    paths = read_paths(text) if text.condition else filter(None, required_paths(_tree(text)))
-    for name, *fields in sorted(paths):
+    required = set(required_paths(_tree(text)))
+    for path in sorted(read_paths(text)):
+        name, *fields = path
         module = results.get(name, "")
         if declared := _path_result(name, results):
             known = (*declared.flags, *declared.details)
             # Skip the level under which Ansible nests these fields, as in result.stat.exists.
             fields = fields[1:] if fields[:1] == [declared.alias] else fields
-            if fields and fields[0] not in (*known, *_RESULT_NAMES):
-                hint = did_you_mean(fields[0], known) or f": see preflight help {module}"
-                yield f"the result {name} has no field {fields[0]}{hint}"
+            advice = f"see preflight help {module}"
         elif module not in BUILTINS or BUILTINS[module].read_only:  # a reader has its own fields
             continue
-        elif fields and fields[0] not in _RESULT_NAMES:
-            hint = _REBOOT_HINT if fields[0] == "reboot_required" else "see preflight help register"
-            yield f"the result {name} has no field {fields[0]}: {hint}"
+        else:
+            known = (*STATUS_FIELDS, *OUTPUT_FIELDS)
+            is_reboot = fields[:1] == ["reboot_required"]
+            advice = _REBOOT_HINT if is_reboot else "see preflight help register"
+        if not fields or fields[0] in (*known, *_RESULT_NAMES):
+            continue
+        hint = did_you_mean(fields[0], known)
+        is_hidden = text.condition or (bool(hint) and path not in required)
+        if is_hidden or path in required:
+            message = f"the result {name} has no field {fields[0]}{hint or f': {advice}'}"
+            yield Warn.UNDEFINED_NAME.saying(message, is_advisory=not is_hidden)
 
 
 @lru_cache(maxsize=4096)
@@ -210,10 +239,67 @@ def version_mistakes(text: Text) -> Iterator[str]:
                 yield f"version has no operator {node.value!r}: use {', '.join(VERSION_OPERATORS)}"
 
 
-def misspelt_optional_facts(text: Text) -> Iterator[str]:
+def misspelt_optional_facts(text: Text, own_facts: Collection[str]) -> Iterator[str]:
     """Warn about a fact that has a fallback and does not exist, but resembles one that does."""
+    local = {*text.names, *_assigned_names(text)}
     for node in _optional_values(text):
-        yield from (fact.message for fact in unknown_facts(node) if fact.hint)
+        for fact in unknown_facts(node):
+            if fact.hint and fact.name.partition(".")[0] not in local:
+                yield fact.message
+        match lookup_path(node):
+            case ("facts", "own", name) if name not in own_facts:
+                if hint := did_you_mean(name, own_facts):
+                    yield f"facts.own.{name} is not defined{hint}"
+            case _:
+                pass
+
+
+def names_of_any_type(text: Text) -> set[str]:
+    """Return the names that a template assigns, or examines as in ``flags is string``."""
+    names = _assigned_names(text)
+    for node in _tree(text).find_all((nodes.Test, nodes.Compare)):
+        if isinstance(node, nodes.Compare):
+            value = node.expr
+            if isinstance(value, nodes.Filter) and value.name == "type_debug" and value.node:
+                value = value.node
+            names.update(lookup_path(value))
+        elif node.name not in ("defined", "undefined", "none"):
+            inner = node.find_all((nodes.Name, nodes.Getattr))
+            names.update(name for each in inner for name in lookup_path(each))
+    return names
+
+
+def lookups_that_expect_null(text: Text) -> Iterator[tuple[str, ...]]:
+    """Yield the lookups that a template tests for a value, or replaces if they are null."""
+    tree = _tree(text)
+    tested: list[nodes.Node | None] = [tree] if text.condition else []
+    for node in tree.find_all(nodes.Node):
+        match node:
+            case nodes.If() | nodes.CondExpr():
+                tested.append(node.test)
+            case nodes.Or() | nodes.And():
+                tested.append(node.left)
+            case nodes.Not() | nodes.Test(name="none" | "string" | "truthy" | "falsy"):
+                tested.append(node.node)
+            case nodes.Compare(ops=[nodes.Operand(expr=nodes.Const(value=None | ""))]):
+                tested.append(node.expr)
+            case nodes.Filter(name="default" | "d", args=[nodes.Const(value=None | "")] | []):
+                tested.append(node.node)
+            case nodes.Filter(name="default" | "d") if len(node.args) + len(node.kwargs) > 1:
+                tested.append(node.node)  # only default(x, true) replaces null
+            case nodes.Filter(name="ternary" | "bool"):
+                tested.append(node.node)
+            case _:
+                pass
+    for value in (part for node in filter(None, tested) for part in operands(node)):
+        while isinstance(value, nodes.Filter) and value.node:
+            value = value.node
+        if path := lookup_path(value):
+            yield path
+
+
+def _assigned_names(text: Text) -> set[str]:
+    return {node.name for node in _tree(text).find_all(nodes.Name) if node.ctx != "load"}
 
 
 def multiplied_vars(text: Text) -> set[tuple[str, ...]]:

@@ -8,19 +8,21 @@ or one use of an action.
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from preflight.advice import Advice
 from preflight.modules import BUILTINS
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.parsing.source import PLAIN, Source
-from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean, nearest
 from preflight.parsing.text_file import BACKSLASH_HINT
+from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import PROCESSORS, Host
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
 from preflight.project.playbook.used_vars import Text
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import REFERENCE
+from preflight.validation.selected import about_variable
 from preflight.warnings import NamedWarning, Warn
 
 # "C:\temp" and "\\nas\films" in double quotes, where \t is a tab and \f a form feed.
@@ -41,6 +43,12 @@ _FACT_VALUES = {
     "package_manager": ("apt", "dnf"),
     "init": ("systemd",),
 }
+_LOWERCASE_SYSTEMS = (
+    *("almalinux", "alpine", "arch", "centos", "debian", "fedora"),
+    *("linuxmint", "raspbian", "rhel", "rocky", "ubuntu"),
+)
+_COMMENT = lazy_pattern(r"(?im)(?:^|\s)(?:#|//|/\*|<!--).*|^\s*(?:;|::|rem\s).*")
+_MESSAGE_MODULES = ("assert", "debug")  # their params never reach a target
 _TEMPLATE = lazy_pattern(r"\{\{.*?\}\}", re.DOTALL)
 _ACCOUNT_VARIABLE = lazy_pattern(
     r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
@@ -50,7 +58,11 @@ _PROCESSORS = PROCESSORS | {"i686": "386", "i386": "386"}
 
 
 def lint_playbook(
-    playbook: Playbook, *, own_facts: Collection[str], secrets: Collection[str]
+    playbook: Playbook,
+    plans: Sequence[TargetPlan] = (),
+    *,
+    own_facts: Collection[str],
+    secrets: Collection[str],
 ) -> Iterator[NamedWarning]:
     """Yield a playbook's warnings, given the names of the project's custom facts and secrets."""
     yield from _never_tags(playbook)
@@ -61,14 +73,13 @@ def lint_playbook(
         yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
         module = step.module if isinstance(step, TaskSpec) else ""
         yield from map(step.warning, inline_tags(_argument_texts(step), module))
-        if secrets:
+        if secrets and module not in _MESSAGE_MODULES:
             yield from map(step.warning, _literal_secrets(_argument_texts(step), secrets))
-    if secrets:
-        for warning in _literal_secrets(texts_in(playbook.vars), secrets):
-            yield playbook.warning(warning, "vars")
     for name, value in playbook.vars.items():
+        for warning in _literal_secrets(texts_in(value), secrets) if secrets else ():
+            yield about_variable(warning, name, playbook, plans, key="vars")
         for warning in _lost_backslashes(value):
-            yield playbook.warning(warning, f"vars.{name}")
+            yield about_variable(warning, name, playbook, plans, key=f"vars.{name}")
     for task in playbook.tasks:
         inputs = [action.inputs.given for action in task.actions]
         yield from map(task.warning, _lost_backslashes([task.params, *inputs]))
@@ -132,11 +143,11 @@ def _expression_warnings(
     from preflight.validation.conditions import always_true, unknown_fields
 
     for condition in conditions:
-        yield from map(Warn.CONSTANT_CONDITION.saying, always_true(condition, names, results))
+        yield from always_true(condition, names, results)
     texts = [Text(condition, names, condition=True) for condition in conditions]
     texts += (Text(text, names) for text in _argument_texts(step) if "{{" in text)
     for text in texts:
-        yield from map(Warn.UNDEFINED_NAME.saying, unknown_fields(text, results))
+        yield from unknown_fields(text, results)
 
 
 def _login_environment(task: TaskSpec) -> Iterator[NamedWarning]:
@@ -171,28 +182,45 @@ def _step_warnings(step: TaskSpec | Action, own_facts: Collection[str]) -> Itera
         for name in _OWN_FACT.findall(text):
             if name not in own_facts:
                 hint = did_you_mean(name, own_facts) or ": add it under 'facts' in preflight.yml"
-                yield Warn.UNDEFINED_NAME.saying(f"facts.own.{name} is not defined{hint}")
+                message = f"facts.own.{name} is not defined{hint}"  # a task that reads it fails
+                yield Warn.UNDEFINED_NAME.saying(message, is_advisory=True)
     for text in arguments:
         for expression in _ONE_BRACE.findall(text):
             yield Warn.TEMPLATE_NOT_RENDERED.saying(
                 f"{{{expression}}} is not a template: write {{{{ {expression} }}}}"
             )
-    for fact, _, value in _COMPARED.findall(str(step.when)):
+    compared = [(fact, value) for fact, _, value in _COMPARED.findall(str(step.when))]
+    for fact, value in compared:
         if hint := _fact_value_hint(fact, value):
-            yield Warn.CONSTANT_CONDITION.saying(f"facts.os.{fact} is never {value!r}{hint}")
+            # A branch for another kind of machine is harmless, and so is a second spelling.
+            meant = _meant_fact_value(fact, value)
+            yield Warn.CONSTANT_CONDITION.saying(
+                f"facts.os.{fact} is never {value!r}{hint}",
+                is_advisory=not meant or (fact, meant) in compared,
+            )
 
 
 def _literal_secrets(texts: Iterable[str], names: Collection[str]) -> Iterator[NamedWarning]:
-    """Warn about secret references inside longer text, as in ``password=secret:db``."""
+    """Warn about secret references inside longer text, as in ``password=secret:db``.
+
+    Comments do not count. Text such as ``client_secret: db`` only resembles a reference.
+    """
     if not (texts := [text for text in texts if REFERENCE in text.lower()]):
         return
     longest_first = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
     pattern = re.compile(rf"{REFERENCE}\s*({longest_first})(?![\w.-])", re.IGNORECASE)
-    literal = (name for text in texts for name in pattern.findall(text) if text != REFERENCE + name)
-    for name in dict.fromkeys(literal):
+    is_reference: dict[str, bool] = {}
+    for text in texts:
+        for match in pattern.finditer(_COMMENT.sub("", text)):
+            if text != (reference := REFERENCE + match[1]):
+                is_own_word = not re.search(r"[\w-]\Z", match.string[: match.start()])
+                is_certain = match[0] == text or (match[0] == reference and is_own_word)
+                is_reference[match[1]] = is_reference.get(match[1]) or is_certain
+    for name, is_certain in is_reference.items():
         hint = f"write {{{{ secret('{name}') }}}}"
         yield Warn.SECRET_AS_TEXT.saying(
-            f"secret:{name} is literal text unless it is the whole value: {hint}"
+            f"secret:{name} is literal text unless it is the whole value: {hint}",
+            is_advisory=not is_certain,
         )
 
 
@@ -200,6 +228,17 @@ def _lost_backslashes(value: object) -> Iterator[NamedWarning]:
     """Warn about the first Windows path whose backslashes YAML treated as escapes."""
     if path := next(filter(_LOST_BACKSLASH.search, texts_in(value)), ""):
         yield Warn.LOST_BACKSLASHES.saying(f"{path!r} has lost its backslashes: {BACKSLASH_HINT}")
+
+
+def _meant_fact_value(fact: str, value: str) -> str:
+    """Return the value that an impossible one certainly stands for, or an empty string."""
+    if fact == "arch":
+        return _PROCESSORS[value]
+    if fact == "family":
+        return nearest(value, _FACT_VALUES[fact])
+    if fact == "name":  # the ID in os-release, which a few distributions do capitalise
+        return value.lower() if value.lower() in _LOWERCASE_SYSTEMS else ""
+    return value.lower() if value.lower() in _FACT_VALUES[fact] else ""  # apk is no typo of apt
 
 
 def _fact_value_hint(fact: str, value: str) -> str:

@@ -16,18 +16,21 @@ from contextlib import suppress
 from itertools import combinations
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from preflight.builtin_actions import rules_of
 from preflight.errors import Problem
 from preflight.parsing.nested import texts_in
-from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean, nearest
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions.remote import is_remote
 from preflight.project.inventory.ansible_connection import is_connection_variable
 from preflight.project.inventory.hosts import Host
-from preflight.project.inventory.loader import Project, merge_vars
+from preflight.project.inventory.loader import Project, layers_of, merge_vars
 from preflight.project.playbook.model import (
     Action,
     Playbook,
+    TaskSpec,
     action_chain,
     actions_of,
 )
@@ -37,6 +40,7 @@ from preflight.project.playbook.used_vars import Text, mentioned_names, reads_va
 from preflight.project.variables import OVERRIDE_FORMS
 from preflight.templating.template import has_template
 from preflight.validation.ansible_become import is_become_variable
+from preflight.validation.selected import selected_tasks
 from preflight.warnings import NamedWarning, Warn
 
 _GROUPS = re.compile(r"target\W+groups|group_names")
@@ -45,36 +49,48 @@ _GROUPS = re.compile(r"target\W+groups|group_names")
 def misspelt_vars(
     playbook: Playbook, project: Project, plans: Iterable[TargetPlan], overrides: Sequence[str]
 ) -> list[NamedWarning]:
-    """Warn about unused ``-e`` variables whose name resembles a defined one.
+    """Warn about unused ``-e`` variables whose name resembles another one.
 
-    Other unused variables are fine: a script may pass the same ones to several playbooks.
+    A script may pass the same variables to several playbooks. A name is therefore fine if it
+    resembles no other, or if any host has it. It is certainly misspelt only if the playbook uses
+    the similar name, and gets no ``-e`` for that.
     """
-    names = {text.partition("=")[0].partition(".")[0] for text in overrides}
+    names = _names_of(overrides)
     if not names:
         return []
-    if any(name.lstrip().startswith("{") for name in names):  # its values may be secret
+    if any(name.startswith("{") for name in names):  # its values may be secret
         return [Warn.UNUSED_OVERRIDE.saying(f"-e does not read JSON: {OVERRIDE_FORMS}")]
     if "vars" in names:
         return [Warn.UNUSED_OVERRIDE.saying("-e vars.NAME=… sets vars.vars.NAME: write -e NAME=…")]
-    defined: dict[str, object] = {"site": ""}  # read by --cluster
+    host_vars: dict[str, object] = {"site": ""}  # read by --cluster
     for plan in plans:
-        defined |= merge_vars(project, plan.host, playbook.vars, ())
-    defined = every_value(defined, playbook.tasks)
+        host_vars |= merge_vars(project, plan.host, playbook.vars, ())
+    defined = every_value(host_vars, playbook.tasks)
     if project.variables.ansible_hosts:  # these have a warning of their own
         names = {n for n in names if not (is_connection_variable(n) or is_become_variable(n))}
     if not (unknown := names - set(defined)):
         return []
     texts = TaskTexts(playbook)
     all_text = "\n".join([*map(texts.of, playbook.tasks), *texts_in(defined)])
+    if not (unknown := unknown.difference(re.findall(r"\w+", all_text))):
+        return []
+    for host in project.hosts:
+        unknown.difference_update(*(values for _, values in layers_of(project, host)))
+    # A variable that only has a fallback, as in volume | default(80), is defined nowhere.
+    own_texts = (text for task in playbook.tasks if not task.action for text in texts_of(task))
+    read = (mentioned_names({}, own_texts) or set()) - {task.register for task in playbook.tasks}
     return [
-        Warn.UNUSED_OVERRIDE.saying(f"var {name!r}: not used by this playbook{hint}")
-        for name in sorted(unknown.difference(re.findall(r"\w+", all_text)))
-        if (hint := did_you_mean(name, defined))
+        Warn.UNUSED_OVERRIDE.saying(
+            f"var {name!r}: not used by this playbook; did you mean {meant!r}?",
+            is_advisory=meant in names or not reads_variable(playbook, host_vars, meant),
+        )
+        for name in sorted(unknown)
+        if (meant := nearest(name, [*defined, *sorted(read)]))
     ]
 
 
 def overridden_import_vars(
-    playbook: Playbook, plans: Sequence[TargetPlan]
+    playbook: Playbook, plans: Sequence[TargetPlan], overrides: Sequence[str]
 ) -> Iterator[NamedWarning]:
     """Warn where two imports each set and use a variable, and the later value reaches both."""
     imports = [file for file in playbook.files[:-1] if file.vars]
@@ -97,15 +113,28 @@ def overridden_import_vars(
             words.setdefault(task.playbook_file, set()).update(re.findall(r"\w+", texts.of(task)))
         for first, later in combinations([file for file in imports if file.path in words], 2):
             shared = first.vars.keys() & later.vars.keys() & words[first.path] & words[later.path]
-            for name in sorted(shared - from_importers[first.path]):
+            for name in sorted(shared - from_importers[first.path] - _names_of(overrides)):
                 is_lost = first.vars[name] != later.vars[name] == plan.vars.get(name)
                 if is_lost and (first.path, name) not in reported:
                     reported.add((first.path, name))
                     message = f"vars.{name}: the value in {later.path.name} wins here too"
                     hint = "rename one, or set it in the importing playbook"
-                    yield Warn.HIDDEN_VARIABLE.about(
-                        Problem(f"{message}: {hint}", file=str(first.path))
-                    )
+                    is_clash = _file_reads(first.path, name, playbook, selected_tasks(plan), plan)
+                    is_clash &= _file_reads(later.path, name, playbook, plan.all_tasks, plan)
+                    problem = Problem(f"{message}: {hint}", file=str(first.path))
+                    yield Warn.HIDDEN_VARIABLE.about(problem, is_advisory=not is_clash)
+
+
+def _file_reads(
+    file: Path, name: str, playbook: Playbook, tasks: Sequence[TaskSpec], plan: TargetPlan
+) -> bool:
+    """Return whether one of ``tasks`` is from ``file`` and reads a variable."""
+    own = [task for task in tasks if task.playbook_file == file]
+    return reads_variable(replace(playbook, tasks=own), plan.vars, name)
+
+
+def _names_of(overrides: Sequence[str]) -> set[str]:
+    return {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
 
 
 def hidden_vars(
@@ -118,7 +147,7 @@ def hidden_vars(
 
     A variable of the playbook itself counts only if nothing else uses it.
     """
-    from_flags = {text.partition("=")[0].partition(".")[0].strip() for text in overrides}
+    from_flags = _names_of(overrides)
     for action in actions_of(playbook.tasks):
         if any(not _is_own_action(outer) for outer in action.actions):
             continue  # the call cannot be edited
@@ -224,7 +253,9 @@ def unknown_groups(
             tested = tested_groups(text, with_group_names=not is_own)
             for name in (name for name in tested if name not in project.groups):
                 hint = did_you_mean(name, sorted(project.groups))
-                is_advisory = not hint
+                is_advisory = not hint or name == "all"
+                if not is_advisory:
+                    hint += f" If {name!r} is right, add it to the inventory's groups"
                 if not hint and name != "all" and task.action is None:
                     hint = ": correct the name, or add it to the inventory's groups"
                 if hint:

@@ -7,12 +7,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from functools import cached_property
+from typing import NamedTuple
 
 from preflight.parsing.nested import texts_in, texts_with_paths
+from preflight.parsing.source import PLAIN, read_source
+from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import Playbook
+from preflight.project.inventory.loader import Project
+from preflight.project.playbook.model import Playbook, TaskSpec
+from preflight.project.playbook.roles import visible_in
 from preflight.project.playbook.used_vars import Text, texts_of
+from preflight.project.root import CONFIG_NAME
 from preflight.project.variables import value_at
+from preflight.validation.selected import about_variable
 from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
@@ -20,56 +28,101 @@ _SUSPECT = re.compile(r"\|\s*(default|d|join)\b|defined\b|\*")
 _NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 
 
+class _Mistake(NamedTuple):
+    """A warning. One about the variable at ``path`` holds for the ``plans`` with such a value."""
+
+    warning: NamedWarning
+    path: tuple[str, ...] = ()
+    plans: Sequence[TargetPlan] = ()
+
+
 def silent_mistakes(
-    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], files: TemplateFiles
 ) -> Iterator[NamedWarning]:
     """Yield the mistakes in the tasks, their template files, and the playbook's variables."""
-    finder = _Finder(plans)
+    finder = _Finder(playbook, project, plans)
     for task in playbook.tasks:
         texts = list(texts_of(task))
         for file in files.get(task.key, ()):
             texts.append(Text(file.text, file.names, texts[0].inputs, file=True))
         for text in texts:
-            yield from map(task.warning, finder.mistakes(text))
-    for value in texts_in(playbook.vars):
-        for warning in finder.mistakes(Text(value)):
-            yield playbook.warning(warning, "vars")
+            for mistake in finder.mistakes(text):
+                warning = task.warning(mistake.warning)
+                if mistake.path and not warning.is_advisory:
+                    warning.is_advisory = not _gets_the_string(task, mistake)
+                yield warning
+    for name, value in playbook.vars.items():
+        for text in texts_in(value):
+            for mistake in finder.mistakes(Text(text)):
+                yield about_variable(mistake.warning, name, playbook, plans, key="vars")
+
+
+def _gets_the_string(task: TaskSpec, mistake: _Mistake) -> bool:
+    """Return whether a task may run on a target on which the variable is that string."""
+    name = mistake.path[0]
+    return name not in task.reads.values() and any(
+        any(each.key == task.key for each in plan.all_tasks)
+        and visible_in(task.action, plan.vars).vars.get(name) == plan.vars[name]
+        and not OfflineRenderer(plan.vars, plan.names()).is_disabled(task)
+        for plan in mistake.plans
+    )
 
 
 class _Finder:
-    def __init__(self, plans: Sequence[TargetPlan]) -> None:
+    def __init__(self, playbook: Playbook, project: Project, plans: Sequence[TargetPlan]) -> None:
+        self._playbook = playbook
+        self._project = project
         self._plans = plans
-        self._found: dict[Text, list[NamedWarning]] = {}
+        self._found: dict[Text, list[_Mistake]] = {}
 
-    def mistakes(self, text: Text) -> list[NamedWarning]:
+    def mistakes(self, text: Text) -> list[_Mistake]:
         is_template = text.condition or "{{" in text.text or (text.file and "{%" in text.text)
         if not is_template or not _SUSPECT.search(text.text):
             return []
         if text not in self._found:
-            self._found[text] = sorted(set(self._find(text)), key=str)
+            self._found[text] = sorted(self._find(text), key=lambda each: each.warning.text)
         return self._found[text]
 
-    def _find(self, text: Text) -> Iterator[NamedWarning]:
+    def _find(self, text: Text) -> Iterator[_Mistake]:
         from preflight.validation import conditions  # imports Jinja, which is slow
 
-        yield from map(Warn.UNDEFINED_NAME.saying, conditions.misspelt_optional_facts(text))
-        for path in conditions.multiplied_vars(text):
-            for name, value in self._texts_at(path):
-                if number := _NUMBER.fullmatch(value):
-                    kind = "float" if number[1] else "int"
-                    yield Warn.VALUE_IS_TEXT.saying(
-                        f"{name} is a string, so * repeats it: write {name} | {kind}"
-                    )
-        for path in conditions.joined_vars(text):
-            values = (value_at(plan.vars, path) for plan in self._plans)
-            if any(isinstance(v, str) and len(v) > 1 and "{{" not in v for v in values):
-                yield Warn.VALUE_IS_TEXT.saying(
-                    f"{'.'.join(path)} is a string, so join separates its letters: make it a list"
-                )
+        for message in set(conditions.misspelt_optional_facts(text, self._project.facts)):
+            yield _Mistake(Warn.UNDEFINED_NAME.saying(message))
+        found = [each for path in conditions.multiplied_vars(text) for each in self._repeated(path)]
+        found += (each for path in conditions.joined_vars(text) for each in self._spelt_out(path))
+        for mistake in found:
+            mistake.warning.is_advisory |= mistake.path[-1] in conditions.names_of_any_type(text)
+            yield mistake
 
-    def _texts_at(self, path: tuple[str, ...]) -> Iterator[tuple[str, str]]:
-        """Yield the name and value of each text in a variable, on any target."""
-        values = [value_at(plan.vars, path) for plan in self._plans]
-        for value in {id(value): value for value in values}.values():  # most targets share one
-            for keys, text in texts_with_paths(path, value):
-                yield ".".join(map(str, keys)), text
+    def _repeated(self, path: tuple[str, ...]) -> Iterator[_Mistake]:
+        """Find the numbers in a variable that are strings. One in quotes may be meant as text."""
+        sharing: dict[int, list[TargetPlan]] = {}  # most targets share one value
+        for plan in self._plans:
+            sharing.setdefault(id(value_at(plan.vars, path)), []).append(plan)
+        found: dict[tuple[str, bool], list[TargetPlan]] = {}
+        for plans in sharing.values():
+            for keys, value in texts_with_paths(path, value_at(plans[0].vars, path)):
+                if number := _NUMBER.fullmatch(value):
+                    name, kind = ".".join(map(str, keys)), "float" if number[1] else "int"
+                    message = f"{name} is a string, so * repeats it: write {name} | {kind}"
+                    is_quoted = (keys[-1], value) in self._quoted_values
+                    found.setdefault((message, is_quoted), []).extend(plans)
+        for (message, is_quoted), plans in found.items():
+            if not (is_quoted and (message, False) in found):
+                warning = Warn.VALUE_IS_TEXT.saying(message, is_advisory=is_quoted)
+                yield _Mistake(warning, path, plans)
+
+    def _spelt_out(self, path: tuple[str, ...]) -> Iterator[_Mistake]:
+        """Find the targets on which a variable that ``join`` takes for a list is a string."""
+        values = ((plan, value_at(plan.vars, path)) for plan in self._plans)
+        if plans := [p for p, v in values if isinstance(v, str) and len(v) > 1 and "{{" not in v]:
+            message = f"{'.'.join(path)} is a string, so join separates its letters: make it a list"
+            yield _Mistake(Warn.VALUE_IS_TEXT.saying(message), path, plans)
+
+    @cached_property
+    def _quoted_values(self) -> set[tuple[object, str]]:
+        """The key and the text of each value that the project's YAML files put in quotes."""
+        paths = [self._project.folder / CONFIG_NAME, *(f.path for f in self._playbook.files)]
+        sources = [*self._project.sources, *(read_source(p) for p in paths if p.is_file())]
+        scalars = (each for source in sources for each in source.scalars())
+        return {(path[-1], node.value) for node, path in scalars if path and node.tag != PLAIN}
