@@ -69,8 +69,6 @@ class FileTrial(NamedTuple):
     """How an action finds the files that it cannot use: see ``folders/action_checks.py``."""
 
     warning: Warn
-    switch: str
-    """The input with which such a file holds back only itself, if the warning is an error."""
     refused_names: Callable[[Folder], dict[str, str]]
     """Returns the reason for each file that needs no trial to fail."""
     candidates: Callable[[Folder], list[str]]
@@ -100,6 +98,8 @@ class FolderRules(NamedTuple):
     trial: FileTrial | None = None
     excludes_litter: bool = False
     """Whether what the action's task excludes is litter, and so is deleted on the target."""
+    needs_content: bool = False
+    """Whether emptying it gets ``folder_emptied`` even from the checkout that has filled it."""
     guards_build: bool = False
     """Whether it gets ``older_version`` although it is an app's build."""
 

@@ -69,7 +69,6 @@ class ParamAdvice(Enum):
         "move them out of the source",
     )
     SPARE = "exclude", "to exclude, or to keep if it is a default", "with only one of the two tasks"
-    KEEP_EDITS = "keep", "list in keep those", "copy into the source those"
     KEEP_WRITTEN = "keep", "if a program on the target writes it, list it in the task's keep; ", ""
     OR_DELETE = "delete", ", or set delete: true", ""
     SINGLE_FILE = "src", "copy a single file with 'file'", "put it into a folder, and name that"

@@ -192,7 +192,6 @@ def _warning(folder: Folder, advice: Mapping[str, str]) -> NamedWarning:
 
 _TRIAL = FileTrial(
     warning=Warn.MEDIA_UNPLAYABLE,
-    switch="slideshow",
     refused_names=_wrong_formats,
     candidates=_candidates,
     run=_try_files,
@@ -202,5 +201,11 @@ _TRIAL = FileTrial(
     describe=_warning,
 )
 RULES = FolderRules(
-    _source, media_places, ("slideshow",), _judge_names, _TRIAL, excludes_litter=True
+    _source,
+    media_places,
+    ("slideshow",),
+    _judge_names,
+    _TRIAL,
+    excludes_litter=True,
+    needs_content=True,
 )

@@ -244,8 +244,10 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             await ignored.recall(ctx)
             kept = await ignored.find_kept(ctx)
             goal = goal._replace(kept=kept, set_aside=ignored.set_aside)
-            if params.delete and _has_only_placeholder(source) and await ignored.may_be_emptied():
+            if params.delete and _has_only_placeholder(source):
                 goal = goal._replace(has_excluded_placeholder=True)
+            if params.delete and not folder_rules(params.dest).needs_content:
+                goal = goal._replace(own_files=ignored.own_files(ctx))
         # A rollout's first check counts as an apply, since it is all that an unchanged target gets.
         is_apply = ctx.run.is_first_check or not ctx.dry_run
         if params.src:

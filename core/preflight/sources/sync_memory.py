@@ -43,7 +43,7 @@ class SyncedFolder(msgspec.Struct, frozen=True, kw_only=True):
 
     version: Literal[1] = 1
     applied: dict[str, str] = {}
-    has_files: bool = False  # the folder has received files of this source, ignored or not
+    own_files: str = ""  # a digest of the files, ignored or not, that the last apply has left there
     has_note: bool = False  # the target's note on the folder is known to have these versions
     noted_names: str = ""  # a digest of the names in the note, if Git ignores the whole source
     source_stamp: str = ""  # a digest of such a source and its files' times, at the last apply

@@ -61,8 +61,9 @@ def expect_deletable(path: str, dest: Tree) -> None:
 def check_emptying(goal: Goal, dest: Tree, steps: Commit, ctx: TaskContext) -> None:
     """Object to deleting files for a source that has none.
 
-    A placeholder is how a repository empties a folder on purpose, so that is only a warning. A
-    source without even that may be a disk that is not mounted, or a build that has failed.
+    A placeholder is how a repository empties a folder on purpose, but a fresh clone looks the same.
+    A source without even that may be a disk that is not mounted, or a build that has failed, so
+    only a flag of the run allows it, and no standing setting.
     """
     gone = {name: dest.entries[name].kind for name in steps.removals}
     if not (gone or goal.build):
@@ -74,19 +75,22 @@ def check_emptying(goal: Goal, dest: Tree, steps: Commit, ctx: TaskContext) -> N
     lost = [name for name, kind in gone.items() if kind != "directory" and not is_placeholder(name)]
     if not lost or not all(map(is_placeholder, files)):
         return
-    on_purpose = Advice.IGNORE_WARNING.format(warning=Warn.FOLDER_EMPTIED)
-    if not (files or goal.has_excluded_placeholder or _is_emptying_allowed(ctx)):
-        fix = f"{ParamAdvice.CHECK_SOURCE}; to empty the folder on purpose, {on_purpose}"
-        raise EmptySourceError(f"{problem}, so delete would empty {goal.path}: {fix}", goal.origin)
-    if not goal.kept and any(is_content(name, gone[name]) for name in lost):
-        problem = f"the source {goal.origin} has only placeholders, so delete empties {goal.path}"
-        fix = f"add the files; to empty the folder on purpose, {on_purpose}"
-        ctx.warn(Warn.FOLDER_EMPTIED.saying(f"{problem}: {fix}"))
-
-
-def _is_emptying_allowed(ctx: TaskContext) -> bool:
-    name = Warn.FOLDER_EMPTIED
-    return name in ctx.ignored_warnings or ctx.run.warning_gate.policy.is_ignored(name)
+    if not (files or goal.has_excluded_placeholder):
+        if Warn.FOLDER_EMPTIED not in ctx.run.warning_gate.policy.ignored_by_run:
+            flag = Advice.IGNORE_WARNING.format(warning=Warn.FOLDER_EMPTIED)
+            fix = (
+                f"{ParamAdvice.CHECK_SOURCE}; to empty the folder on purpose, "
+                f"leave a file named .keep in the source, or {flag}"
+            )
+            problem += f", so delete would empty {goal.path}"
+            raise EmptySourceError(f"{problem}: {fix}", goal.origin)
+    elif not goal.kept and any(is_content(n, gone[n]) and n not in goal.own_files for n in lost):
+        problem = f"the source {goal.origin} has only placeholders"
+        ctx.warn(
+            Warn.FOLDER_EMPTIED.saying(
+                f"{problem}, so delete would empty {goal.path}: add the files to the source"
+            )
+        )
 
 
 def deletion_claims(args: Args) -> tuple[Claim, ...]:

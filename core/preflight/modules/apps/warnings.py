@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import glob
+import json
 from collections.abc import Iterator, Sequence, Set
 
-from preflight.advice import Advice, ParamAdvice
 from preflight.modules.apps.manifest import Manifest
 from preflight.system.listing import first_few
 from preflight.transfers.excludes import Excludes
@@ -16,12 +17,17 @@ from preflight.warnings import NamedWarning, Warn
 _MAX_NAMED = 10
 
 
-def saving_warning(verb: str, names: Sequence[str], root: str, *, replaces: bool) -> NamedWarning:
+def saving_warning(
+    verb: str, names: Sequence[str], root: str, *, replaces: bool, can_keep: bool
+) -> NamedWarning:
+    """``can_keep`` says whether the task has the param or input ``keep``."""
     loss = ", in place of older copies" if replaces else ""
+    fix = "copy into the source those that should stay"
+    if can_keep:
+        patterns = [f"/{glob.escape(name)}" for name in names[:_MAX_NAMED]]
+        fix = f"to leave them in place, add keep: {json.dumps(patterns, ensure_ascii=False)}"
     return Warn.APP_EDITS_SAVED.saying(
-        f"files that were written on the target {verb} to {root}{loss}: {_some(names)}; "
-        f"{ParamAdvice.KEEP_EDITS} that should stay, or else "
-        f"{Advice.IGNORE_WARNING.format(warning=Warn.APP_EDITS_SAVED)}"
+        f"files that were written on the target {verb} to {root}{loss}: {_some(names)}; {fix}"
     )
 
 

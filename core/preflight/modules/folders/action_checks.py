@@ -1,8 +1,7 @@
 """Let a built-in action judge the files of a folder that it fills.
 
-If the trial's warning is an error, a bad file fails the task before the swap. But with the trial's
-switch on, the file is only *rejected*: the folder keeps what it has under that name, the rest of
-the task is done, and the run fails at its end.
+A bad file is *rejected*: the folder keeps what it has under that name, the rest of the task is
+done, and the run fails at its end. If the user allows the trial's warning, the file is copied.
 
 A rejected upload stays in the staging folder, under a name that holds the verdict. So the listing
 tells any later check, from any controller, that this content need not be sent again. Once the
@@ -39,9 +38,9 @@ def judge_names(goal: Goal, dest: Tree, ctx: TaskContext) -> None:
     """Warn of what the source's names already show, unless :func:`reject_known_files` has."""
     rules = folder_rules(goal.path)
     if rules.judge_names:
-        folder = _folder(goal, dest, ctx)
-        named = rules.trial.warning if rules.trial and _rejects(rules.trial, folder, ctx) else None
-        for warning in rules.judge_names(folder):
+        trial = rules.trial
+        named = trial.warning if trial and is_forbidden(trial.warning, ctx) else None
+        for warning in rules.judge_names(_folder(goal, dest, ctx)):
             if warning.name != named:
                 ctx.warn(warning)
 
@@ -49,8 +48,9 @@ def judge_names(goal: Goal, dest: Tree, ctx: TaskContext) -> None:
 async def reject_known_files(goal: Goal, dest: Tree, ctx: TaskContext) -> Goal:
     """Return the goal without the files that their name, or an earlier trial, rules out."""
     trial = folder_rules(goal.path).trial
-    if not (trial and _rejects(trial, folder := _folder(goal, dest, ctx), ctx)):
+    if not (trial and is_forbidden(trial.warning, ctx)):
         return goal
+    folder = _folder(goal, dest, ctx)
     reasons, uploads = trial.refused_names(folder), set[str]()
     if verdicts := verdicts_among(StagedNames(dest=dest).listed):
         lapsed = await trial.lapsed(verdicts.values(), partial(_run, ctx))
@@ -75,7 +75,7 @@ async def try_new_files(
     paths = {name: f"{staged.root}/{place}" for name, place in places.items()}
     verdicts = await trial.run(paths, partial(_run, ctx)) if paths else {}
     reasons = {name: trial.explain(name, verdict) for name, verdict in verdicts.items()}
-    if _rejects(trial, folder, ctx):
+    if is_forbidden(trial.warning, ctx):
         items = goal.select(dest)
         renames = {
             places[name]: rejected_name(_content_key(name, items[name]), verdict)
@@ -110,10 +110,6 @@ def _reject(
         rejected[name] = RejectedFile(path=name, reason=reason, has_earlier_version=name in old)
     ctx.warn(trial.describe(folder, reasons), stops=not has_content)
     return goal
-
-
-def _rejects(trial: FileTrial, folder: Folder, ctx: TaskContext) -> bool:
-    return trial.switch in folder.switched_on and is_forbidden(trial.warning, ctx)
 
 
 def _content_key(name: str, item: Item) -> str:

@@ -280,7 +280,9 @@ async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Back
     if edits:
         is_stopped = ctx.dry_run or ctx.run.warning_gate.policy.is_error(Warn.APP_EDITS_SAVED)
         verb = "would move" if is_stopped else "move"
-        ctx.warn(saving_warning(verb, edits, saved.root, replaces=bool(saved.older_copies)))
+        can_keep = ctx.builtin_inputs is None or "keep" in ctx.builtin_inputs
+        replaces = bool(saved.older_copies)
+        ctx.warn(saving_warning(verb, edits, saved.root, replaces=replaces, can_keep=can_keep))
     return saved
 
 

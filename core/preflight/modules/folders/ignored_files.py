@@ -27,13 +27,13 @@ use *folded* names, in which spellings that the target takes for the same file a
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Collection, Iterator
 from copy import copy
 from functools import partial
 
 from msgspec.structs import replace
 
-from preflight.advice import Advice
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.folders.comparison import Comparison, find_differing
@@ -107,9 +107,7 @@ class IgnoredFiles:
             earlier = await run_in_thread(partial(self._applied_before_memory, ctx))
             stored = stored or SyncedFolder()
             applied = earlier | stored.applied
-            await self._save(
-                replace(stored, applied=applied, has_files=bool(earlier), is_synced=True)
-            )
+            await self._save(replace(stored, applied=applied, is_synced=True))
         else:
             self._synced = stored
         is_whole = self._ignored is None
@@ -216,8 +214,10 @@ class IgnoredFiles:
     async def _has_only_exceptions(self) -> bool:
         """Return whether a rule such as ``/films/*`` covers the source, and matches none of it.
 
-        A source with only placeholders has its own warning, in ``deletion.py``.
+        With a placeholder, a checkout may remove its own files: see ``deletion.py``.
         """
+        if any(map(is_placeholder, _files(self._source))):
+            return False
         remaining = list(filter(_is_real_file, _files(self._source)))
         if not remaining or any(map(self._is_ignored, remaining)):
             return False
@@ -244,9 +244,17 @@ class IgnoredFiles:
         ignored = await self._ask_git(in_lfs) if in_lfs else None
         return frozenset(in_lfs - ignored.names if ignored else ())
 
-    async def may_be_emptied(self) -> bool:
-        """Return whether emptying the folder is safe: Git guards it, or the files were ours."""
-        return self._synced.has_files or await self._ask_git(()) is not None
+    def own_files(self, ctx: TaskContext) -> frozenset[str]:
+        """Return the files that this checkout has applied, if its source has none of them left.
+
+        Call :meth:`find_kept` first. Only ignored files are remembered one by one. The others count
+        if the folder has exactly the files that the last apply has left there.
+        """
+        if any(map(_is_real_file, _files(self._source))):
+            return frozenset()
+        surplus = self._surplus(ctx)
+        is_as_left = _stamp_of(surplus, self._dest) == self._synced.own_files
+        return frozenset(surplus if is_as_left else self._removable)
 
     async def announce(self, found: Comparison, ctx: TaskContext) -> None:
         """Enter the plan's uploads in the note beforehand, since the apply may fail halfway."""
@@ -284,15 +292,13 @@ class IgnoredFiles:
             note = await self._note_with(matching, ctx)
             await self._note_departures(note, now, tracked)
             await self._write_note(note, ctx)
-        has_files = bool(now.plan.matching_files) or (
-            self._synced.has_files and any(_files(now.dest))
-        )
+        own_files = _stamp_of(now.plan.matching_files, now.dest)
         synced = self._synced
         if self._whole:
             synced = await self._whole.record(now, ctx, has_changed=self._changes_content)
         if synced is None:
             ctx.warn(not_noted_warning(self._goal.path))
-        synced = replace(synced or self._synced, applied=applied, has_files=has_files)
+        synced = replace(synced or self._synced, applied=applied, own_files=own_files)
         if synced != self._synced:
             await self._save(synced)
 
@@ -469,10 +475,14 @@ def _is_real_file(name: str) -> bool:
     return is_content(name, "file") and not is_placeholder(name)
 
 
+def _stamp_of(names: Collection[str], tree: Tree) -> str:
+    """Return a digest that changes if one of these files is written, or if the names differ."""
+    stamps = sorted((name, tree.entries[name].stamp) for name in names if _is_real_file(name))
+    return hashlib.sha256(ascii(stamps).encode()).hexdigest()[:16] if stamps else ""
+
+
 def _last_files_warning(goal: Goal, removed: Collection[str]) -> NamedWarning:
-    names = named(removed)
-    on_purpose = Advice.IGNORE_WARNING.format(warning=Warn.FOLDER_EMPTIED)
     return Warn.FOLDER_EMPTIED.saying(
-        f"the source {goal.origin} has none of its Git-ignored files left, so delete removes "
-        f"{names} from {goal.path}: put them back; to remove them on purpose, {on_purpose}"
+        f"the source {goal.origin} has none of its Git-ignored files left, so delete would remove "
+        f"{named(removed)} from {goal.path}: put them back"
     )

@@ -1,8 +1,8 @@
 """What an update does if the target needs a file for which the source has only a Git LFS pointer.
 
 A pointer in a source folder is compared as the file that it stands for, so nothing is to do if the
-target has that file. Otherwise the task fails, with one exception for old projects: where no real
-file would be lost, the pointer itself is copied, after a warning that ``init`` makes an error.
+target has that file. Otherwise the task fails. If the user allows ``lfs_pointer``, the pointer
+itself is copied, but only where no real file would be lost.
 """
 
 from __future__ import annotations

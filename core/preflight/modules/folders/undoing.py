@@ -1,10 +1,8 @@
 """Decide what ``sync`` and ``file`` do about a change that would undo another checkout's work.
 
-Earlier releases made such a change, so by default it is made, after a warning. If the project has
-made that warning an error, the files are left alone, and the rest of the task is done. An older
-version that is held back then fails the run at its end, since the operator may have wanted it.
-
-No message names a flag that undoes others' work. The manual has those, beside their risks.
+The files are left alone, and the rest of the task is done. An older version that is held back then
+fails the run at its end, since the operator may have wanted it. If the project has made the name a
+mere warning, the change is made.
 """
 
 from __future__ import annotations

@@ -302,7 +302,7 @@ async def test_file_that_a_task_sets_beats_the_default_in_the_build(
     await run_tasks(LocalTarget("here"), app.folder, *tasks)
     assert files_in(app.dest) == {"start": b"go on", "settings": b"own\n"}
 
-    await run_tasks(LocalTarget("here"), app.folder, build)
+    await app.deploy()  # without the other task
     assert files_in(app.dest)["settings"] == b"new default"
     assert [*files_in(app.saved).values()] == [b"own\n"]
 
@@ -453,6 +453,22 @@ async def test_edit_of_the_same_size_and_a_redirected_link_are_saved_beside_a_ba
     assert sorted(os.listdir(edits)) == ["media", "settings"]
     assert [file.name for file in app.saved.glob("*Z/*")] == ["old.dll"]
     assert sorted(os.listdir(app.dest)) == ["own", "start"]
+
+
+async def test_edited_file_stops_the_update_before_the_app_closes(app):
+    app.build({"version": b"1", "saves[1].ini": b"0"})
+    await app.deploy()
+    before = files_in(write_tree(app.dest, {"saves[1].ini": b"14"})), app.calls()
+    app.build({"version": b"2", "saves[1].ini": b"0"})
+    build = {**app.task, "src": "build", "build": True}
+    (result,) = await run_tasks(LocalTarget("here"), app.folder, {"sync": build})
+    assert result.status == "failed"
+    assert (files_in(app.dest), app.calls()) == before
+    assert 'add keep: ["/saves[[]1].ini"]' in str(result)
+
+    build["keep"] = ["/saves[[]1].ini"]
+    await run_tasks(LocalTarget("here"), app.folder, {"sync": build})
+    assert files_in(app.dest) == {"start": b"go", "version": b"2", "saves[1].ini": b"14"}
 
 
 async def test_edit_that_the_app_makes_as_it_closes_can_stop_the_swap(app):

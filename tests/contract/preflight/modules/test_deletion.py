@@ -16,9 +16,11 @@ from preflight.transfers.deletion import check_emptying, expect_drive
 from preflight.transfers.folders import Commit
 from preflight.transfers.goal import Goal, Item
 from preflight.transfers.tree import Tree
+from preflight.warnings.policy import WarningPolicy
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.listings import listing
+from tests.support.site import Site
 
 
 async def test_spares_what_other_tasks_manage(bench, tmp_path):
@@ -75,16 +77,37 @@ async def test_a_forgotten_strip_components_can_be_added(bench, tmp_path):
 
 
 async def test_empty_source_empties_a_folder_only_on_purpose(bench, tmp_path):
-    write_tree(tmp_path, {"src/.gitkeep": b""})
+    (tmp_path / "src").mkdir()
     dest = tmp_path / "out"
     task = {"src": "src", "dest": str(dest), "delete": True, "exclude": [".gitkeep"]}
     await bench.converge("sync", **task)  # there is nothing to lose yet
     write_tree(dest, {"film": b"1"})
-    with pytest.raises(EmptySourceError, match="--ignore-warning folder_emptied"):
-        await bench.apply("sync", **task)
+    gate = bench.ctx.run.warning_gate
+    gate.policy = WarningPolicy({"folder_emptied": "ignore"})
     bench.change_context(ignored_warnings=["folder_emptied"])
+    with pytest.raises(EmptySourceError, match="--ignore-warning folder_emptied"):
+        await bench.apply("sync", **task)  # as if a disk were not mounted
+    write_tree(tmp_path, {"src/.gitkeep": b""})
     await bench.converge("sync", **task)
     assert read_tree(dest) == {}
+
+    (tmp_path / "src/.gitkeep").unlink()
+    write_tree(dest, {"film": b"1"})
+    gate.policy = WarningPolicy().ignoring(["folder_emptied"])
+    await bench.converge("sync", **task)
+    assert read_tree(dest) == {}
+
+
+@pytest.mark.parametrize("by_hand", [{}, {"other": b"1"}, {"notice": b"edited"}])
+def test_placeholder_lets_a_checkout_remove_only_its_own_files(tmp_path, by_hand):
+    site, dest = Site(tmp_path), tmp_path / "out"
+    src = write_tree(tmp_path / "src", {".gitkeep": b"", "notice": b"1"})
+    site.playbook({"sync": {"src": "src", "dest": str(dest), "delete": True}})
+    site.apply()
+    (src / "notice").unlink()
+    before = read_tree(write_tree(dest, by_hand))
+    assert ("[folder_emptied]" in site.apply(code=1 if by_hand else 0)) == bool(by_hand)
+    assert read_tree(dest) == (before if by_hand else {".gitkeep": b""})
 
 
 @pytest.mark.parametrize("name", ["new.log", "cache/new", "cache/more/new", "other/new"])
@@ -152,7 +175,9 @@ async def test_placeholder_with_the_litter_of_a_mac_warns_of_emptying(bench, tmp
     write_tree(tmp_path / "src", {".gitkeep": b"", "._.gitkeep": b"1", "._.DS_Store": b"1"})
     dest = write_tree(tmp_path / "out", {"film": b"1"})
     await bench.check("sync", src="src", dest=str(dest), delete=True)
-    assert "has only placeholders" in str(bench.lines)
+    assert "has only placeholders" in str(
+        bench.ctx.run.warning_gate.remaining_error(bench.target.name)
+    )
 
 
 @pytest.mark.tier("quick")

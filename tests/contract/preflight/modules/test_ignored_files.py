@@ -15,6 +15,7 @@ from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.transfers import Transfers
+from preflight.modules.apps import records
 from preflight.notes.folders import (
     REMOVED,
     FileHistory,
@@ -31,6 +32,7 @@ from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
 from preflight.warnings.policy import WarningPolicy
 from tests.support.folders import read_tree, write_tree
 from tests.support.site import Site
+from tests.support.stub_programs import write_program
 
 
 @pytest.fixture(autouse=True)
@@ -44,6 +46,7 @@ def player(tmp_path):
     return tmp_path / "player"
 
 
+GUARDS = ("folder_emptied", "older_version", "others_files_deleted")
 BY_NAME = b"*.mp4\n*.log\n"
 ALL_BUT_EXCEPTIONS = b"/films/*\n!/films/list\n!*.html\n!/films/en/\n" + BY_NAME
 
@@ -70,8 +73,8 @@ def files(folder):
 
 @pytest.fixture(autouse=True)
 def remarks(bench):
-    """Collect the plain lines with the task's output."""
-    bench.change_context(emit=partial(collect, bench, []))
+    """Collect the plain lines with the task's output. Without ``forbid``, the guards only warn."""
+    forbid(bench)
 
 
 def collect(bench, events, event):
@@ -116,7 +119,7 @@ def copy(bench, player):
 def forbid(bench, *warnings):
     """Make the warnings errors, and return the list that collects the task's events."""
     gate, events = WarningGate(), []
-    gate.policy = WarningPolicy(dict.fromkeys(warnings, "error"))
+    gate.policy = WarningPolicy(dict.fromkeys(GUARDS, "warn") | dict.fromkeys(warnings, "error"))
     bench.change_context(
         run=RunEnvironment(warning_gate=gate), emit=partial(collect, bench, events)
     )
@@ -284,6 +287,30 @@ async def test_only_the_kiosks_build_is_known_to_be_older(
     assert ("older_version" in str(events)) == ("kiosk" in dest)
 
 
+async def test_fresh_clones_leave_only_the_last_build_of_a_site(
+    sync, bench, tmp_path, player, monkeypatch
+):
+    rules = builtin_actions.folder_rules("/var/lib/preflight-kiosk/site")
+    monkeypatch.setitem(builtin_actions._FOLDER_RULES, str(player), rules)
+    monkeypatch.setattr(records, "POSIX_FOLDER", str(tmp_path / "etc"))
+    write_program(tmp_path / "bin/preflight-app", "true")
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
+    events = forbid(bench)
+    bench.change_context(run=RunEnvironment())  # the default levels
+
+    async def deploy(checkout):
+        await sync(checkout, src=f"{checkout}/dist", delete=False, build=True, app="browser")
+        return files(player)
+
+    for name in "abc":
+        checkout = clone(tmp_path / name, ignore=b"dist/")
+        write_tree(checkout / "dist", {"index.html": name.encode(), f"{name}.js": b""})
+        assert await deploy(checkout) == {"index.html", f"{name}.js"}
+    assert not events
+    assert await deploy(tmp_path / "a") == {"index.html", "c.js"}
+    assert [(event.level, event.code) for event in events] == [("error", "older_version")]
+
+
 @pytest.mark.tier("full", "13", "16")
 @pytest.mark.parametrize("seed", [13, 16])  # these reach players that never had the version
 async def test_generated_histories_of_a_fleet(upload, tmp_path, seed):
@@ -302,7 +329,7 @@ async def test_generated_histories_of_a_fleet(upload, tmp_path, seed):
             played[name] += [version] * (version not in played[name])
 
 
-async def test_file_warns_of_an_older_version_by_default(copy, bench, tmp_path, player):
+async def test_file_brings_back_an_older_version_at_the_level_warn(copy, bench, tmp_path, player):
     anna, bob = clone(tmp_path / "anna"), clone(tmp_path / "bob", "a.mp4")
     write_tree(player, {"a.mp4": b"a.mp4"})
     await copy(write_tree(anna, {"films/a.mp4": b"exported again"}), "a.mp4")
@@ -411,8 +438,6 @@ async def test_dropping_an_old_copy_does_not_delete_it_when_it_returns(sync, tmp
 def test_losing_all_films_beside_a_playlist_can_stop_the_task(tmp_path, player, films, tracked):
     mine = Site(clone(tmp_path / "mine", *films, *tracked, ignore=ALL_BUT_EXCEPTIONS))
     mine.playbook({"sync": {"src": "films", "dest": str(player), "delete": True}})
-    settings = json.loads((mine.folder / "preflight.yml").read_text())
-    mine.write("preflight.yml", json.dumps(settings | {"warnings": {"folder_emptied": "error"}}))
     mine.run("apply", "site.yml")
     for film in mine.folder.glob("films/*.mp4"):
         film.unlink()
@@ -812,14 +837,12 @@ def test_bundle_of_a_build_does_not_name_its_checkout(tmp_path, player):
         assert BUNDLED_ORIGIN not in str(bundle.namelist())
 
 
-def strict_team(tmp_path, player, warning, **options):
-    """Return two checkouts with the same film, in which ``warning`` is an error."""
+def team(tmp_path, player, **options):
+    """Return two checkouts with the same film, and the default levels of all warnings."""
     sites = [Site(clone(tmp_path / name, "a.mp4", **options)) for name in ("anna", "bob")]
     share_notes(*sites, home=tmp_path / "home")
     for site in sites:
         site.playbook({"sync": {"src": "films", "dest": str(player), "delete": True}})
-        settings = json.loads((site.folder / "preflight.yml").read_text())
-        site.write("preflight.yml", json.dumps(settings | {"warnings": {warning: "error"}}))
     return sites
 
 
@@ -830,7 +853,7 @@ def state_of(site):
 
 @pytest.mark.tier("full")
 def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, player):
-    anna, bob = strict_team(tmp_path, player, "older_version")
+    anna, bob = team(tmp_path, player)
     anna.run("apply", "site.yml")
     anna.write("films/a.mp4", "by stick")
     write_tree(player, {"a.mp4": b"by stick"})
@@ -858,11 +881,9 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
 
 @pytest.mark.tier("full")
 def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
-    anna, bob = strict_team(tmp_path, tmp_path, "older_version")
+    anna, bob = team(tmp_path, tmp_path)
     for site in anna, bob:
-        warnings = {"warnings": json.loads(site.read("preflight.yml"))["warnings"]}
         site.targets("p1", "p2")
-        site.write("preflight.yml", json.dumps(json.loads(site.read("preflight.yml")) | warnings))
         folder = f"{tmp_path}/{{{{ target.name }}}}"
         site.playbook(
             {"file": {"src": "films/a.mp4", "dest": f"{folder}/a.mp4"}},
@@ -886,7 +907,7 @@ def test_file_holds_back_a_trial_version_in_all_workers(tmp_path):
 
 
 def test_default_that_a_file_task_overwrites_is_no_older_version(tmp_path, player):
-    anna, bob = strict_team(tmp_path, player, "older_version")
+    anna, bob = team(tmp_path, player)
     for site in anna, bob:
         site.write("own.mp4", "own")
         site.playbook(
@@ -897,7 +918,7 @@ def test_default_that_a_file_task_overwrites_is_no_older_version(tmp_path, playe
 
 
 def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
-    anna, bob = strict_team(tmp_path, player, "older_version")
+    anna, bob = team(tmp_path, player)
     both = "folder_emptied,others_files_deleted"
     bob.write("films/b.mp4", "b")
     bob.run("apply", "site.yml")
@@ -919,7 +940,7 @@ def test_only_a_run_can_empty_the_folder_for_everybody(tmp_path, player):
 
 @pytest.mark.tier("full")
 def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
-    anna, bob = strict_team(tmp_path, player, "older_version")
+    anna, bob = team(tmp_path, player)
     bob.write("films/b.mp4", "b")
     bob.run("apply", "site.yml")
     for one in ("folder_emptied", "others_files_deleted"):
@@ -932,25 +953,29 @@ def test_a_run_can_retire_a_colleagues_film_and_keep_its_own(tmp_path, player):
 
 
 def test_project_can_still_make_kept_files_an_error_or_hide_them(tmp_path, player):
-    anna, bob = strict_team(tmp_path, player, "ignored_files_kept")
+    anna, bob = team(tmp_path, player)
+    settings = json.loads(anna.read("preflight.yml"))
+    anna.write(
+        "preflight.yml", json.dumps(settings | {"warnings": {"ignored_files_kept": "error"}})
+    )
     bob.write("films/b.mp4", "b")
     bob.apply()
     anna.write("films/list", "edited")
-    assert "ignored_files_kept, set to error" in " ".join(anna.apply(code=1).split())
+    assert "[ignored_files_kept]" in " ".join(anna.apply(code=1).split())
     assert (player / "list").read_text() == ""
     assert "delete leaves" not in anna.apply("--ignore-warning", "ignored_files_kept")
 
 
 @pytest.mark.tier("quick")
 def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
-    anna, bob = strict_team(tmp_path, player, "older_version")
+    anna, bob = team(tmp_path, player)
     for site in (anna, bob):
         site.playbook(
             {"name": "Online", "shell": {"script": f"test -e {tmp_path}/online"}},
             {"name": "Films", "sync": {"src": "films", "dest": str(player), "delete": True}},
             {"name": "Restart", "shell": {"script": "true"}, "on_change": ["Films"]},
         )
-    anna.apply("--ignore-warning", "folder_emptied,others_files_deleted", code=1)
+    anna.apply("--ignore-warning", "folder_emptied,others_files_deleted,checkout_outdated", code=1)
     (tmp_path / "online").touch()
     bob.write("films/b.mp4", "b")
     bob.apply()
@@ -959,7 +984,7 @@ def test_a_retry_of_that_run_does_not_delete_a_later_film(tmp_path, player):
 
 
 def test_wholly_ignored_films_of_a_colleague_can_be_protected(tmp_path, player):
-    anna, bob = strict_team(tmp_path, player, "others_files_deleted", ignore=b"films/")
+    anna, bob = team(tmp_path, player, ignore=b"films/")
     apply_bundle(anna)
     (anna.folder / "films/a.mp4").rename(anna.folder / "films/b.mp4")
     apply_bundle(anna)

@@ -11,6 +11,7 @@ from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.transfers import Transfers
 from preflight.targets.posix.files import temporary_name
 from preflight.transfers.posix import PosixFolders
+from preflight.warnings.policy import WarningPolicy
 from tests.support.content import write_archive
 from tests.support.folders import read_tree, write_tree
 from tests.support.lfs import pointer_to
@@ -19,6 +20,10 @@ from tests.support.site import Site, sh
 
 def pointer(size=2000):
     return pointer_to(b"-" * size)
+
+
+def only_warn(bench, name):
+    bench.ctx.run.warning_gate.policy = WarningPolicy({name: "warn"})
 
 
 def copy_task(module, folder, files):
@@ -42,12 +47,21 @@ async def test_lfs_pointer_never_replaces_a_real_file(bench, tmp_path, module, s
 
 
 @pytest.mark.parametrize("module", ["sync", "archive", "file"])
-async def test_lfs_pointer_elsewhere_is_a_warning(bench, tmp_path, module):
+async def test_lfs_pointer_elsewhere_is_copied_at_the_level_warn(bench, tmp_path, module):
+    only_warn(bench, "lfs_pointer")
     prose = pointer() + b"\nThat is the format.\n"
     for data in pointer(), pointer(7).replace(b"\n", b"\r\n"), prose:
         bench.lines.clear()
         await bench.converge(module, **copy_task(module, tmp_path, {"a.mp4": data}))
         assert ("git lfs pull" in str(bench.lines)) == (data != prose)
+
+
+@pytest.mark.parametrize("module", ["sync", "archive", "file"])
+def test_lfs_pointer_of_a_new_film_is_refused(tmp_path, module):
+    site = Site(tmp_path)
+    site.playbook({module: copy_task(module, tmp_path, {"a.mp4": pointer(), "list": b"a.mp4"})})
+    assert "[lfs_pointer]" in site.apply(code=1)
+    assert not (tmp_path / "out").exists()
 
 
 async def test_lfs_pointer_as_a_renamed_film_or_as_the_archive(bench, tmp_path):
@@ -81,6 +95,7 @@ async def test_lfs_pointer_renames_the_film_on_the_target(bench, tmp_path):
 
 @pytest.mark.parametrize("module", ["sync", "file"])
 async def test_copied_lfs_pointer_is_still_no_film(bench, tmp_path, module):
+    only_warn(bench, "lfs_pointer")
     write_tree(tmp_path / "out", {"a.mp4": pointer()})
     check = await bench.check(module, **copy_task(module, tmp_path, {"a.mp4": pointer()}))
     assert not check.needs_change
@@ -132,7 +147,8 @@ async def test_upload_that_a_power_cut_interrupts_leaves_no_temporary_file(bench
 
 
 @pytest.mark.parametrize("module", ["sync", "archive"])
-async def test_a_placeholder_empties_a_folder_with_a_warning(bench, tmp_path, module):
+async def test_a_placeholder_empties_a_folder_at_the_level_warn(bench, tmp_path, module):
+    only_warn(bench, "folder_emptied")
     subprocess.run(["git", "init", "-q", tmp_path], check=True)
     film = write_tree(tmp_path / "out", {"film": b"1"}) / "film"
     await bench.converge(module, **copy_task(module, tmp_path, {".gitkeep": b""}))

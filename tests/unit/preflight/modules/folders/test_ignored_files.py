@@ -263,7 +263,8 @@ async def test_film_that_now_belongs_in_lfs_is_set_aside_unless_it_is_still_igno
     ("source", "is_single", "warns"),
     [
         ("list", False, True),
-        ("list Thumbs.db .gitkeep", False, True),
+        ("list Thumbs.db", False, True),
+        ("list .gitkeep", False, False),
         ("list b.mp4", False, False),
         (".gitkeep", False, False),
         ("list", True, False),
@@ -277,27 +278,17 @@ async def test_losing_the_last_film_beside_a_playlist_warns(mine, source, is_sin
     assert ("folder_emptied" in mine.said) is warns
 
 
-@pytest.mark.parametrize(("in_git", "has_files"), [(True, False), (False, True), (False, False)])
-async def test_folder_may_be_emptied_if_git_guards_it_or_its_files_were_ours(
-    mine, in_git, has_files
+@pytest.mark.parametrize(
+    ("source", "dest", "own"),
+    [(".gitkeep", "a b", "a b"), (".gitkeep", "a b stranger", ""), ("a", "a b", "")],
+)
+async def test_files_outside_git_are_ours_while_the_folder_is_as_we_left_it(
+    mine, source, dest, own
 ):
-    mine.remember(has_files=has_files)
-    if not in_git:
-        mine.leave_git()
-    await mine.check("", "")
-    assert await mine.guard.may_be_emptied() is (in_git or has_files)
-
-
-async def test_files_are_ours_from_an_upload_until_the_folder_is_empty(mine):
     mine.leave_git()
-    for source, dest, expected in [
-        ("", "log", False),
-        ("a", "a", True),
-        ("", "a", True),
-        ("", "", False),
-    ]:
-        await mine.apply(source, dest, after=dest, delete=False)
-        assert mine.synced.has_files is expected
+    await mine.apply("a b", "a b")
+    await mine.check(source, dest)
+    assert mine.guard.own_files(mine.ctx) == set(own.split())
 
 
 async def test_versions_that_a_colleague_replaced_or_removed_are_held_back(mine):
@@ -309,7 +300,7 @@ async def test_versions_that_a_colleague_replaced_or_removed_are_held_back(mine)
     assert await mine.check(*folders) == {"a.mp4", "b.mp4"}
     assert "a version of a.mp4 that another checkout has replaced" in warnings[0].text
     assert "b.mp4, which another checkout has removed" in warnings[1].text
-    mine.ctx.run.warning_gate.policy = WarningPolicy()
+    mine.ctx.run.warning_gate.policy = WarningPolicy({"older_version": "warn"})
     assert await mine.check(*folders) == set()
 
 
@@ -430,6 +421,7 @@ async def test_wholly_ignored_folder_is_mirrored_and_noted_as_one(mine, is_bundl
     if is_bundle:
         mine.bundle(None)
     await mine.find_note({"old.js": THEIRS})
+    mine.ctx.run.warning_gate.policy = WarningPolicy({"others_files_deleted": "warn"})
     await mine.apply("new.js", "old.js")
     assert list(mine.said) == ["others_files_deleted"]
     assert (await mine.note()).latest.checkout == ("stager" if is_bundle else mine.id)
