@@ -19,10 +19,10 @@ async def test_script_file_takes_named_arguments(bench, tmp_path):
 @pytest.mark.tier("full")
 async def test_continues_after_a_non_terminating_error(bench):
     text = "[Console]::Error.WriteLine('bad'); [int]'x'\n\"$env:A $PWD\""
-    await bench.apply("powershell", script=text, env={"A": "é"}, working_dir="/")
+    await bench.apply(
+        "powershell", script=text, env={"A": "é"}, working_dir="/", stop_on_error=False
+    )
     assert {("out", "é /"), ("err", "bad")} <= set(bench.output)
-    assert "stop_on_error" in bench.output[-1][1]
-    assert "in line 1 (Cannot convert" in bench.output[-1][1]
 
 
 @pytest.mark.tier("full")
@@ -66,17 +66,22 @@ async def test_any_error_fails_check_script(bench):
         await bench.check("powershell", script="a", check_script="[int]'x'\n$true")
 
 
-@pytest.mark.tier("full")
-async def test_stop_on_error_ends_the_script_at_a_failed_cmdlet(bench):
+async def test_script_of_a_builtin_action_continues_after_an_error(bench):
+    bench.change_context(builtin_inputs=())
+    await bench.apply("powershell", script="Get-Item /no/such\n'after'")
+    assert ("out", "after") in bench.output
+
+
+async def test_script_ends_at_a_failed_cmdlet(bench):
     text = "using namespace System.IO\nparam($Other, $Name)\n$Name\nGet-Item /no/such\n'after'"
     with pytest.raises(ModuleError, match="code 1"):
-        await bench.apply("powershell", script=text, args=["-Name", "a b"], stop_on_error=True)
+        await bench.apply("powershell", script=text, args=["-Name", "a b"])
     assert [line for stream, line in bench.output if stream == "out"] == ["a b"]
 
 
-@pytest.mark.tier("full")
-async def test_handled_errors_and_plain_stderr_cause_no_warning(bench):
-    text = "Get-Item /no/such -EA SilentlyContinue; [Console]::Error.WriteLine('remote: 5%')"
+async def test_handled_errors_and_a_programs_stderr_do_not_fail_the_task(bench):
+    text = "Get-Item /no/such -EA SilentlyContinue; sh -c 'echo remote: 5% >&2'"
+    text += "; $null = sh -c 'echo redirected >&2' 2>&1"
     await bench.apply("powershell", script=text)
     assert bench.output == [("err", "remote: 5%")]
 

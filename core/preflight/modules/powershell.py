@@ -5,13 +5,17 @@
   powershell:
     check_script: "[bool](Get-PrintJob -PrinterName Tickets)"
     script: Get-PrintJob -PrinterName Tickets | Remove-PrintJob
-    stop_on_error: true
 ```
 
 The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
 not needed. If the script runs external programs, such as an `.exe`, the task also fails if the last
 of these programs fails. To ignore that program's exit code, end the script with `exit 0`. A failed
 task reports the last PowerShell error and its line, even if that error was harmless.
+
+The script stops, and the task fails, at the first PowerShell command that fails. Where an error is
+expected, add `-ErrorAction SilentlyContinue` to that command, or set `stop_on_error: false`. What a
+program prints to stderr is not an error. However, Windows PowerShell 5.1 turns that output into an
+error if the script redirects it, as with `2>&1` or `2>$null`, so leave out such a redirection.
 
 PowerShell treats whatever `{{ value }}` inserts as code. To use the value as a literal string,
 write `{{ value | quote('powershell') }}`, or pass it in `args` or `env`.
@@ -82,7 +86,6 @@ from preflight.modules.shell import (
     validate_env,
 )
 from preflight.project.playbook.model import OtherModule, is_builtin_action
-from preflight.warnings import Warn
 
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
 _FIND_PWSH = (
@@ -142,9 +145,6 @@ if ($out.Count -gt 0) { 'MARK' + (ConvertTo-Json -InputObject $out[-1] -Compress
 """
 # POSIX keeps only the low byte of an exit code, which would turn 256 into a success.
 _POSIX_EXIT = "if ($LASTEXITCODE -and $LASTEXITCODE % 256 -eq 0) { exit 255 }\nexit $LASTEXITCODE"
-# The way PowerShell 5.1 and 7 print an error record, in any language. $Error is no substitute,
-# because it also holds the errors that the script has handled.
-_ERROR_RECORD = re.compile(r"FullyQualifiedErrorId|^[A-Z]\w+-[A-Z]\w+: |^\S+: .*\.ps1:\d+$")
 
 
 class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -167,10 +167,9 @@ class PowershellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown
     """The working directory."""
     env: dict[str, Scalar] = {}
     """Environment variables."""
-    stop_on_error: bool = False
-    """Fails at the first cmdlet error, instead of continuing with a warning. In a
-    [health check](../../guides/health.md#modules-that-you-can-use-in-a-health-check), the default
-    is `true`."""
+    stop_on_error: bool = True
+    """Fails the task at the first PowerShell command that fails. With `false`, the script
+    continues."""
 
     def __post_init__(self) -> None:
         if (self.script is None) == (self.file is None):
@@ -204,33 +203,21 @@ class PowershellModule(CommandModule):
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Run the script, streaming its output. A non-zero exit code fails the task."""
         params = bind_powershell(args)
-        with_record = await self._run_with_record(params, ctx)
-        result = without_record(with_record)
+        is_builtin_step = ctx.builtin_inputs is not None
+        if is_builtin_step and args.get("stop_on_error") is None:
+            params = replace(params, stop_on_error=False)  # those scripts set their own preference
+        result = await self.run_script(params, ctx)
         self.record(result, ctx)
-        applied = result_of_run(result, _quoted(params))
-        if not params.stop_on_error and any(map(_ERROR_RECORD.search, error_lines(result))):
-            cause, line = last_error(with_record, ctx.mask)
-            error = f" in line {line} ({excerpt(cause, MAX_MESSAGE_CHARS)})" if line else ""
-            ctx.warn(
-                Warn.SCRIPT_ERROR_IGNORED.saying(
-                    f"the script continued after an error{error}: "
-                    "set stop_on_error to fail the task"
-                )
-            )
-            return replace(applied, message=f"{applied.message} (with errors)")
-        return applied
+        return result_of_run(result, _quoted(params))
 
     async def run_script(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
         """Run the script, and raise if it fails. The caller records a success."""
-        return without_record(await self._run_with_record(params, ctx))
-
-    async def _run_with_record(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:
         script = params.script or await source_text("file", params.file or "", ctx)
         result = await self.run(script, params, hiding_record(ctx))
         if result.exit_code != 0:
             self.record(without_record(result), ctx)
             _expect_success(result, params, _display_name(params), ctx)
-        return result
+        return without_record(result)
 
     async def _run_check_script(self, params: PowershellParams, ctx: TaskContext) -> CheckResult:
         mark = f"preflight-{secrets.token_hex(8)}:"
@@ -383,12 +370,12 @@ BUILTIN = Builtin(
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",
-        "error_action": "for stop, write 'stop_on_error: true'",
+        "error_action": "stop is the default; for continue, write 'stop_on_error: false'",
         "executable": OtherModule("use the module 'shell', with that program as 'cmd'"),
     },
     trial=_trial,
     creates_files=True,
     is_command=True,
     always_changes=_always_changes,
-    health_defaults={"stop_on_error": True},  # a failed cmdlet does not change the exit code
+    health_defaults={"stop_on_error": True},  # also in a built-in action
 )

@@ -18,12 +18,8 @@ command's standard input is empty.
 
 Unlike in Ansible, a `script` stops at the first command that fails, because it runs in `sh -e`. In
 `a && b` and `a | b`, a failure of `a` does not stop the script, but a failure of `b` does. Write
-`command || true` where a failure is fine. For Bash features such as `pipefail`, use `cmd: bash`
-with `args: [-eo, pipefail, -c, "a | b"]`.
-
-On many systems, `sh` is not Bash, and a `#!` line does not change the shell. For `[[ … ]]` or `&>`,
-write `cmd: bash` with `args: [-e, -c, "…"]`. A `#!` line that names another program than `sh` gets
-the warning [`shebang_ignored`](../warnings.md#shebang_ignored).
+`command || true` where a failure is fine. On many systems, `sh` is not Bash, so for `[[ … ]]`, `&>`
+or `pipefail`, [begin the script with `#!/bin/bash`](#run-a-bash-python-or-node-script-shebang).
 
 Take care with `cd FOLDER && command`. A failure before `&&` does not stop the script, so if `cd`
 fails, the following lines run in the wrong folder. Put `cd FOLDER` on a line of its own, where its
@@ -38,6 +34,27 @@ filter `quote`, which adds the quotation marks for you, or pass the value in `en
     script: hostname | mail -s "$SUBJECT" root
     env: {SUBJECT: "{{ target.name }}"}
 ```
+
+## Run a Bash, Python or Node script (shebang)
+
+A `script` that begins with a `#!` line runs in the program that the line names, and receives the
+task's `args`:
+
+```yaml
+- shell:
+    script: |
+      #!/usr/bin/env python3
+      import shutil, sys
+      print(shutil.disk_usage(sys.argv[1]).free)
+    args: [/srv]
+```
+
+A shell such as Bash or Zsh gets the option `-e`, so that it stops at the first command that fails.
+If the program is not installed, the task fails. The program reads the script from a private
+temporary file, which works even if `/tmp` is mounted `noexec`.
+
+The filter `quote` is only for shells. Pass values to other languages in `args`, and pass secrets
+in `env`.
 
 ## Find out why a command failed
 
@@ -80,10 +97,11 @@ it prints something.
 
 ## Run scripts and programs on Windows
 
-A `script` runs like a [powershell](powershell.md) task with `stop_on_error`. It stops at the first
+A `script` runs like a [powershell](powershell.md) task, so it stops at the first
 PowerShell command that fails. A failing `.exe` does not stop the script, and makes the task fail
 only if it was the last program that the script ran. To insert a value into the script as a literal
-string, use the filter `quote('powershell')`.
+string, use the filter `quote('powershell')`. A `#!` line that names another program than PowerShell
+fails the task.
 
 `cmd` finds a program as PowerShell does. The arguments of a batch file cannot contain `%` or `"`.
 """
@@ -141,6 +159,7 @@ from preflight.scripting.failed_output import (
     without_decoration,
 )
 from preflight.scripting.posix import IS_MISSING
+from preflight.scripting.shebang import NO_PROGRAM, launch_script, read_shebang
 from preflight.scripting.user_session import in_session, session_hint
 from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn, script_warning
@@ -190,8 +209,8 @@ _Executable = Annotated[
 
 class ShellParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     script: Script | None = None
-    """A [script](#write-a-shell-script-in-a-task) for `sh`, or for PowerShell on Windows. Set this
-    or `cmd`."""
+    """A [script](#write-a-shell-script-in-a-task) for `sh`, for the program in its `#!` line, or
+    for PowerShell on Windows. Set this or `cmd`."""
     cmd: _Executable | None = None
     """One program, which runs without a shell."""
     args: list[Scalar] = []
@@ -309,6 +328,12 @@ class ShellModule(CommandModule):
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""
+        shebang = read_shebang(params.script or "")
+        if shebang and not shebang.is_plain_sh:
+            text, *args = _words(params)
+            launch, stdin = launch_script(shebang, text, args)
+            script = in_session(_enter(params.working_dir) + launch, ctx.become)
+            return await ctx.exec(script, stdin=stdin, env=env, stream=True)
         script = in_session(_script(params), ctx.become)
         # Only the guard of a built-in action gets here with a batch. A NUL must fail it alone.
         if ctx.batch is not None and "\0" not in "".join(env.values()):
@@ -373,6 +398,12 @@ def _start_failure(params: ShellParams, result: ExecResult) -> str:
         return f"cannot start {params.cmd}: {last.removeprefix(_CANNOT_START)}"
     if params.cmd and result.exit_code == 127 and last == _NOT_FOUND:
         return f"executable {params.cmd!r} not found on the target; {_cmd_hint(params.cmd)}"
+    shebang = read_shebang(params.script or "")
+    if shebang and result.exit_code == 127 and last == NO_PROGRAM:
+        return (
+            f"the script's #! line names {shebang.program}, which was not found on the target: "
+            "install it, or remove the line if the script is meant for sh"
+        )
     return folder_failure(params.working_dir, result)
 
 
@@ -571,7 +602,7 @@ BUILTIN = Builtin(
     param_hints={
         "argv": "write its first entry as 'cmd', and the others as 'args'",
         "chdir": "write 'working_dir'",
-        "executable": "use 'cmd' with args: [-c, '…']",
+        "executable": "begin 'script' with a line such as #!/bin/bash",
     },
     trial=_trial,
     creates_files=True,

@@ -5,18 +5,29 @@ from __future__ import annotations
 import ntpath
 from subprocess import list2cmdline
 
-from preflight.interfaces.module import TaskContext
+from preflight.interfaces.module import Args, CheckResult, TaskContext
 from preflight.interfaces.target import ExecResult
-from preflight.module_support.params import as_text
+from preflight.module_support.params import as_text, invalid
 from preflight.module_support.windows.processes import run_program
 from preflight.modules.powershell import PowershellParams
-from preflight.modules.shell import ShellModule, ShellParams
+from preflight.modules.shell import ShellModule, ShellParams, bind_shell
 from preflight.modules.windows.powershell import WindowsPowershell
 from preflight.modules.windows.support.programs import path_exists
+from preflight.scripting.shebang import read_shebang
 
 
 class WindowsShell(ShellModule):
     """Runs a program with Windows argument quoting."""
+
+    async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
+        """Refuse a script that is written for another program than PowerShell."""
+        shebang = read_shebang(bind_shell(args).script or "")
+        if shebang and not shebang.is_powershell:
+            raise invalid(
+                f"the script's #! line names {shebang.program}, but on Windows a script runs in "
+                "PowerShell: start that program with cmd, or remove the line"
+            )
+        return await super().check(args, ctx)
 
     async def path_exists(self, path: str, folder: str | None, ctx: TaskContext) -> bool:
         return await path_exists(path, folder, ctx)
@@ -29,7 +40,6 @@ class WindowsShell(ShellModule):
                 args=params.args,
                 working_dir=params.working_dir,
                 env=params.env,
-                stop_on_error=True,
             )
             return await WindowsPowershell().run_script(script, ctx)
         arguments = [as_text(arg) for arg in params.args]

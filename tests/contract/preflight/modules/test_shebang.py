@@ -1,0 +1,71 @@
+"""A ``script`` runs in the program that its ``#!`` line names."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from preflight.errors import ModuleError, NotStartedError
+from preflight.modules.windows.shell import WindowsShell
+from preflight.scripting.shebang import read_shebang
+from tests.support.modules import Workbench
+
+
+@pytest.mark.parametrize(
+    ("line", "command"),
+    [
+        ("#!/bin/bash", "/bin/bash -e"),
+        ("\n #! /usr/bin/env bash\r", "/usr/bin/env bash -e"),
+        ("#!/bin/bash --norc +e -o pipefail", "/bin/bash --norc -e +e -o pipefail"),
+        ("#!/bin/sh -", "/bin/sh -e -"),
+        ("#!/usr/bin/env -S A='1' python3 -u", "/usr/bin/env A=1 python3 -u"),
+        ("#!/usr/bin/env -u sh node", "/usr/bin/env -u sh node"),
+        ("#!/bin/busybox ash", "/bin/busybox ash -e"),
+        ("#!/usr/bin/fish", "/usr/bin/fish"),
+        ("#!!! careful", None),
+        ("cat >a <<END\n#!/bin/bash", None),
+    ],
+)
+def test_command_of_a_line(line: str, command: str | None) -> None:
+    shebang = read_shebang(f"{line}\nid\n")
+    assert (shebang and " ".join(shebang.command())) == command
+
+
+@pytest.mark.tier("quick")
+async def test_bash_script_stops_at_the_first_failure(bench: Workbench) -> None:
+    script = '#!/bin/bash\n[[ $1 == "a b" ]] && echo "grüße $A"\n(exit 3)\necho after'
+    with pytest.raises(ModuleError, match="exit code 3"):
+        await bench.apply("shell", script=script, args=["a b"], env={"A": "x"})
+    assert bench.lines == [("out", "grüße x")]
+
+
+async def test_script_is_private_and_temporary_and_has_no_input(bench: Workbench) -> None:
+    script = f"""#!{sys.executable} -IS
+import os, sys
+print(__file__, oct(os.stat(os.path.dirname(__file__)).st_mode), os.getcwd(), [sys.stdin.read()])
+"""
+    await bench.apply("shell", script=script, working_dir=str(bench.folder))
+    file, *rest = bench.lines[0][1].split()
+    assert rest == ["0o40700", str(bench.folder), "['']"]
+    assert not Path(file).parent.exists()
+
+
+@pytest.mark.parametrize("line", ["#!/no/such/bash", "#!/usr/bin/env no-such-bash"])
+async def test_missing_program_fails_the_task(bench: Workbench, line: str) -> None:
+    with pytest.raises(NotStartedError, match=r"such.bash, which was not found.*remove the line"):
+        await bench.apply("shell", script=f"{line}\ntouch {bench.folder}/ran")
+    assert not (bench.folder / "ran").exists()
+
+
+async def test_plain_sh_needs_no_temporary_folder(bench: Workbench) -> None:
+    await bench.apply("shell", script="#!/bin/sh\necho ran", env={"TMPDIR": "/no/such"})
+    assert bench.lines == [("out", "ran")]
+
+
+async def test_windows_refuses_any_program_but_powershell(bench: Workbench) -> None:
+    with pytest.raises(ModuleError, match="on Windows a script runs in PowerShell"):
+        await WindowsShell().check({"script": "#!/bin/sh\nrm a"}, bench.ctx)
+    check = await WindowsShell().check({"script": "#!/usr/bin/env pwsh\nrm a"}, bench.ctx)
+    assert check.needs_change
