@@ -123,6 +123,10 @@ class WarningGate:
         """Take the error of one item of a task."""
         return self._take(target, lambda source: source == (task, item))
 
+    def pending_error(self, target: str, task: str, item: int | None) -> WarningError | None:
+        """Return the same without taking it, so the task fails even if a plugin catches it."""
+        return self._pending.get(target, {}).get(_Source(task, item))
+
     def target_error(self, target: str) -> WarningError | None:
         """Take the error about a target that belongs to none of its tasks."""
         return self.task_error(target, "")

@@ -241,6 +241,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     source_folders: Sequence[Path] = ()  # searched for source files, if not only ``folder``
     become: Become | None = None
     used_secrets: Collection[str] = ()  # names of the secrets in the task's params and templates
+    find_secret: Callable[[str], str | bytes | None] = lambda _: None  # their values
     ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
     builtin_inputs: Collection[str] | None = None  # see TaskSpec
     pipeline: PipelineHooks = PipelineHooks()
@@ -306,6 +307,12 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         elif not self._ignores(remark.name):
             event = warning_event(remark, self.target.name, self.task)
             self.emit(msgspec.structs.replace(event, level="info"))
+
+    def raise_if_refused(self) -> None:
+        """Raise if a warning of this item is an error. An apply calls this before its change."""
+        gate = self.run.warning_gate
+        if error := gate.pending_error(self.target.name, self.task, self.item_index):
+            raise error
 
     def _ignores(self, name: str) -> bool:
         return name in self.ignored_warnings or self.run.warning_gate.policy.is_ignored(name)

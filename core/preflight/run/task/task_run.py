@@ -343,6 +343,7 @@ class TaskRun:
             source_folders=folders,
             become=self._become(),
             used_secrets=items.secrets,
+            find_secret=context.scope.secret,
             ignored_warnings=self._spec.ignored_warnings,
             builtin_inputs=self._spec.builtin_inputs,
             pipeline=self._pipeline_hooks(),
@@ -513,6 +514,7 @@ async def _run_builtin(
     module = modules.builtin(name)
     check = await module.check(args, ctx)
     if apply and check.needs_change:
+        ctx.raise_if_refused()
         async with lock_resources(
             ctx.run.machine, check.resources, ctx.report_progress
         ) as had_to_wait:
