@@ -40,6 +40,7 @@ def ansible(site, *args):
         text=True,
     )
     assert result.returncode == 0, result.stdout + result.stderr
+    return result.stdout
 
 
 def ansible_inventory(site):

@@ -19,6 +19,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from preflight import __version__
 from preflight.bundles.dependencies import Dependencies, SourceParams
@@ -42,6 +43,7 @@ from preflight.events.masking.names import is_plaintext_password
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
+from preflight.plan.tags import NEVER
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.roles import visible_in, with_only
@@ -93,7 +95,12 @@ def remove_partial_files(directory: Path) -> None:
 
 def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -> Manifest:
     """Write one bundle to ``path``. Raises :class:`ConfigError` if something cannot be bundled."""
-    tasks = [task for task in plan.all_tasks if task.key not in plan.skipped_by_tag]
+    # A task with the tag never is here only on request, which must still hold on the machine.
+    tasks = [
+        replace(task, tags=[tag for tag in task.tags if tag != NEVER])
+        for task in plan.all_tasks
+        if task.key not in plan.skipped_by_tag
+    ]
     modules = sorted({task.module for task in tasks})
     playbook = Path(os.path.abspath(config.playbook.path))
     # Find the files. Plugins run in the project's folder, and their sources may also be relative to

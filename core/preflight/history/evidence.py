@@ -141,6 +141,7 @@ class Run(NamedTuple):
     plugin_digests: Mapping[str, str]
     is_pass: bool = False
     version: str = ""
+    has_tags: bool = True  # without --tags and --skip-tags, only the tag never leaves a task out
 
 
 def with_plugin(basis: Basis, digest: str) -> Basis:
@@ -214,7 +215,7 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
 
     def finish_task(self, run: Run, event: TaskFinished) -> None:
         """Record a task's result. The first branch that applies decides."""
-        if event.reason == Reason.TAG_FILTERED:
+        if event.reason == Reason.TAG_FILTERED and run.has_tags:
             self.mark_attempt(run, has_tags=True)
         if run.is_pass and event.reason in CONNECTION_LOST:
             return  # as when the machine is switched off, which says nothing about the task

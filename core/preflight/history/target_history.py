@@ -206,6 +206,9 @@ class _StoredRequest(msgspec.Struct):
     playbook: str
     folder: str = ""
     targets: list[str] = []
+    tags: list[str] = []
+    skip_tags: list[str] = []
+    is_missing: bool = False
 
 
 def summary_path(project: Path) -> Path:
@@ -362,6 +365,7 @@ class _Reader:
             started.plugin_digests,
             is_pass(past.folder),
             started.version,
+            has_tags=bool(request.tags or request.skip_tags or request.is_missing),
         )
         self.started = started
         self.ended_at = (
@@ -409,7 +413,7 @@ def _read_request(run: PastRun, started: RunStarted) -> _StoredRequest:
         data = (run.folder / "request.json").read_bytes()
         return msgspec.json.decode(data, type=_StoredRequest)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
-        return _StoredRequest(started.path, targets=started.targets)
+        return _StoredRequest(started.path, targets=started.targets, is_missing=True)
 
 
 def playbook_name(project: Path, playbook: Path) -> str:

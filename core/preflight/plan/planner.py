@@ -24,6 +24,7 @@ from preflight.errors import ConfigError, Problem
 from preflight.events import Basis
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.inventory import inventory_of
+from preflight.plan.tags import ALL, is_selected
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
@@ -58,6 +59,7 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     """The tasks of one target, in execution order.
 
     ``skipped_by_tag`` holds the keys of tasks excluded by tags; their dependents still run.
+    ``dormant`` holds those of them that have the tag ``never``, so that no plain run includes them.
     ``modules`` maps each module to ``builtin`` or ``plugin``. ``needs_facts`` is set if a template
     may use ``facts`` or ``env``. ``own_facts`` holds the commands of the project's custom facts.
 
@@ -69,6 +71,7 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     vars: dict[str, object]
     tasks: list[TaskSpec]
     skipped_by_tag: frozenset[str] = frozenset()
+    dormant: frozenset[str] = frozenset()
     modules: dict[str, str] = {}
     needs_facts: bool = True
     ansible_facts: frozenset[str] = frozenset()  # those mentioned outside template files
@@ -95,6 +98,11 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
         return names
 
     @property
+    def left_out_by_flags(self) -> frozenset[str]:
+        """The keys of the tasks that would run without ``--tags`` and ``--skip-tags``."""
+        return self.skipped_by_tag - self.dormant
+
+    @property
     def all_tasks(self) -> list[TaskSpec]:
         """The tasks and the health checks."""
         return [*self.tasks, *self.health] if self.health else self.tasks
@@ -117,7 +125,7 @@ def plan(
 
     ``known`` classifies a module as ``builtin`` or ``plugin``, or returns ``None``. ``tags``
     selects among the health checks only in a run without tasks. A run that may change a machine
-    evaluates all of them, except those in ``skip_tags``.
+    evaluates all of them, except those in ``skip_tags`` and unrequested ones with ``never``.
     """
     kinds = {task.module: known(task.module) for task in playbook.tasks}
     problems: list[Problem] = []
@@ -133,13 +141,15 @@ def plan(
 
     def common_plan(host: Host, tasks: list[TaskSpec]) -> TargetPlan:
         """Return the part of a plan that all hosts with these tasks share."""
-        checks = [task for task in tasks if task.is_health and _is_selected(task, (), skip_tags)]
+        every_check = (ALL, *tags)
+        checks = [task for task in tasks if task.is_health]
+        checks = [task for task in checks if is_selected(task.tags, every_check, skip_tags)]
         tasks = [task for task in tasks if (with_health if task.is_health else with_tasks)]
-        health_tags = () if with_tasks else tags
+        health_tags = every_check if with_tasks else tags
         skipped = frozenset(
             task.key
             for task in tasks
-            if not _is_selected(task, health_tags if task.is_health else tags, skip_tags)
+            if not is_selected(task.tags, health_tags if task.is_health else tags, skip_tags)
         )
         running = [task for task in tasks if task.key not in skipped]
         needs_facts = _tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)
@@ -152,6 +162,7 @@ def plan(
             health=[task for task in tasks if task.is_health],
             health_of_apply=checks if with_tasks else [],
             skipped_by_tag=skipped,
+            dormant=skipped & {task.key for task in tasks if not is_selected(task.tags, (), ())},
             modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
             needs_facts=needs_facts,
             own_facts=project.facts,
@@ -183,10 +194,6 @@ def plan(
             replace(common, host=host, vars=scope, needs_facts=needs_facts, ansible_facts=wanted)
         )
     return plans, problems
-
-
-def _is_selected(task: TaskSpec, tags: Sequence[str], skip_tags: Sequence[str]) -> bool:
-    return set(task.tags).isdisjoint(skip_tags) and not (tags and set(task.tags).isdisjoint(tags))
 
 
 def _evaluated(tasks: Sequence[TaskSpec], skipped: frozenset[str]) -> list[TaskSpec]:

@@ -481,6 +481,8 @@ class _Assessor:
         owed, due_items = owed_tasks(state, playbook.handlers), owed_items(state, playbook.handlers)
         verdicts: dict[str, _Verdict] = {}
         for spec in plan.tasks:
+            if spec.key in plan.dormant:
+                continue
             inputs = playbook.inputs(spec, scopes.of(spec))
             task = _Task(
                 playbook=playbook,
@@ -523,7 +525,7 @@ class _Assessor:
         health = self._health.get(playbook)
         if health is not None and health.check_keys is not None:
             for check in plan.health:
-                if check.key not in health.check_keys:
+                if check.key not in health.check_keys and check.key not in plan.dormant:
                     self._new_health_checks.setdefault(playbook, check.name)
 
     def _state(self, playbook: LoadedPlaybook) -> PlaybookState:

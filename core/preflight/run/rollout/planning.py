@@ -105,7 +105,7 @@ def untested_handlers(plans: Sequence[TargetPlan]) -> list[NamedWarning]:
         task.key: task
         for plan in plans
         for task in plan.tasks
-        if task.key in plan.skipped_by_tag
+        if task.key in plan.left_out_by_flags
         and not plan.skipped_by_tag.issuperset(task.on_change)
         and not OfflineRenderer(plan.vars, plan.names()).is_disabled(task)
     }

@@ -62,7 +62,9 @@ class Turn:
         """Report that the target is up to date, and return whether it needs no turn."""
         first_check = replace(self._result(), is_up_to_date=True)
         # Tags may leave out what broke a resumed target, so that this run cannot repair it.
-        return await self._gate.report(self._name, first_check) or bool(self._plan.skipped_by_tag)
+        return await self._gate.report(self._name, first_check) or bool(
+            self._plan.left_out_by_flags
+        )
 
     async def queue(
         self, context: TargetContext, statuses: Mapping[str, str], health: HealthChecked | None

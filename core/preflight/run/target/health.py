@@ -118,7 +118,7 @@ async def evaluate_health(
         cause=decisive.message if decisive and verdict == "unhealthy" else "",
         checks=outcomes,
         picture=b"" if (phase, verdict) == ("soak", "healthy") else pictures[0],
-        partial=len(checks) < len(plan.health),
+        partial=any(spec.key in plan.left_out_by_flags for spec in plan.health),
         elapsed_ms=round((time.monotonic() - start) * 1000, 1),
     )
 

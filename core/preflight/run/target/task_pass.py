@@ -116,6 +116,8 @@ class TaskPass:
 
     def _would_run_without_tags(self, task_run: TaskRun, spec: TaskSpec) -> bool:
         """Return whether this is a triggered handler whose conditions may hold."""
+        if spec.key in self._plan.dormant:
+            return False
         if not spec.on_change or self.outcomes.is_untriggered(spec):
             return False
         # A condition may be false only because the tags have also left out a result that it reads.

@@ -103,6 +103,6 @@ def _report_restart(prepared: Prepared, record: Path) -> None:
         print_error("")
         print_error("RESTART REQUIRED")
         print_error(f"Restart this machine, then start the same command again to {purpose}.")
-    partial = any(plan.skipped_by_tag for plan in prepared.plans)
+    partial = any(plan.left_out_by_flags for plan in prepared.plans)
     if succeeded and not stopped and not partial and prepared.reboot_journal is not None:
         prepared.reboot_journal.unlink(missing_ok=True)
