@@ -20,13 +20,11 @@ warnings:
   lfs_pointer: error
   lost_backslashes: error
   media_unplayable: error
-  never_tag: error
   newer_commit: error
   plugin_config_changed: error
   private_source: error
   rollout_stopped: error
   secret_as_text: error
-  shebang_ignored: error
   unquoted_secret: error
   vars_file_ignored: error
   # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.

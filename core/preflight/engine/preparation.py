@@ -35,6 +35,7 @@ from preflight.history.past_applies import past_applies
 from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.parsing.source import pause_collector
 from preflight.plan.planner import TargetPlan, plan
+from preflight.plan.tags import ALL
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -89,7 +90,6 @@ from preflight.validation.misused_names import (
     unknown_groups,
 )
 from preflight.validation.readable_secrets import world_readable_warnings
-from preflight.validation.shebangs import ignored_shebangs
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
 from preflight.validation.template_files import TemplateFiles, template_files
@@ -289,7 +289,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             self.playbook, self.project, self.plans, self.templates, self.request.overrides
         )
         warnings += hidden_by_builtins(self.playbook, self.project, self.plans, self.templates)
-        warnings += ignored_shebangs(self.playbook, self.plans)
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += unknown_groups(self.playbook, self.project, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
@@ -516,6 +515,6 @@ def plan_request(
             problems.append(Problem(message, file=str(request.playbook)))
     return plans, [
         *unknown_modules(playbook, module_kind, discovery.explain_missing),
-        *unknown_tags(playbook, [*request.tags, *request.skip_tags]),
+        *unknown_tags(playbook, [*(tag for tag in request.tags if tag != ALL), *request.skip_tags]),
         *problems,
     ]

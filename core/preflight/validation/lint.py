@@ -10,7 +10,6 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
-from preflight.advice import Advice
 from preflight.modules import BUILTINS
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.parsing.source import PLAIN, Source
@@ -65,7 +64,6 @@ def lint_playbook(
     secrets: Collection[str],
 ) -> Iterator[NamedWarning]:
     """Yield a playbook's warnings, given the names of the project's custom facts and secrets."""
-    yield from _never_tags(playbook)
     modules = {task.key: task.module for task in playbook.tasks}
     for step in (*playbook.tasks, *actions_of(playbook.tasks)):
         # dict.fromkeys drops a step's repeated warnings, and keeps their order.
@@ -106,18 +104,6 @@ def inline_tags(texts: Iterable[str], module: str) -> Iterator[NamedWarning]:
         yield Warn.INLINE_TEMPLATE_TAG.saying(
             f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
         )
-
-
-def _never_tags(playbook: Playbook) -> Iterator[NamedWarning]:
-    """Warn about the tag with which Ansible keeps a task, often a dangerous one, from running."""
-    warning = Warn.NEVER_TAG.saying(
-        "unlike in Ansible, 'never' is an ordinary tag, so this task runs by default: "
-        f"write when: wanted | default(false){Advice.SET_WANTED}"
-    )
-    for step in (*actions_of(playbook.tasks), *playbook.tasks):
-        is_inherited = any("never" in action.tags for action in step.actions)
-        if "never" in step.tags and not is_inherited:
-            yield step.warning(warning)
 
 
 def condition_params(task: TaskSpec) -> tuple[str, ...]:

@@ -63,7 +63,6 @@ class Warn(StrEnum):
     LOGIN_ENVIRONMENT = "login_environment", Default.WARN
     LOST_BACKSLASHES = "lost_backslashes", Default.ERROR
     MISSING_SOURCE = "missing_source", Default.WARN
-    NEVER_TAG = "never_tag", Default.ERROR
     NOTHING_TO_DO = "nothing_to_do", Default.WARN
     PARAMS_NOT_VALIDATED = "params_not_validated", Default.WARN
     UNDEFINED_NAME = "undefined_name", Default.ERROR
@@ -164,11 +163,9 @@ class Warn(StrEnum):
     PROFILE_FOLDER_TAKEN = "profile_folder_taken", Default.WARN
     SCREEN_CHECK_TOO_SHORT = "screen_check_too_short", Default.WARN
     SCREEN_DARK = "screen_dark", Default.WARN
-    SCRIPT_ERROR_IGNORED = "script_error_ignored", Default.WARN
     SERVICE_NEVER_STARTS = "service_never_starts", Default.WARN
     SERVICE_STILL_STARTS = "service_still_starts", Default.WARN
     SETTING_DENIED = "setting_denied", Default.WARN
-    SHEBANG_IGNORED = "shebang_ignored", Default.ERROR
     SSH_KEY_IGNORED = "ssh_key_ignored", Default.WARN
     STORED_PASSWORD_LOST = "stored_password_lost", Default.GUARD
     TASK_NEEDS_SIGN_IN = "task_needs_sign_in", Default.WARN
@@ -233,7 +230,14 @@ class Warn(StrEnum):
         return self.saying(problem.message, is_advisory=is_advisory).at(problem)
 
 
-RETIRED = frozenset({"changed_variable"})
+RETIRED = frozenset(
+    {
+        "changed_variable",
+        "never_tag",
+        "script_error_ignored",
+        "shebang_ignored",
+    }
+)
 """The names of warnings that no longer exist. A project may still list them, without effect."""
 
 FORMER_NAMES: dict[str, str] = {Warn.HIDDEN_BY_BUILTIN: Warn.HIDDEN_VARIABLE}
