@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from preflight.events.warning_gate import WarningError
 from tests.support.folders import read_tree, write_tree
+from tests.support.lfs import pointer_to
 from tests.support.windows.targets import shares_powershell
 
 pytestmark = shares_powershell("powershell-modules")
@@ -46,6 +48,34 @@ async def test_keeps_a_copy_of_the_local_edits_that_it_discards(bench, tmp_path)
     await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
     assert [(dest / name).read_text() for name in edits] == ["theirs", "theirs"]
     assert read_tree(dest / ".git/preflight-discarded/1") == edits
+
+
+@pytest.mark.parametrize("guard", ["lfs_pointer", "local_changes_discarded"])
+async def test_refuses_before_it_switches(bench, tmp_path, guard):
+    source, dest = tmp_path / "source", tmp_path / "show"
+    git(tmp_path, "init", "-q", "-b", "main", source)
+    for film in b"old", pointer_to(b"new"):
+        write_tree(source, {"film": film})
+        git(source, "add", "film")
+        git(source, "commit", "-qm", "film")
+        if not dest.exists():
+            git(tmp_path, "clone", "-q", source, dest)
+    if guard == "lfs_pointer":
+        write_tree(source, {".gitattributes": b"film filter=lfs"})
+        git(source, "add", ".gitattributes")
+        git(source, "commit", "-qm", "attributes")
+    else:
+        write_tree(dest, {"film": b"edited", ".git/preflight-discarded": b"in the way"})
+    before = (dest / "film").read_bytes()
+    inputs = {**DEFAULTS, "REPO": str(source), "DEST": str(dest), "LFS": ""}
+    env = {f"SYNC_{name}": value for name, value in inputs.items()}
+    env |= {"PREFLIGHT_GUARDS": guard, "GIT_CONFIG_NOSYSTEM": "1", "HOME": str(tmp_path)}
+    with pytest.raises(WarningError, match=guard):
+        await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
+    assert (dest / "film").read_bytes() == before
+    bench.change_context(ignored_warnings=[guard])
+    await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
+    assert (dest / "film").read_bytes() == pointer_to(b"new")
 
 
 @pytest.mark.tier("full")

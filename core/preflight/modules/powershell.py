@@ -203,6 +203,7 @@ class PowershellModule(CommandModule):
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Run the script, streaming its output. A non-zero exit code fails the task."""
         params = bind_powershell(args)
+        params = replace(params, env=self.with_guards(params.env, ctx))
         is_builtin_step = ctx.builtin_inputs is not None
         if is_builtin_step and args.get("stop_on_error") is None:
             params = replace(params, stop_on_error=False)  # those scripts set their own preference

@@ -190,7 +190,8 @@ CREATE_MARKER = "[void][IO.Directory]::CreateDirectory($env:MARKER)"
 _INTERPRETER = re.compile(
     r"(?i)(.*[/\\])?(\w*sh|busybox|env|envsubst|cmd|powershell|wsl|su|watch|tr|expr|test)(\.exe)?"
 )
-_WARNING = re.compile(rb"^preflight-(warning|missing): ([^\r\n]+)", re.MULTILINE)
+_WARNING = re.compile(rb"^preflight-(warning|missing|refusal): ([^\r\n]+)", re.MULTILINE)
+_GUARDS = "PREFLIGHT_GUARDS"
 _FILE_TOOL = re.compile(r"(.*/)?(rm|cp|mv|ln|ls|cat|chmod|chown|chgrp|mkdir|touch)")
 _SUDO_CANNOT_ASK = lazy_pattern(
     r"(?i)sudo(-rs)?: (a (password|terminal) is required|no tty present|interactive authentication)"
@@ -273,7 +274,26 @@ class CommandModule:
                 raise ModuleError(warning.text)
             if warning.name == Warn.SCREEN_DARK and ctx.unapplied:
                 continue  # the pending changes may correct the hours or the time zone
+            # The first tells of files that were saved, and a pending change may install git-lfs.
+            if kind == b"warning" and (
+                warning.name == Warn.LOCAL_CHANGES_DISCARDED
+                or (warning.name == Warn.LFS_POINTER and ctx.unapplied)
+            ):
+                warning = warning.name.saying(warning.text, is_advisory=True)
             ctx.warn(warning)
+            gate = ctx.run.warning_gate
+            if kind == b"refusal" and (
+                error := gate.item_error(ctx.target.name, ctx.task, ctx.item_index)
+            ):
+                raise error
+
+    def with_guards(self, env: dict[str, Scalar], ctx: TaskContext) -> dict[str, Scalar]:
+        """Tell an action's script which of the warnings that it lists must stop its change."""
+        if _GUARDS not in env:
+            return env
+        gate, names = ctx.run.warning_gate, as_text(env[_GUARDS]).split()
+        errors = (n for n in names if gate.policy.is_error(n) and n not in ctx.ignored_warnings)
+        return env | {_GUARDS: " ".join(errors)}
 
     def record(self, result: ExecResult, ctx: TaskContext) -> None:
         """Pass on the result of the user's command, and warn if its children were killed."""
@@ -315,6 +335,7 @@ class ShellModule(CommandModule):
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Run the command, streaming its output. A non-zero exit code fails the task."""
         params = bind_shell(args)
+        params = replace(params, env=self.with_guards(params.env, ctx))
         result = await self.run(params, _env(params), ctx)
         self.record(result, ctx)
         if problem := _start_failure(params, result):

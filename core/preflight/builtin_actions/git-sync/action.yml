@@ -15,7 +15,7 @@ inputs:
   clean: {type: bool, default: false, description: "remove untracked files"}
   clean_ignored: {type: bool, default: false, description: "with clean, also remove ignored files"}
   submodules: {type: bool, description: "also fetch submodules; if unset, missing submodules cause a warning"}
-  lfs: {type: bool, description: "also fetch Git LFS files; if unset, missing LFS files cause a warning"}
+  lfs: {type: bool, description: "also fetch Git LFS files; if unset, the task fails if it would leave only their pointers"}
   depth: {type: int, default: 0, description: "the number of commits to fetch; 0 for all"}
   git_path: {type: string, default: git, description: "the Git executable"}
   create_parent: {type: bool, default: true, description: "create the parent directory of dest"}
@@ -31,6 +31,7 @@ tasks:
   - name: Sync {{ dest }}
     powershell:
       env:
+        PREFLIGHT_GUARDS: lfs_pointer local_changes_discarded
         SYNC_REPO: "{{ repo }}"
         SYNC_DEST: "{{ dest }}"
         SYNC_REF: "{{ ref }}"

@@ -12,6 +12,16 @@ function Invoke-Git {
     }
 }
 
+# Object to a change. This throws, unless the user allows the warning.
+function Deny-Change([string]$Name, [string]$Text) {
+    if (-split $env:PREFLIGHT_GUARDS -notcontains $Name) {
+        [Console]::Error.WriteLine("preflight-warning: ${Name}: $Text")
+        return
+    }
+    [Console]::Error.WriteLine("preflight-refusal: ${Name}: $Text")
+    throw $Text
+}
+
 # Return the commit of the first argument that resolves locally.
 function Find-Commit {
     foreach ($name in $args) {
@@ -99,6 +109,24 @@ function Test-LfsPointer {
     $false
 }
 
+# Get the Git LFS files of a commit before the switch, so that no pointer replaces a file.
+function Request-LfsFile([string]$Commit) {
+    if ($env:SYNC_LFS -eq 'false' -or
+        -not (& $env:SYNC_GIT -C $dest grep -l 'filter=lfs' $Commit '--' '*.gitattributes') -or
+        -not (& $env:SYNC_GIT -C $dest grep -lI --all-match -e '^version https://git-lfs' -e '^oid sha256:' $Commit)) {
+        return
+    }
+    # Git for Windows usually has the filter, which fetches the files during the checkout.
+    $filter = "$(& $env:SYNC_GIT -C $dest config --get filter.lfs.smudge)"
+    if (-not $env:SYNC_LFS -and (-not $filter -or $filter -match '--skip')) {
+        Deny-Change lfs_pointer "$dest would get placeholders instead of its Git LFS files: set lfs: true, or false if that is intended"
+    }
+    # Git LFS reads the server's address from the checkout, so a new address works only after the switch.
+    elseif ($env:SYNC_FETCH -eq 'true' -and (Find-Commit HEAD) -and -not (Invoke-Git diff-tree --name-only HEAD $Commit .lfsconfig)) {
+        Invoke-Git lfs fetch $remote $Commit
+    }
+}
+
 # Warn about what the checkout lacks, unless the task says whether it wants that.
 function Write-Omission {
     if (-not $env:SYNC_SUBMODULES -and (Test-StaleSubmodule $dest)) {
@@ -123,7 +151,7 @@ function Get-EditedFile {
     }
 }
 
-# Copy what a forced checkout overwrites into a new numbered folder, up to 20 MB. The last ten stay.
+# Copy what a forced checkout overwrites into a new numbered folder, which stays for 30 days.
 function Save-LocalChange([string]$Commit) {
     if (-not (Find-Commit HEAD)) {
         return
@@ -137,22 +165,29 @@ function Save-LocalChange([string]$Commit) {
     $last = 0
     if ([IO.Directory]::Exists($store)) {
         $last = [int](@(Get-ChildItem -LiteralPath $store -Name) -match '^\d+$' | Measure-Object -Maximum).Maximum
+        Get-ChildItem -LiteralPath $store | Where-Object { $_.LastWriteTime -lt (Get-Date).AddDays(-30) } |
+            ForEach-Object { Remove-Item -LiteralPath $_.FullName -Recurse -Force }
     }
     $copy = "$store/$($last + 1)"
-    $room = 20000000
     $missed = @()
     foreach ($name in $names) {
-        $file = [IO.FileInfo]"$dest/$name"
-        if ($file.Length -gt $room) {
-            $missed += $name
-            continue
-        }
         try {
             $null = [IO.Directory]::CreateDirectory([IO.Path]::GetDirectoryName("$copy/$name"))
-            $room -= $file.CopyTo("$copy/$name").Length
+            [IO.File]::Copy("$dest/$name", "$copy/$name")
         }
         catch {
             $missed += $name
+        }
+    }
+    if ($missed) {
+        try {
+            Deny-Change local_changes_discarded "cannot save the local changes to $($missed -join ', ') in ${store}: check the free space and permissions"
+        }
+        catch {
+            if ([IO.Directory]::Exists($copy)) {
+                Remove-Item -LiteralPath $copy -Recurse -Force
+            }
+            throw
         }
     }
     $text = "discarding local changes in ${dest}: $($names[0..4] -join ', ')"
@@ -161,12 +196,6 @@ function Save-LocalChange([string]$Commit) {
     }
     if ([IO.Directory]::Exists($copy)) {
         $text += "; copies are in $copy"
-        if ([IO.Directory]::Exists("$store/$($last - 9)")) {
-            Remove-Item -LiteralPath "$store/$($last - 9)" -Recurse -Force
-        }
-    }
-    if ($missed) {
-        $text += "; too large or failed to copy: $($missed -join ', ')"
     }
     [Console]::Error.WriteLine("preflight-warning: local_changes_discarded: $text")
 }
@@ -225,7 +254,8 @@ function Sync-Repository {
     if ($env:SYNC_TAGS -eq 'true') {
         $tags = '--tags'
     }
-    if (-not (Test-Path -LiteralPath "$dest/.git")) {
+    $isNew = -not (Test-Path -LiteralPath "$dest/.git")
+    if ($isNew) {
         $parent = [IO.Path]::GetDirectoryName($dest)
         if ($env:SYNC_PARENT -ne 'true' -and -not (Test-Path -LiteralPath $parent)) {
             throw "$parent does not exist, and create_parent is false"
@@ -250,6 +280,15 @@ function Sync-Repository {
     $commit = Find-Commit "refs/remotes/$remote/$name" "refs/tags/$name" $name
     if (-not $commit) {
         throw "branch, tag or commit $name not found: check ref"
+    }
+    try {
+        Request-LfsFile $commit
+    }
+    catch {
+        if ($isNew) { # or the next check could take the clone without files for a finished one
+            Remove-Item -LiteralPath "$dest/.git" -Recurse -Force
+        }
+        throw
     }
     $force = @()
     if ($env:SYNC_RESET -eq 'true') {

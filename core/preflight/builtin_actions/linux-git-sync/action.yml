@@ -22,6 +22,7 @@ tasks:
       env:
         GIT_OPTIONAL_LOCKS: "0"
         GIT_TERMINAL_PROMPT: "0"
+        PREFLIGHT_GUARDS: lfs_pointer local_changes_discarded
         SYNC_REPO: "{{ repo }}"
         SYNC_DEST: "{{ dest }}"
         SYNC_REF: "{{ ref }}"

@@ -12,6 +12,12 @@ cd -- / || exit 2
 
 fail() { echo "$1" >&2; exit 2; }
 warn() { printf 'preflight-warning: %s: %s\n' "$1" "$2" >&2; }
+# Object to a change. This fails, unless the user allows the warning $1.
+refuse() {
+  case " $PREFLIGHT_GUARDS " in *" $1 "*) ;; *) warn "$@"; return 0 ;; esac
+  printf 'preflight-refusal: %s: %s\n' "$1" "$2" >&2
+  return 2
+}
 flush() { sync -f -- "$SYNC_DEST" 2>/dev/null || sync; }
 # The ceiling stops Git from using an enclosing repository when this one is damaged.
 repo() (
@@ -99,26 +105,32 @@ announce_local_changes() {
   done
 }
 
-# Copy the listed files into a new numbered folder, up to 20 MB. The last ten folders stay.
-keep_copies() (
+# Save the listed files in a new numbered folder, and remove the folders that are 30 days old.
+# Git replaces a file instead of rewriting it, so a hard link is as good as a move. Unlike a move,
+# it leaves the checkout whole if the sync fails.
+set_aside() (
   umask 077
-  store=$git_dir/preflight-discarded room=20000000 count=0 names= missed=
+  store=$git_dir/preflight-discarded count=0 names= missed=
   last=$(ls -- "$store" 2>/dev/null | grep -xE '[1-9][0-9]*' | sort -n | tail -n 1)
   copy=$store/$((last + 1))
+  find "$store" -mindepth 1 -maxdepth 1 -mtime +29 -exec rm -rf -- {} + 2>/dev/null
   while IFS= read -r name; do
     file=$(printf %s "$name" | tr '\001' '\n')
-    size=$(du -sb -- "$SYNC_DEST/$file" 2>/dev/null) || continue
-    size=${size%%[!0-9]*} count=$((count + 1))
+    [ -e "$SYNC_DEST/$file" ] || [ -L "$SYNC_DEST/$file" ] || continue
+    count=$((count + 1))
     [ "$count" -gt 5 ] || names=${names:+$names, }$name
-    if [ "$size" -le "$room" ] && mkdir -p -- "$(dirname -- "$copy/$file")" && cp -RPT -- "$SYNC_DEST/$file" "$copy/$file"
-    then room=$((room - size))
-    else missed=${missed:+$missed, }$name
-    fi
+    mkdir -p -- "$(dirname -- "$copy/$file")" && {
+      cp -lRPT -- "$SYNC_DEST/$file" "$copy/$file" 2>/dev/null ||
+        { rm -rf -- "$copy/$file" && cp -RPT -- "$SYNC_DEST/$file" "$copy/$file"; }
+    } || missed=${missed:+$missed, }$name
   done
   [ "$count" -gt 0 ] || exit 0
   [ "$count" -le 5 ] || names="$names and $((count - 5)) more"
-  if [ -d "$copy" ]; then rm -rf -- "$store/$((last - 9))"; else copy=; fi
-  warn local_changes_discarded "discarding local changes in $SYNC_DEST: $names${copy:+; copies are in $copy}${missed:+; too large or failed to copy: $(printf %.300s "$missed")}"
+  [ -z "$missed" ] ||
+    refuse local_changes_discarded "cannot save the local changes to $(printf %.300s "$missed") in $store: check the free space and permissions" ||
+    { rm -rf -- "$copy" 2>/dev/null; exit 2; }
+  [ -d "$copy" ] || copy=
+  warn local_changes_discarded "discarding local changes in $SYNC_DEST: $names${copy:+; copies are in $copy}"
 )
 
 differs() { echo "$SYNC_DEST: $1"; exit 1; }
@@ -237,6 +249,7 @@ apply() {
   write_journal "$head" </dev/null || exit 2
   fetch "$wanted" && repo cat-file -e "$wanted^{commit}" || abort
   base=${head:-$(repo hash-object -t tree /dev/null)}
+  fetch_lfs_files || abort
   force=--force
   if [ "$SYNC_RESET" = false ]; then
     force=
@@ -244,7 +257,7 @@ apply() {
     repo read-tree --dry-run -m -u "$base" "$wanted" || abort
   fi
   [ -n "$head" ] || [ -z "$backup" ] || [ -z "$force" ] || repo read-tree "$wanted" || abort
-  { edited_files; overwritten_files; } | awk '!seen[$0]++' | keep_copies
+  { edited_files; overwritten_files; } | awk '!seen[$0]++' | set_aside || abort
   drop_submodules "$wanted" || abort
   repo diff-tree -r --ignore-submodules -z --name-only "$base" "$wanted" | write_journal "$wanted" || exit 2
   with_origin checkout --quiet $force --detach "$wanted" || exit 2
@@ -313,7 +326,7 @@ drop_submodules() {
       SYNC_DEST=$SYNC_DEST/$path
       empty=$(repo hash-object -t tree /dev/null)
       drop_submodules "$empty" || exit
-      edited_files | keep_copies
+      edited_files | set_aside || exit
       if [ -n "$force" ]; then repo read-tree --reset -u "$empty"
       else repo update-index -q --refresh >/dev/null; repo read-tree -m -u HEAD "$empty"
       fi && mv -- "$SYNC_DEST/.git" "$(mktemp -d -- "$git_dir/removed.XXXXXX")"
@@ -325,14 +338,27 @@ has_lfs_pointers() {
   repo ls-files -z -- ':(attr:filter=lfs)' | (cd -- "$SYNC_DEST" && xargs -0 sh -c '
     for file; do head -c 40 "./$file" 2>/dev/null; echo; done' sh) | grep -a '^version https://git-lfs' >/dev/null
 }
+has_git_lfs() { git lfs version >/dev/null 2>&1; }
+wants_all_lfs_files() { [ -z "$GIT_LFS_SKIP_SMUDGE" ] && ! repo lfs env | grep -E '^Fetch(In|Ex)clude=' >/dev/null; }
+# Get the Git LFS files of the wanted commit before the switch, so that no pointer replaces a file.
+fetch_lfs_files() {
+  repo grep -q filter=lfs "$wanted" -- '*.gitattributes' &&
+    repo grep -qI --all-match -e '^version https://git-lfs' -e '^oid sha256:' "$wanted" || return 0
+  if ! has_git_lfs; then
+    refuse lfs_pointer "$SYNC_DEST would get placeholders instead of its Git LFS files: install the package git-lfs first"
+  # Git LFS reads the server's address from the checkout, so a new address works only after the switch.
+  elif wants_all_lfs_files && repo diff-tree --quiet "$base" "$wanted" -- .lfsconfig; then
+    with_origin lfs fetch origin "$wanted" >&2 || { echo "$lfs_failed" >&2; return 2; }
+  fi
+}
 visit_lfs() {
   has_lfs_pointers || return 0
-  if ! git lfs version >/dev/null 2>&1; then
+  if ! has_git_lfs; then
     warn lfs_pointer "$SYNC_DEST has placeholders instead of its Git LFS files: install the package git-lfs first"
-  elif [ -z "$GIT_LFS_SKIP_SMUDGE" ] && ! repo lfs env | grep -E '^Fetch(In|Ex)clude=' >/dev/null; then
+  elif wants_all_lfs_files; then
     [ "$1" = apply ] || differs "its Git LFS files would be fetched"
     repo lfs install --local --skip-repo >&2 && with_origin lfs pull >&2 && flush && ! has_lfs_pointers ||
-      fail "cannot fetch the Git LFS files of $SYNC_DEST: check that the server has them"
+      fail "$lfs_failed"
   fi
 }
 
@@ -346,6 +372,7 @@ visit() {
     [ -d "$git_dir" ] || git_dir=$(repo rev-parse --absolute-git-dir) || exit 2
   fi
   journal=$git_dir/preflight-journal note= backup=
+  lfs_failed="cannot fetch the Git LFS files of $SYNC_DEST: check that the server has them"
   "$1"
   visit_lfs "$1"
   visit_submodules "$1" || exit
