@@ -82,7 +82,7 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     trace_wire: Path | None = None
     folder: Path | None = None
     state_file: Path | None = None
-    if_busy: IfBusy = "go"
+    if_busy: IfBusy | None = None  # by default, only an apply waits, and only for another apply
     cluster: str = ""
     bundle: bool = False
     signers: Path | None = None

@@ -97,6 +97,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     files: dict[str, BundledFile]
     commit: str = ""
     modified: bool = False
+    committed_at: int = 0  # in Unix time; stored since 0.17.0, like the next two fields
+    folder: str = ""  # of the project, inside its repository
+    roots: list[str] = []  # the repository's first commits
     modules: list[BundledModule] = []
     secrets: dict[str, str] = {}
     secrets_in_clear: bool = False

@@ -44,6 +44,7 @@ from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
 from preflight.plan.tags import NEVER
+from preflight.project.checkout import read_checkout
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.roles import visible_in, with_only
@@ -161,6 +162,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     files = _list_files(dependencies, layout, playbook, Path(os.path.abspath(path)))
     secrets = _secrets(plan, config, dependencies.secrets)
     commit, modified, timestamp = _provenance(config.project.folder, [playbook, *files.values()])
+    checkout = read_checkout(config.project.folder, "")
     manifest = Manifest(
         format_version=INVENTORY_VERSION if inventory else _format_version(tasks, dependencies),
         playbook=config.playbook.name,
@@ -169,6 +171,9 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
         made_by=f"preflight-tui {__version__}",
         commit=commit,
         modified=modified,
+        committed_at=checkout.committed_at,
+        folder=checkout.folder,
+        roots=sorted(checkout.roots),
         files={},
         secrets={name: f"secrets/{slug(name)}-{number}" for number, name in enumerate(secrets)},
         secrets_in_clear=config.plaintext_secrets and bool(secrets),

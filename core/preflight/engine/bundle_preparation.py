@@ -5,12 +5,15 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Collection, Iterable
+from contextlib import suppress
+from datetime import datetime
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from preflight.bundles.dependencies import Dependencies, SourceParams
 from preflight.bundles.folders import BundledFolders
+from preflight.bundles.manifest import Manifest
 from preflight.bundles.plugin_folders import MADE_BY_0_7, shared_folder
 from preflight.bundles.plugins import as_bundled
 from preflight.bundles.unpacking import UnpackedBundle, open_bundle
@@ -92,8 +95,24 @@ def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive
         vault=_open_vault(request, bundle, remaining, ask, interactive),
         unpacked=bundle.content,
         verify_folder=folders.verify,
-        staged_from=Checkout(commit=bundle.manifest.commit, has_edits=bundle.manifest.modified),
+        staged_from=_staged_from(bundle.manifest),
         reboot_journal=bundle.project.folder / f"reboots-{bundle.digest[:16]}.json",
+    )
+
+
+def _staged_from(manifest: Manifest) -> Checkout:
+    committed_at = manifest.committed_at
+    if not committed_at and manifest.commit and not manifest.modified:
+        with suppress(ValueError):  # before 0.17.0, such a bundle had its commit's date only here
+            committed_at = int(datetime.fromisoformat(manifest.made).timestamp())
+    return Checkout(
+        commit=manifest.commit,
+        has_edits=manifest.modified,
+        committed_at=committed_at,
+        shared_at=committed_at,
+        included=frozenset([manifest.commit]),
+        folder=manifest.folder,
+        roots=frozenset(manifest.roots),
     )
 
 

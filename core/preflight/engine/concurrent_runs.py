@@ -1,13 +1,15 @@
 """Detect other runs of the project that are using the same targets.
 
 A run counts while its socket listens. Its ``run_started`` names its targets, and until then its
-*claim* does. Runs with ``--if-busy wait`` or ``leave`` look and claim under one lock. A plain apply
-yields to nobody, so it claims without the lock.
+*claim* does. Runs that may wait or leave look and claim under one lock. An apply that yields to
+nobody, as with ``--if-busy go``, claims without the lock.
 """
 
 from __future__ import annotations
 
 import asyncio
+import os
+import time
 from collections.abc import Callable, Collection, Generator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from datetime import datetime
@@ -16,22 +18,29 @@ from typing import NamedTuple
 
 import msgspec
 
+from preflight.advice import Advice
+from preflight.errors import ConfigError
 from preflight.events import TargetFinished, decode
+from preflight.project.rollout import parse_soak
 from preflight.records.run_folders import PastRun, RecordReader, is_pass, list_runs, read_run
-from preflight.request import REQUEST_NAME
+from preflight.request import REQUEST_NAME, Request
 from preflight.run.link.protocol import SOCKET_NAME, exited_cleanly, is_listening
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
+from preflight.targets.posix.kill import MARK
 from preflight.warnings import NamedWarning, Warn
 
 _CLAIM_NAME = "claim.json"
+DEFAULT_WAIT_S = 600
+_POLL_S = 0.2
 
 
-class _Claim(msgspec.Struct):
+class _Claim(msgspec.Struct, omit_defaults=True):
     """Stands in for the ``run_started`` of a run that is about to emit it."""
 
     mode: str
     targets: list[str]
+    is_script: bool = False
 
 
 class ActiveRun(NamedTuple):
@@ -39,6 +48,7 @@ class ActiveRun(NamedTuple):
 
     run: PastRun
     targets: Sequence[str]
+    is_apply: bool = True  # of a playbook, as opposed to a dry run or a one-off command
 
     def __str__(self) -> str:
         shared = (
@@ -51,6 +61,18 @@ class ActiveRun(NamedTuple):
         return f"{message}, since {since}" + (
             f", by {operator}" if (operator := self.run.started.by) else ""
         )
+
+
+def waits_by_default(request: Request) -> bool:
+    """Return whether a playbook's run should wait for other applies without ``--if-busy``."""
+    if request.if_busy is not None or request.dry_run:
+        return False
+    flags = request.rollout  # the playbook's own section says nothing about urgency
+    is_urgent = (
+        flags.waves in ("rest", ["rest"]) and flags.soak is not None and not parse_soak(flags.soak)
+    )
+    is_started_by_task = MARK in os.environ  # that task's run is waiting for this one
+    return not (is_urgent or is_started_by_task)
 
 
 def find_active_runs(
@@ -72,19 +94,25 @@ def find_active_runs(
         shared = sorted(set(targets).intersection(claim.targets))
         harmless = dry_run and claim.mode == "check"
         if shared and not harmless and is_listening(run.folder):
-            active_runs.append(ActiveRun(run, shared))
+            is_script = claim.is_script if isinstance(claim, _Claim) else run.is_script
+            active_runs.append(ActiveRun(run, shared, claim.mode == "apply" and not is_script))
     return active_runs
 
 
-def claim_for_plain_apply(folder: Path, targets: Collection[str]) -> None:
+def claim_without_lock(folder: Path, targets: Collection[str], *, is_script: bool) -> None:
     """Make a new run visible at once. Its socket must be listening already."""
     with suppress(OSError):  # a run goes on with a full disk
-        _write_claim(folder, targets, dry_run=False)
+        _write_claim(folder, targets, dry_run=False, is_script=is_script)
 
 
 @contextmanager
 def claiming(
-    folder: Path, targets: Collection[str], *, dry_run: bool, warn: Callable[[NamedWarning], None]
+    folder: Path,
+    targets: Collection[str],
+    *,
+    dry_run: bool,
+    is_script: bool,
+    warn: Callable[[NamedWarning], None],
 ) -> Generator[None]:
     """Let a new run look for others in the block, then make it visible unless the block raises.
 
@@ -97,7 +125,7 @@ def claiming(
             stack.enter_context(file_lock(folder.parent))
         yield
         try:
-            _write_claim(folder, targets, dry_run=dry_run)
+            _write_claim(folder, targets, dry_run=dry_run, is_script=is_script)
         except OSError as exc:
             problem = f"cannot write to {folder.parent}: {exc.strerror or exc}"
         else:
@@ -107,8 +135,8 @@ def claiming(
         warn(NamedWarning(Warn.TARGET_BUSY, text, is_advisory=True))
 
 
-def _write_claim(folder: Path, targets: Collection[str], *, dry_run: bool) -> None:
-    claim = _Claim("check" if dry_run else "apply", sorted(targets))
+def _write_claim(folder: Path, targets: Collection[str], *, dry_run: bool, is_script: bool) -> None:
+    claim = _Claim("check" if dry_run else "apply", sorted(targets), is_script)
     atomic_write(folder / _CLAIM_NAME, msgspec.json.encode(claim))
 
 
@@ -133,7 +161,7 @@ def _hides_its_targets(folder: Path) -> bool:
         return False
     # A run that has yet to claim has its request. One that cannot write its record removes it.
     is_starting = (folder / REQUEST_NAME).exists() and not (folder / _CLAIM_NAME).exists()
-    # The claim is read after that test, since a plain apply may make it at any moment.
+    # The claim is read after that test, since an apply without the lock may make it at any moment.
     return not is_starting and _read_claim(folder) is None and is_listening(folder)
 
 
@@ -147,20 +175,43 @@ def _read_claim(folder: Path) -> _Claim | None:
 def released_targets(run: PastRun) -> set[str]:
     """Return the targets that a live run is done with. A rollout may return to any, for a soak."""
     if run.started is not None and run.started.rollout is None:
-        with suppress(OSError):
-            lines = RecordReader(run.record).new_lines()
-            ends = (decode(line) for line in lines if line.startswith(b'{"type":"target_finished"'))
-            return {event.target for event in ends if isinstance(event, TargetFinished)}
+        return {event.target for event in finished_targets(RecordReader(run.record))}
     return set()
+
+
+def finished_targets(reader: RecordReader) -> list[TargetFinished]:
+    """Return the ends of the targets in the part of a record that has not been read yet."""
+    with suppress(OSError):
+        lines = reader.new_lines()
+        ends = (decode(line) for line in lines if line.startswith(b'{"type":"target_finished"'))
+        return [event for event in ends if isinstance(event, TargetFinished)]
+    return []
 
 
 def without_released(active_runs: Sequence[ActiveRun]) -> list[ActiveRun]:
     """Narrow the runs to the shared targets that they are not done with."""
     return [
-        ActiveRun(run, busy)
-        for run, shared in active_runs
-        if (busy := sorted(set(shared) - released_targets(run)))
+        active._replace(targets=busy)
+        for active in active_runs
+        if (busy := sorted(set(active.targets) - released_targets(active.run)))
     ]
+
+
+async def wait_for_targets(active_runs: Sequence[ActiveRun]) -> None:
+    """Wait until the runs are done with the shared targets. Raises :class:`ConfigError` if late."""
+    deadline = time.monotonic() + DEFAULT_WAIT_S
+    for active in active_runs:
+        busy, reader = set(active.targets), RecordReader(active.run.record)
+        started = active.run.started
+        while is_listening(active.run.folder):
+            if started is not None and started.rollout is None:  # see released_targets
+                busy -= {event.target for event in finished_targets(reader)}
+            if not busy:
+                break
+            if time.monotonic() >= deadline:
+                problem = f"nothing was changed after {DEFAULT_WAIT_S // 60} minutes of waiting"
+                raise ConfigError(f"{problem}, because {active}{Advice.WAIT_FOR_RUN}")
+            await asyncio.sleep(_POLL_S)
 
 
 async def wait_for_runs(active_runs: Sequence[ActiveRun]) -> None:

@@ -33,13 +33,16 @@ from preflight import __version__, debug_log
 from preflight.advice import Advice
 from preflight.control import RunControl
 from preflight.engine.abandoned_triggers import abandoned_triggers
+from preflight.engine.applied_reviews import guard_against_repeats
 from preflight.engine.asked_checks import digest_checks, record_asked
 from preflight.engine.concurrent_runs import (
     ActiveRun,
-    claim_for_plain_apply,
+    claim_without_lock,
     claiming,
     find_active_runs,
     wait_for_runs,
+    wait_for_targets,
+    waits_by_default,
     without_released,
 )
 from preflight.engine.config_paths import plugins_with_config_files, with_config_paths
@@ -83,7 +86,7 @@ from preflight.records.run_folders import (
     record_order,
     runs_folder,
 )
-from preflight.request import forget_request, load_request, save_request
+from preflight.request import forget_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
 from preflight.run.rollout.outcome import RolloutOutcome
@@ -196,10 +199,14 @@ class Engine:
         if not request.cluster:  # other machines get only the playbook's secrets
             self._secrets += of_project
 
+        self._is_script = is_script_in(runs_folder(project), prepared.playbook.path)
         self._discard_command_with_secret()
 
         # Look for other runs before creating the folder, since they may refuse this run.
         self._targets = {plan.host.name for plan in self._plans}
+        self._waits_for_applies = waits_by_default(request) and not (
+            self._is_script or prepared.warning_policy.is_ignored(Warn.TARGET_BUSY)
+        )
         self._other_runs = self._find_other_runs()
         self._trace = WireTrace(request.trace_wire, emit=self.bus.emit, mask=self.bus.mask)
         self.folder = create_run_folder(project, request.run_id, prefix=id_prefix)
@@ -252,13 +259,8 @@ class Engine:
             self._warnings += untested_handlers(self._plans)
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
-        if earlier := self._earlier_apply_of_review():
-            self._warnings.append(
-                Warn.REVIEW_ALREADY_APPLIED.saying(
-                    f"run {earlier} has already applied this review, so its commands may run "
-                    "again: to finish a failed run, use retry"
-                )
-            )
+        self._plans, repeats = guard_against_repeats(prepared, self._plans)
+        self._warnings += repeats
         if missing := self._missing_approved_targets():
             self._warnings.append(
                 Warn.TARGET_LEFT_OUT.saying(
@@ -270,14 +272,12 @@ class Engine:
     async def __aenter__(self) -> Engine:
         try:
             await self._open_record()
-            # A plain run goes ahead even if other runs use its targets. Any other run waits or
-            # leaves.
-            is_plain, dry_run = self._request.if_busy == "go", self._request.dry_run
+            dry_run = self._request.dry_run
             to_ask = [] if self._request.bundle else plugins_with_config_files(self._prepared)
             may_start_plugins = bool(to_ask) or self._validate_plugins is not None
             # Plugins and workers can take seconds to start, and other runs must see this one
-            # meanwhile. But a run that yields to others looks for them as late as it can.
-            claims_early = is_plain or may_start_plugins
+            # meanwhile. But a run that was told to yield looks for others as late as it can.
+            claims_early = may_start_plugins or self._request.if_busy not in ("wait", "leave")
             if claims_early:
                 self._claim_targets()
             if self._validate_plugins is not None:
@@ -290,7 +290,7 @@ class Engine:
             self._workers = await self._start_workers()
             if not claims_early:
                 self._claim_targets()
-            elif is_plain and (may_start_plugins or self._workers is not None):
+            elif not self._yields and (may_start_plugins or self._workers is not None):
                 # Another run may have begun while they started.
                 self._other_runs = self._find_other_runs("" if dry_run else self.run_id)
             await self._settle_warnings()
@@ -300,14 +300,32 @@ class Engine:
             raise
         return self
 
+    @property
+    def _yields(self) -> bool:
+        """Whether this run may wait or leave if other runs use its targets."""
+        return self._waits_for_applies or self._request.if_busy in ("wait", "leave")
+
+    def _awaited_runs(self) -> list[ActiveRun]:
+        if self._request.if_busy == "wait":
+            return self._other_runs
+        if not self._waits_for_applies:
+            return []
+        retried = self._request.retry.run_id if self._request.retry else ""
+        return [
+            other for other in self._other_runs if other.is_apply and other.run.run_id != retried
+        ]
+
     def _claim_targets(self) -> None:
         """Make this run visible to others. Raises :class:`ConfigError` if it must leave."""
-        dry_run = self._request.dry_run
-        if self._request.if_busy != "go":
-            with claiming(self.folder, self._targets, dry_run=dry_run, warn=self.warn_at_start):
+        folder, targets = self.folder, self._targets
+        dry_run, is_script = self._request.dry_run, self._is_script
+        if self._yields:
+            with claiming(
+                folder, targets, dry_run=dry_run, is_script=is_script, warn=self.warn_at_start
+            ):
                 self._other_runs = self._find_other_runs()
         elif not dry_run:
-            claim_for_plain_apply(self.folder, self._targets)
+            claim_without_lock(folder, targets, is_script=is_script)
 
     def _use_config_paths(self, prepared: Prepared) -> None:
         """Update the parts of the run that hash the files in the plugins' configs."""
@@ -353,13 +371,14 @@ class Engine:
 
     async def run(self) -> int:
         """Run all plans and return the exit code."""
-        waits = self._request.if_busy == "wait" and bool(self._other_runs)
+        awaited = self._awaited_runs()
+        wait = wait_for_targets if self._waits_for_applies else wait_for_runs
         async with self._inspector:
             return await Runner(
                 self._plans,
                 self._context,
                 self._run_options(),
-                at_start=partial(wait_for_runs, self._other_runs) if waits else None,
+                at_start=partial(wait, awaited) if awaited else None,
                 at_end=self._finish,
                 create_run=TargetRun if self._workers is None else self._workers.create_run,
                 slots=self._slots,
@@ -375,23 +394,6 @@ class Engine:
         if keep := self._prepared.settings.keep_runs:
             prune(project, keep)
 
-    def _earlier_apply_of_review(self) -> str:
-        """Return the id of a recorded run that has made changes with the same review, or ""."""
-        review = self._request.review
-        if review is None or self._request.retry is not None:
-            return ""
-        for run in list_runs(self._prepared.project.folder):
-            if run.run_id == review.run_id:
-                break  # the others are older than the review
-            is_apply = run.started is not None and run.started.mode == "apply"
-            # A run that has not finished may have made changes too.
-            if is_apply and (run.finished is None or run.finished.tasks.changed):
-                with suppress(ConfigError):
-                    applied = load_request(run.folder).review
-                    if applied is not None and applied.run_id == review.run_id:
-                        return run.run_id
-        return ""
-
     def _missing_approved_targets(self) -> list[str]:
         """Return the targets that have approved changes in the review, but are not in this run."""
         review = self._request.review
@@ -401,8 +403,8 @@ class Engine:
 
     def _discard_command_with_secret(self) -> None:
         """Erase the stored text of a one-off command if it has a secret. The plans keep it."""
-        playbook, runs = self._prepared.playbook, runs_folder(self._prepared.project.folder)
-        if is_script_in(runs, playbook.path) and has_secret(playbook, self.bus.mask):
+        playbook = self._prepared.playbook
+        if self._is_script and has_secret(playbook, self.bus.mask):
             try:
                 atomic_write(playbook.path, NOT_KEPT)
             except OSError as exc:
@@ -594,10 +596,10 @@ class Engine:
         self._warnings += validate_only_errors(self._prepared)  # this may start plugins
         if self._request.health == "only" and any(plan.in_pass for plan in self._plans):
             self._warnings = []  # watch reports them for the tasks, and they must not stop health
-        suffix = "; waiting for it to finish" if self._request.if_busy == "wait" else ""
-        self._warnings += [
-            Warn.TARGET_BUSY.saying(f"{other}{suffix}") for other in self._other_runs
-        ]
+        awaited = self._awaited_runs()
+        for other in self._other_runs:
+            suffix = "; waiting for it to finish" if other in awaited else ""
+            self._warnings.append(Warn.TARGET_BUSY.saying(f"{other}{suffix}"))
         await self._warn_of_edits_before_a_retry()
         self._warnings = self._prepared.warning_policy.sift(self._warnings)
 

@@ -105,7 +105,7 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         partial(read_checkout, project.folder, name, ReadFiles(prepared).include),
         before_fork=True,  # of the workers
     )
-    if prepared.staged_from:  # its own note, since the playbook's has a commit that can be compared
+    if prepared.staged_from:  # its own note, since the playbook's has more that can be compared
         name = f"a bundle of {prepared.playbook.path.name}"
     note = ChangeNote(
         project=project.project,
@@ -131,7 +131,8 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         uncertain_tasks=frozenset(task.key for task in changing if task.changed_when is not None),
         own_runs=_recorded_runs(prepared),
         runs_all_tasks=not (request.tags or request.skip_tags or request.retry),
-        project_folder=str(project.folder) if checkout.committed_at else "",
+        is_bundle=request.bundle,
+        project_folder=str(project.folder) if checkout.committed_at and not request.bundle else "",
     )
 
 

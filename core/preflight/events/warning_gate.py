@@ -18,7 +18,12 @@ from preflight.warnings import NamedWarning, Warn, WarningPolicy
 from preflight.warnings.names import OwnCommitWarning
 from preflight.warnings.policy import error_text
 
-LEAVING_ALONE = (Warn.NEWER_COMMIT, Warn.ROLLOUT_STOPPED)
+LEAVING_ALONE = (
+    Warn.NEWER_COMMIT,
+    Warn.CHECKOUT_OUTDATED,
+    Warn.REVIEW_ALREADY_APPLIED,
+    Warn.ROLLOUT_STOPPED,
+)
 
 
 def warning_event(warning: NamedWarning, target: str = "", task: str = "") -> Diagnostic:
@@ -35,7 +40,7 @@ def warning_event(warning: NamedWarning, target: str = "", task: str = "") -> Di
 
 
 def was_left_alone(event: TargetFinished) -> bool:
-    """Return whether a target has run no task, only for its newer commit or a held change."""
+    """Return whether a target has run no task, only because one of these guards forbids it."""
     return event.warning in LEAVING_ALONE
 
 

@@ -1,6 +1,6 @@
 """A target's change notes (last-change files): who last applied each playbook, from which commit.
 
-They let a run warn (``Warn.NEWER_COMMIT``) before it undoes work that its checkout does not have.
+They stop a run (``Warn.NEWER_COMMIT``) before it undoes work that its checkout does not have.
 Each note is one short line in a file of its own, because a run compares its commit with those of
 all playbooks. The login fetches them into ``Account.change_notes``.
 """
@@ -74,6 +74,7 @@ class ChangeSettings(msgspec.Struct, frozen=True, kw_only=True):
     uncertain_tasks: frozenset[str]  # only their ``changed_when`` tells
     own_runs: frozenset[str] = frozenset()  # the ids of the runs that this checkout has recorded
     runs_all_tasks: bool = True
+    is_bundle: bool = False
     project_folder: str = ""  # empty if Git cannot be asked about it again
 
 
@@ -113,6 +114,13 @@ class ChangeTracker:
         self._account = account
         self.overrules_note = _is_overruled(account, settings)
         return _warning(account, settings)
+
+    def has_work_of(self, account: Account, run: str) -> bool:
+        """Return whether Git shows that this checkout has all that a run has applied."""
+        if (settings := self._settings) is None:
+            return False
+        is_comparable = any(note.run == run for note in _notes_to_compare(account, settings))
+        return is_comparable and _warning(account, settings) is None
 
     async def overrule_note(self, target: Target) -> None:
         """Write this run's note even though nothing changed. See ``overrules_note``."""
@@ -218,6 +226,8 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     """
     checkout = settings.checkout
     notes = _notes_to_compare(account, settings)
+    if settings.is_bundle:
+        return _warning_for_bundle(notes, checkout)
     others = [note for note in notes if note.run not in settings.own_runs]
     # The user counts too, so that one's own work stops nothing once its record has been removed.
     colleagues = [n for n in _of_playbook(others, settings) if n.user != settings.note.user]
@@ -240,6 +250,16 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     if checkout.incoming:  # going back from here would also undo what has not been pulled
         return Warn.NEWER_COMMIT.saying(f"{applied}, and it is behind its upstream: pull first")
     return OwnCommitWarning(Warn.NEWER_COMMIT, f"{applied}: merge it, {_GO_BACK}")
+
+
+def _warning_for_bundle(notes: list[ChangeNote], checkout: Checkout) -> NamedWarning | None:
+    """A bundle has no history, so only the dates of the commits are compared."""
+    if (newer := _newest_lacking(notes, checkout)) is None:
+        return None
+    return Warn.NEWER_COMMIT.saying(
+        f"{newer.user or 'somebody'} has applied {_playbook_and_commit(newer)}, which is newer "
+        f"than this bundle: stage a new bundle, {_GO_BACK}"
+    )
 
 
 def _notes_to_compare(account: Account, settings: ChangeSettings) -> list[ChangeNote]:
@@ -305,7 +325,7 @@ def _notes(account: Account) -> Iterator[ChangeNote]:
 
 def _is_comparable(note: ChangeNote, project: str, checkout: Checkout) -> bool:
     """Return whether a note and the checkout both have a commit of this project."""
-    if not note.committed_at or not checkout.committed_at:  # a bundle, or outside Git
+    if not note.committed_at or not checkout.committed_at:  # outside Git
         return False
     if (note.project, note.folder) != (project, checkout.folder):
         return False

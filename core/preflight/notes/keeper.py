@@ -36,7 +36,6 @@ from preflight.notes.storage import (
     read_file,
     write_file,
 )
-from preflight.warnings import NamedWarning, Warn
 
 
 class NoteKeeper:
@@ -47,13 +46,8 @@ class NoteKeeper:
     twice.
     """
 
-    def __init__(
-        self,
-        settings: NoteSettings | None = None,
-        warn: Callable[[NamedWarning], None] = lambda _: None,
-    ) -> None:
+    def __init__(self, settings: NoteSettings | None = None) -> None:
         self._settings = settings or NoteSettings()
-        self._warn = warn
         self._run = self._settings.run
         self._target: Target | None = None
         self._found = self._note = Note()  # before this run's first change, and now
@@ -75,16 +69,15 @@ class NoteKeeper:
 
     def open(self, target: Target) -> None:
         """Use this connection from now on."""
-        is_first, self._target = self._target is None, target
+        self._target = target
         if not self._has_changed:
             self._found = self._take_over(target.account.note)
-        if is_first and (others := self._runs_since_retried()):
-            self._warn(
-                Warn.CHECKOUT_OUTDATED.saying(
-                    f"run {others[-1]} of another checkout has changed this target since the run "
-                    "that you retry: this checkout may be out of date"
-                )
-            )
+
+    @property
+    def overtaking_run(self) -> str:
+        """The id of another checkout's last run since the retried run, if there is one."""
+        others = self._runs_since_retried()
+        return others[-1] if others else ""
 
     @property
     def may_write(self) -> bool:

@@ -86,6 +86,7 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     health: list[TaskSpec] = []
     health_of_apply: list[TaskSpec] = []  # what a review binds, even if this run leaves them out
     in_waves: bool = False
+    review_applied_by: str = ""  # the run that has already run the review's commands on this target
     runs_all_checks: bool = False  # and not only those up to the first unhealthy one
     in_pass: bool = False  # of watch: its health checks come first, and no barrier waits for it
     watch_hours: list[Hours] = []  # set in the runs that may find a screen dark

@@ -37,7 +37,7 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
     first_edit: str = ""  # the path of one edited file that the run reads
     editor: str = ""  # stands for the address with which the edits would be committed
     last_commits: dict[str, int] = {}  # the time of each such author's newest commit in the history
-    committed_at: int = 0  # in Unix time; 0 for a bundle, which has only the hash
+    committed_at: int = 0  # in Unix time
     authorship: str = ""  # stands for the commit's author and their date, which a rebase keeps
     authorships: frozenset[str] = frozenset()  # of the whole history; a shallow clone knows none
     shallow_history: frozenset[str] = frozenset()  # the commits that a shallow clone has

@@ -20,6 +20,8 @@ from preflight.errors import (
     EXIT_OK,
     EXIT_PENDING,
     EXIT_REFUSED,
+    EXIT_USAGE,
+    ConfigError,
 )
 from preflight.events import (
     Counts,
@@ -89,8 +91,9 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
 class Runner:
     """Runs the plans of all targets, isolating their failures from each other.
 
-    ``at_start`` is awaited, cancellably, before the first connection. ``at_end`` is awaited after
-    all targets have finished and before the final event.
+    ``at_start`` is awaited, cancellably, before the first connection. If it raises
+    :class:`ConfigError`, no target starts, and the exit code is 2. ``at_end`` is awaited after all
+    targets have finished and before the final event.
     """
 
     def __init__(
@@ -113,6 +116,7 @@ class Runner:
         self._barriers = barriers_for(plans)
         self._statuses: dict[str, str] = {}
         self._crashed = False
+        self._gave_up_waiting = False
         self._rollout = None
         if options.rollout is not None:
             from preflight.run.rollout.driver import Rollout
@@ -139,10 +143,7 @@ class Runner:
             loop = asyncio.get_running_loop()
             cancel = self._context.control.cancel
             timer = loop.call_later(self._options.timeout, cancel, "", "timeout")
-        if self._at_start is not None:
-            with suppress(Stopped):  # the targets are then reported as not started
-                async with self._context.control.scope(""):
-                    await self._at_start()
+        await self._wait_to_start()
         try:
             await self._run_targets()
         finally:
@@ -158,6 +159,19 @@ class Runner:
             code = EXIT_OK
         self._emit_finished(status, code, time.monotonic() - start)
         return code
+
+    async def _wait_to_start(self) -> None:
+        """After a cancel or an error, the targets are reported as not started."""
+        if self._at_start is None:
+            return
+        try:
+            with suppress(Stopped):
+                async with self._context.control.scope(""):
+                    await self._at_start()
+        except ConfigError as exc:
+            self._gave_up_waiting = True
+            self._context.emit(Diagnostic(level="error", summary=str(exc)))
+            self._context.control.cancel("", "timeout")
 
     async def _run_targets(self) -> None:
         if self._rollout is not None:
@@ -219,6 +233,8 @@ class Runner:
         # A target without a status was ended by a stray CancelledError.
         if self._crashed or len(self._statuses) < len(self._runs):
             return EXIT_BUG
+        if self._gave_up_waiting:
+            return EXIT_USAGE
         if request is not None and request.by in ("operator", "signal"):
             return EXIT_CANCELLED
         if halt is not None and halt.by_operator:

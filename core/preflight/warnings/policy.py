@@ -95,6 +95,8 @@ def _merged(group: Sequence[NamedWarning]) -> NamedWarning:
 
 def error_text(text: str, name: str) -> str:
     """Return the text of a refusal: the cause and the fix, and then how to continue anyway."""
+    if Advice.GO_BACK.format(warning=name) in text:
+        return named_text(text, name)
     way = Advice.IGNORE_WARNING.format(warning=name)
     return named_text(f"{text.rstrip('.')}. To allow this, {way}", name)
 

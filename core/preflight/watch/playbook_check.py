@@ -60,8 +60,8 @@ def as_pass(
         settings={**settings, "keep_runs": 0},  # a pass prunes no run of others
     )
     levels = dict(prepared.project.warning_levels)
-    if levels.get(Warn.NEWER_COMMIT) == "error":  # to a pass, that is no failure
-        del levels[Warn.NEWER_COMMIT]
+    if prepared.warning_policy.is_error(Warn.NEWER_COMMIT):  # to a pass, that is no failure
+        levels[Warn.NEWER_COMMIT] = "warn"
     project = replace(prepared.project, warning_levels=levels)
     prepared = replace(prepared, request=request, project=project, plans=plans)
     find_errors = blocking_errors if with_tasks else errors_of_health

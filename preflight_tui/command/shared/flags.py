@@ -208,8 +208,8 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
     add(
         "--if-busy",
         choices=("go", "wait", "leave"),
-        default="go",
-        help="if another run is using a target: continue (go), wait, or exit with code 2 (leave)",
+        help="if another run is using a target: continue (go), wait, or exit with code 2 (leave). "
+        "By default, an apply waits up to 10 minutes for another apply",
         group=Group.LIMITS,
         position=5,
         keeps_abbreviations_in=("apply", "check", "demo", "exec", "health", "plugin run", "retry"),

@@ -248,7 +248,7 @@ class Problems:
                     self._add(kind, event, each.message, task)
             case Diagnostic(is_own_commit=True):
                 self.lacks_own_commit = True
-            case Diagnostic(code=Warn.NEWER_COMMIT):
+            case Diagnostic(code=Warn.NEWER_COMMIT | Warn.CHECKOUT_OUTDATED):
                 self.is_checkout_stale = True
             case HealthChecked() if event.phase != "before":
                 self._health_checked(event)

@@ -88,7 +88,7 @@ def team(tmp_path):
 
 @pytest.mark.tier("full")
 def test_an_older_checkout_is_warned_first_and_once_until_it_pulls(team):
-    _, laptop, newer = team()
+    _, laptop, newer = team(warnings={"newer_commit": "warn"})
     output = laptop.run("check", "site.yml")
     assert output.count(newer[:7]) == 1
     assert "pull or merge it first" in output
@@ -106,8 +106,8 @@ def test_an_older_checkout_is_warned_first_and_once_until_it_pulls(team):
 @pytest.mark.tier("full", flags=[])
 @pytest.mark.tier("full", flags=["--waves", "1,rest", "--soak", "0", "--processes", "2"])
 @pytest.mark.parametrize("flags", [[], ["--waves", "1,rest", "--soak", "0", "--processes", "2"]])
-def test_as_an_error_it_stops_every_change_but_going_back_on_purpose(team, flags):
-    office, laptop, newer = team(warnings={"newer_commit": "error"})
+def test_it_stops_every_change_but_going_back_on_purpose(team, flags):
+    office, laptop, newer = team()
     output = laptop.apply(*flags, code=1)
     assert newer[:7] in output
     assert "preflight apply" not in output
@@ -127,7 +127,7 @@ def test_as_an_error_it_stops_every_change_but_going_back_on_purpose(team, flags
 
 @pytest.mark.tier("quick")
 def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     office.git("checkout", "HEAD~")
     output = office.apply(code=1)
     assert "you have applied site.yml" in output
@@ -141,7 +141,7 @@ def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
 
 @pytest.mark.tier("quick")
 def test_a_colleagues_uncommitted_edits_are_not_undone(team):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     laptop.git("pull")
     office.write("site.yml", (office.folder / "site.yml").read_text().replace('"two"', '"draft"'))
     office.apply()
@@ -169,7 +169,7 @@ def test_a_colleagues_uncommitted_edits_are_not_undone(team):
     ],
 )
 def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, is_sent, flags):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     (office.folder / "web").mkdir()
     for name in ("web/page", "web/page.bak", "logo", "NOTES", ".gitignore"):
         office.write(name, "*.mp4")
@@ -194,7 +194,7 @@ def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, 
 
 @pytest.mark.tier("full")
 def test_an_upload_keeps_the_note_of_a_colleague_who_applies_meanwhile(team, tmp_path, monkeypatch):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     films = {"sync": {"src": "films", "dest": f"{office.machines}/films"}, "tags": "films"}
     page = {"file": {"dest": f"{office.machines}/page", "content": "new"}, "tags": "page"}
     office.playbook(films, page, targets=["a"])
@@ -248,7 +248,7 @@ def test_an_edit_during_an_upload_counts_only_if_it_is_sent(team, tmp_path, monk
 @pytest.mark.tier("full", "file-films/new", "sync-films")
 @pytest.mark.parametrize(("module", "source"), [("sync", "films"), ("file", "films/new")])
 def test_an_unfinished_upload_stops_no_colleague(team, module, source):
-    office, laptop, newer = team(warnings={"newer_commit": "error"})
+    office, laptop, newer = team()
     laptop.git("pull")
     laptop.user = "ben"
     office.write("films/new", "").write_bytes(os.urandom(5_000_000))
@@ -271,7 +271,7 @@ def test_an_unfinished_upload_stops_no_colleague(team, module, source):
 
 @pytest.mark.tier("full")
 def test_only_an_edit_of_a_file_that_the_run_reads_stops_a_colleague(team):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     laptop.user = "ben"
     dest = f"{office.machines}/{{{{ target.name }}}}"
     files = ["NOTES", "films/list", "pages/a", "pages/b", "pages/unused", "actions/x/more.txt"]
@@ -305,9 +305,9 @@ def test_only_an_edit_of_a_file_that_the_run_reads_stops_a_colleague(team):
 
 @pytest.mark.tier("full")
 def test_a_clean_apply_of_all_tasks_ends_the_warning_of_harmless_edits(team):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     laptop.user = "ben"
-    office.commit("three", warnings={"newer_commit": "error"})
+    office.commit("three")
     laptop.git("pull")
     office.write("site.yml", (office.folder / "site.yml").read_text() + "\n# a comment\n")
     office.apply()
@@ -323,7 +323,7 @@ def test_a_clean_apply_of_all_tasks_ends_the_warning_of_harmless_edits(team):
 @pytest.mark.tier("full", flags=("--waves", "1,rest"))
 @pytest.mark.parametrize("flags", [(), ("--waves", "1,rest")])
 def test_an_apply_that_changes_nothing_ends_the_warning_of_a_squashed_commit(team, flags):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     laptop.user = "ben"
     office.git("commit", "--amend", "--reset-author", "--no-edit")
     laptop.git("pull")
@@ -342,7 +342,7 @@ def test_an_apply_that_changes_nothing_ends_the_warning_of_a_squashed_commit(tea
 
 
 def test_a_newer_commit_stops_even_the_tasks_that_always_run(team):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     page = json.loads(laptop.read("site.yml"))["tasks"][0]
     laptop.playbook(page, {**sh(f"touch {office.machines}/ran"), "always": True})
     assert "Left alone" in laptop.apply(code=1)
@@ -352,8 +352,8 @@ def test_a_newer_commit_stops_even_the_tasks_that_always_run(team):
 @pytest.mark.tier("full", "2-False")
 @pytest.mark.parametrize(("depth", "is_named"), [(1, True), (2, False)])
 def test_a_shallow_clone_names_the_commit_that_it_replaces(team, tmp_path, depth, is_named):
-    office, _, replaced = team(warnings={"newer_commit": "error"})
-    office.commit("three", warnings={"newer_commit": "error"})
+    office, _, replaced = team()
+    office.commit("three")
     job = Clone(tmp_path / "job")
     office.git("clone", f"--depth={depth}", office.folder.as_uri(), str(job.folder))
     output = job.apply().replace(str(tmp_path), "")
@@ -363,7 +363,7 @@ def test_a_shallow_clone_names_the_commit_that_it_replaces(team, tmp_path, depth
 
 
 @pytest.mark.tier("full")
-@pytest.mark.parametrize(("level", "code"), [({}, 0), ({"newer_commit": "error"}, 1)])
+@pytest.mark.parametrize(("level", "code"), [({"newer_commit": "warn"}, 0), ({}, 1)])
 def test_status_names_the_newer_commit_until_the_pull(team, level, code):
     _, laptop, newer = team(warnings=level)
     laptop.run("check", "site.yml", code=code)
@@ -416,9 +416,9 @@ def test_a_colleagues_apply_withdraws_a_healthy_verdict(team):
 
 
 def test_a_review_does_not_undo_what_was_applied_since(team):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     laptop.git("pull")
-    laptop.commit("three", warnings={"newer_commit": "error"})
+    laptop.commit("three")
     laptop.run("check", "site.yml", "--save", "review.json")
     newest = office.commit("four")
     office.apply()
@@ -427,14 +427,14 @@ def test_a_review_does_not_undo_what_was_applied_since(team):
 
 
 def test_as_a_warning_it_precedes_the_first_change_of_an_apply(team):
-    _, laptop, newer = team()
+    _, laptop, newer = team(warnings={"newer_commit": "warn"})
     output = laptop.apply()
     assert output.index(newer[:7]) < output.index("Page")
     assert laptop.pages() == ["one", "one"]
 
 
 def test_another_playbook_is_warned_and_an_apply_without_changes_leaves_the_commit(team):
-    _, laptop, newer = team()
+    _, laptop, newer = team(warnings={"newer_commit": "warn"})
     laptop.write("films.yml", json.dumps({"tasks": [{**sh("true"), "changed_when": False}]}))
     assert f"site.yml from commit {newer[:7]}" in laptop.run("apply", "films.yml")
     laptop.run("exec", "-t", "all", "--", "true")
@@ -469,13 +469,51 @@ def test_status_and_runs_show_a_colleagues_apply_after_any_contact(team):
 
 @pytest.mark.tier("full")
 def test_a_bundle_leaves_the_commit_from_which_it_was_staged(team):
-    office, laptop, newer = team()
+    office, laptop, _ = team()
     newest = office.commit("three")
     office.run("stage", "site.yml", "-t", "a")
     (bundle,) = office.folder.rglob("*.zip")
     office.run("apply", "--bundle", str(bundle), "-t", "a")
-    assert newer[:7] in laptop.run("check", "site.yml", "-t", "a")
-    assert f"with a bundle of site.yml at commit {newest[:7]}" in laptop.run("status", "a")
+    assert newest[:7] in laptop.run("check", "site.yml", "-t", "a", code=1)
+    assert f"a bundle of site.yml at commit {newest[:7]}" in laptop.run("status", "a")
+
+
+@pytest.mark.tier("ci")
+def test_a_bundle_does_not_undo_a_newer_commit(team):
+    office, laptop, newer = team()
+    laptop.run("stage", "site.yml", "-t", "a")
+    apply = "apply", "--bundle", str(next(laptop.folder.rglob("*.zip"))), "-t", "a"
+    output = laptop.run(*apply, code=1)
+    assert f"{newer[:7]} (branch" in output
+    assert "--ignore-warning newer_commit" in output
+    assert laptop.pages() == ["two", "two"]
+    laptop.run(*apply, "--ignore-warning", "newer_commit")
+    assert laptop.pages() == ["one", "two"]
+    office.run("stage", "site.yml", "-t", "a")  # from the commit that the machine has noted
+    office.run("apply", "--bundle", str(next(office.folder.rglob("*.zip"))), "-t", "a")
+    assert laptop.pages() == ["two", "two"]
+
+
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize("has_git", [True, False])
+def test_a_retry_after_a_colleagues_run_needs_the_same_commit(team, has_git):
+    office, laptop, _ = team()
+    log = office.machines / "log"
+    handler = {"on_change": "Log", **sh("true")}
+    office.playbook(
+        sh("test -e mended"), {"name": "Log", **sh(f"pwd >>{log}")}, handler, targets=["a"]
+    )
+    office.git("commit", "-am", "Log")
+    laptop.git("pull")
+    if not has_git:
+        shutil.rmtree(laptop.folder / ".git")
+    laptop.apply(code=1)
+    for checkout in office, laptop:
+        checkout.write("mended", "")
+    office.apply()
+    output = laptop.run("retry", code=0 if has_git else 1)
+    assert ("--ignore-warning checkout_outdated" in output) != has_git
+    assert (str(laptop.folder) in log.read_text()) == has_git
 
 
 def test_runs_shows_a_halt_as_a_halt(team):
@@ -494,7 +532,7 @@ def test_runs_shows_a_halt_as_a_halt(team):
 def test_watch_says_once_that_it_is_behind_and_still_judges_health(team):
     with webhook() as server:
         watch = {"alert_after": 1, "alerts": {"team": {"webhook": f"{server.url}/"}}}
-        _, laptop, _ = team(warnings={"newer_commit": "error"}, watch=watch)
+        _, laptop, _ = team(watch=watch)
         output = laptop.run("watch", code=4)
         assert output.count("this checkout is behind: newer work was applied to a, b") == 1
         assert "to apply" not in output
@@ -555,7 +593,7 @@ serve(Logo)
 
 
 def test_an_edit_of_a_file_in_a_plugins_config_stops_a_colleague(team):
-    office, laptop, _ = team(warnings={"newer_commit": "error"})
+    office, laptop, _ = team()
     laptop.user = "ben"
     office.write("plugins/preflight-plugin-logo", LOGO_PLUGIN).chmod(0o755)
     office.write("logo.txt", "committed")

@@ -8,8 +8,10 @@ import json
 import os
 import re
 import signal
+import sys
 from contextlib import AsyncExitStack, ExitStack, nullcontext
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -17,6 +19,7 @@ from preflight.engine import Engine, prepare
 from preflight.engine.concurrent_runs import find_active_runs
 from preflight.errors import ConfigError
 from preflight.events import Diagnostic, Event, RunFinished, TargetStarted
+from preflight.project.rollout import RolloutOptions
 from preflight.request import IfBusy, Request
 from tests.support.command import RunningCommand, preflight
 from tests.support.disk import full_disk
@@ -50,7 +53,7 @@ def test_run_warns_about_another_run_on_its_targets(tmp_path: Path) -> None:
     first = ["apply", "slow.yml", "-e", "pause=600", "--run-id", "first", "-v"]
     with RunningCommand(tmp_path, [*first, "--target", "alpha", "--target", "beta"]) as running:
         running.until("begun")
-        (warning,) = warnings(tmp_path, "apply")
+        (warning,) = warnings(tmp_path, "apply", "--if-busy", "go")
         assert re.fullmatch(
             r"run first is also using 2 of these targets, since \d\d:\d\d, by \S+@\S+", warning
         )
@@ -85,11 +88,13 @@ def test_if_busy_waits_or_exits(tmp_path: Path) -> None:
             assert diagnostic["summary"].endswith("; waiting for it to finish")
 
 
-def engine(folder: Path, if_busy: IfBusy, config: str = "") -> Engine:
+def engine(folder: Path, if_busy: IfBusy | None, config: str = "", **options: Any) -> Engine:
     (folder / "preflight.yml").write_text(CONFIG + config, encoding="utf-8")
     (folder / "site.yml").write_text("tasks: [{shell: {cmd: 'true'}}]", encoding="utf-8")
     return Engine(
-        prepare(Request(playbook=folder / "site.yml", targets=["alpha"], if_busy=if_busy))
+        prepare(
+            Request(playbook=folder / "site.yml", targets=["alpha"], if_busy=if_busy, **options)
+        )
     )
 
 
@@ -100,8 +105,11 @@ async def busy_warnings(entered: Engine) -> list[str]:
     return [e.summary for e in events if isinstance(e, Diagnostic) and e.code == "target_busy"]
 
 
-async def test_wait_yields_to_a_plain_apply_before_its_first_event(tmp_path: Path) -> None:
-    first, second = engine(tmp_path, "go"), engine(tmp_path, "wait")
+@pytest.mark.parametrize("if_busy", ["wait", None])
+async def test_wait_yields_to_a_plain_apply_before_its_first_event(
+    tmp_path: Path, if_busy: IfBusy | None
+) -> None:
+    first, second = engine(tmp_path, "go"), engine(tmp_path, if_busy)
     events: list[Event] = []
     async with AsyncExitStack() as stack:
         async with first:
@@ -117,7 +125,74 @@ async def test_wait_yields_to_a_plain_apply_before_its_first_event(tmp_path: Pat
     assert ends == ["TargetStarted", "RunFinished"] * 2
 
 
-async def test_plain_apply_that_comes_second_runs_too(tmp_path: Path) -> None:
+async def test_apply_that_has_waited_too_long_exits_with_2(tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr("preflight.engine.concurrent_runs.DEFAULT_WAIT_S", 0)
+    events: list[Event] = []
+    async with engine(tmp_path, None), engine(tmp_path, None) as second:
+        second.add_sink(events.append)
+        assert await second.run() == 2
+    assert not any(isinstance(event, TargetStarted) for event in events)
+    (error,) = (e for e in events if isinstance(e, Diagnostic) and e.level == "error")
+    assert "is also using alpha" in error.summary
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ({}, {"dry_run": True}),
+        ({"dry_run": True, "if_busy": "wait"}, {}),
+        ({}, {"rollout": RolloutOptions(waves="rest", soak="0")}),
+    ],
+    ids=["check", "after a check", "urgent"],
+)
+async def test_checks_and_urgent_applies_do_not_wait(tmp_path, monkeypatch, first, second) -> None:
+    monkeypatch.setattr("preflight.engine.concurrent_runs.DEFAULT_WAIT_S", 0)
+    async with (
+        engine(tmp_path, **{"if_busy": None, **first}),
+        engine(tmp_path, None, **second) as run,
+    ):
+        (warning,) = await busy_warnings(run)
+    assert "waiting" not in warning
+
+
+@pytest.mark.tier("ci")
+def test_commands_and_runs_that_a_task_starts_do_not_wait(tmp_path: Path) -> None:
+    (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
+    (tmp_path / "slow.yml").write_text(PLAYBOOK, encoding="utf-8")
+    args = ["-m", "preflight_tui", "apply", "slow.yml", "-e", "pause=0", "-t", "alpha"]
+    tasks = [{"shell": {"cmd": sys.executable, "args": args}}]
+    (tmp_path / "site.yml").write_text(json.dumps({"tasks": tasks}))
+    assert preflight(tmp_path, "apply", "site.yml", "-t", "alpha").code == 0
+
+    command = ["exec", "--output", "json", "-t", "alpha", "--", "sleep", "600"]
+    with RunningCommand(tmp_path, command) as running:
+        running.until("task_started")
+        (warning,) = warnings(tmp_path, "apply", "-t", "alpha")
+        assert "waiting" not in warning
+    line = "apply", "slow.yml", "-e", "pause=600", "-t", "alpha"
+    with RunningCommand(tmp_path, line, events=True) as first:
+        first.wait_for("task_started", phase="apply")
+        assert preflight(tmp_path, "exec", "-t", "alpha", "--", "true").code == 0
+        urgent = warnings(tmp_path, "apply", "-t", "alpha", "--waves", "rest", "--soak", "0")
+        assert not any("waiting" in text for text in urgent)
+
+
+@pytest.mark.tier("ci")
+def test_apply_waits_only_until_the_other_is_done_with_its_targets(tmp_path: Path) -> None:
+    (tmp_path / "preflight.yml").write_text(CONFIG, encoding="utf-8")
+    (tmp_path / "slow.yml").write_text(PLAYBOOK, encoding="utf-8")
+    script = "until test -e go-{{ target.name }}; do sleep 0.02; done"
+    (tmp_path / "site.yml").write_text(json.dumps({"tasks": [{"shell": {"script": script}}]}))
+    with RunningCommand(tmp_path, ["apply", "site.yml"], events=True) as first:
+        first.wait_for("task_started", phase="apply")
+        line = "apply", "slow.yml", "-e", "pause=0", "-t", "alpha"
+        with RunningCommand(tmp_path, line, events=True) as second:
+            second.wait_for("diagnostic")
+            (tmp_path / "go-alpha").touch()
+            assert second.finish() == 0
+
+
+async def test_apply_with_go_that_comes_second_runs_too(tmp_path: Path) -> None:
     async with engine(tmp_path, "leave") as first, engine(tmp_path, "go") as second:
         assert len(await busy_warnings(second)) == 1
         assert await busy_warnings(first) == []
@@ -190,7 +265,7 @@ def test_runs_that_start_together_queue_up_but_go_does_not(tmp_path: Path) -> No
         fcntl.flock(gate, fcntl.LOCK_EX)  # holds all three just before they look for each other
         runs = [stack.enter_context(RunningCommand(tmp_path, line, events=True)) for _ in range(3)]
         wait_until(lambda: len([*records.glob("*/request.json")]) == 3)
-        assert warnings(tmp_path, "apply") == []
+        assert warnings(tmp_path, "apply", "--if-busy", "go") == []
         fcntl.flock(gate, fcntl.LOCK_UN)
         for run in runs:
             run.wait_for("run_started")

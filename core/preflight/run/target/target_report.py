@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
 
+from preflight.advice import Advice
 from preflight.control import CancelRequest
 from preflight.errors import (
     NoNetworkError,
@@ -29,7 +31,7 @@ from preflight.events import (
 )
 from preflight.events.types import UNREACHABLE
 from preflight.events.warning_gate import WarningError, warning_event, was_left_alone
-from preflight.interfaces.target import Target
+from preflight.interfaces.target import Account, Target
 from preflight.notes.changes import ChangeTracker, last_change
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
@@ -38,7 +40,7 @@ from preflight.run.context import RunContext
 from preflight.run.target.outcomes import Outcomes
 from preflight.templating.scope import Scope, has_template
 from preflight.templating.template import render
-from preflight.warnings import NamedWarning
+from preflight.warnings import NamedWarning, Warn
 
 
 class TargetReport:
@@ -109,8 +111,11 @@ class TargetReport:
             )
         )
 
-    def ready(self, target: Target) -> None:
-        """Report a login, and what it has found that the operator must know first."""
+    def ready(self, target: Target, overtaking_run: str = "") -> None:
+        """Report a login, and what it has found that the operator must know first.
+
+        ``overtaking_run`` is another checkout's run that has come after the run that is retried.
+        """
         account = target.account
         self._context.emit(
             TargetReady(
@@ -122,12 +127,28 @@ class TargetReport:
             )
         )
         self.objection = None
-        if warning := self.change_tracker.compare(account):
+        for warning in self._reasons_not_to_change(account, overtaking_run):
             if self._context.run.warning_gate.policy.is_error(warning.name):
-                self.objection = warning
+                self.objection = self.objection or warning
             else:
                 self._warn_once(warning)
         self.emit_notices(target)
+
+    def _reasons_not_to_change(
+        self, account: Account, overtaking_run: str
+    ) -> Iterator[NamedWarning]:
+        if warning := self.change_tracker.compare(account):
+            yield warning
+        if overtaking_run and not self.change_tracker.has_work_of(account, overtaking_run):
+            yield Warn.CHECKOUT_OUTDATED.saying(
+                f"run {overtaking_run} of another checkout has changed this target since the run "
+                "that you retry, and a retry could undo that: update this checkout, then use apply"
+            )
+        if run := self._plan.review_applied_by:
+            yield Warn.REVIEW_ALREADY_APPLIED.saying(
+                f"run {run} has already applied this review here, so its commands would run "
+                f"twice: to repeat them, {Advice.REVIEW_AGAIN}"
+            )
 
     def objected(self) -> str:
         """Report the objection, because the target needs a change."""

@@ -78,7 +78,7 @@ class TargetRun:
         self.name = plan.host.name
         self.report = TargetReport(plan, context)
         self.health = self.report.health
-        self._note = NoteKeeper(context.notes, self.report.warn)
+        self._note = NoteKeeper(context.notes)
         self._turn: Turn | None = None  # in a rollout
 
     @property
@@ -130,7 +130,7 @@ class TargetRun:
                 return partial(report.cancelled_early, stop.request)
             except PreflightError as exc:
                 return partial(report.unreachable, exc)
-            report.ready(target)
+            report.ready(target, self._note.overtaking_run)
             async with self._target_context(target, scope) as context:
                 ending = await self._take_steps(context, slot, barriers, is_first=is_first)
             if ending is None and is_first:
@@ -150,7 +150,7 @@ class TargetRun:
             return partial(self.report.cancelled_early, stop.request)
         except PreflightError as exc:
             return partial(self.report.unreachable, exc)
-        self.report.ready(target)
+        self.report.ready(target, self._note.overtaking_run)
         async with self._target_context(target, scope) as context:
             return await self._take_steps(context, slot, barriers, is_first=False)
 

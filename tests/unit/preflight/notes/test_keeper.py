@@ -39,7 +39,6 @@ class Machine:
         self.target = NoteKeeper(ROLLOUT).attach(target)
         self.file = Path(os.environ["XDG_STATE_HOME"], "preflight-tui/notes", target.note_file)
         self.file.parent.mkdir(parents=True)
-        self.warnings = []
 
     @property
     def note(self):
@@ -50,7 +49,7 @@ class Machine:
         self.file.write_bytes(msgspec.json.encode(note))
 
     def keeper(self, note=EMPTY, **settings):
-        keeper = NoteKeeper(replace(ROLLOUT, **settings), self.warnings.append)
+        keeper = NoteKeeper(replace(ROLLOUT, **settings))
         self.log_in(keeper, note)
         return keeper
 
@@ -346,9 +345,6 @@ def test_retry_knows_the_tasks_that_another_checkout_has_applied_since(
     assert machine.keeper(note, retried={"b": BAD}, known_runs=known).overtaken_tasks() == expected
 
 
-def test_retry_warns_once_of_the_latest_other_run(machine):
+def test_retry_finds_the_latest_other_run(machine):
     keeper = machine.keeper(OVERTAKEN, retried={"b": Run("first", "0")})
-    assert len(machine.warnings) == 1
-    machine.log_in(keeper, OVERTAKEN)
-    (warning,) = machine.warnings
-    assert "run other of another checkout" in warning.text
+    assert keeper.overtaking_run == "other"

@@ -400,12 +400,14 @@ async def test_retry_is_not_refused_for_the_release_that_its_run_has_added(site)
     assert "already applied" not in text(applied)
 
 
-async def test_second_apply_warns_unless_the_first_changed_nothing(site):
+async def test_second_apply_is_refused_unless_the_first_changed_nothing(site):
     review = await approved(site, {"a": write("a"), "restart": run("true")})
     mine = site.write("a", "mine")
     assert (await site.run(review=review)).code == 3
     mine.unlink()
-    reports = [text(await site.run(review=review), quiet=True) for _ in range(2)]
+    applies = [await site.run(review=review) for _ in range(2)]
+    assert [applied.code for applied in applies] == [0, 1]
+    reports = [text(applied, quiet=True) for applied in applies]
     assert ["has already applied this review" in shown for shown in reports] == [False, True]
 
 
