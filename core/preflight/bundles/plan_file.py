@@ -5,6 +5,8 @@ from __future__ import annotations
 import msgspec
 
 from preflight.bundles.manifest import decode_json
+from preflight.parsing.nested import KeyPath
+from preflight.parsing.number_keys import number_key_paths, restore_number_keys
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.settings import ProjectSettings
 from preflight.templating.inventory import Answers
@@ -22,7 +24,8 @@ class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     ``playbook``, ``start`` and ``plugin_folder`` are relative to :data:`FILES_DIR`. ``start`` is
     where ``stage`` was started. Plugins run there unless ``plugin_folder`` names another folder.
     ``facts`` holds the commands of custom facts. ``inventory`` holds what the tasks read through
-    ``groups`` and ``hostvars``, and is ``None`` if they use neither name.
+    ``groups`` and ``hostvars``, and is ``None`` if they use neither name. ``number_keys`` are
+    the paths of the keys in this plan that stand for numbers.
     """
 
     name: str
@@ -40,13 +43,18 @@ class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True)
     warnings: dict[str, Level] = {}
     plugin_folder: str = ""
     inventory: Answers | None = None
+    number_keys: list[KeyPath] = []
 
 
 def encode_plan(plan: BundledPlan) -> bytes:
     """Encode a plan as indented JSON. Maps are not sorted: templates depend on their order."""
+    plan = msgspec.structs.replace(plan, number_keys=list(number_key_paths(plan)))
     return msgspec.json.format(msgspec.json.encode(plan, enc_hook=str)) + b"\n"
 
 
 def decode_plan(data: bytes) -> BundledPlan:
     """Decode a plan. Raises :class:`ConfigError`."""
-    return decode_json(PLAN_NAME, data, BundledPlan)
+    plan = decode_json(PLAN_NAME, data, BundledPlan)
+    if plan.number_keys:
+        restore_number_keys(plan, set(plan.number_keys))
+    return plan

@@ -16,7 +16,6 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.parsing.nested import as_list, texts_in
-from preflight.project.inventory.ansible_connection import PASSWORDS
 from preflight.project.inventory.group_order import hosts_by_group
 from preflight.project.inventory.hosts import LOCALHOST, Host
 from preflight.project.inventory.loader import Project, merge_vars
@@ -27,6 +26,7 @@ from preflight.templating import ansible_names
 from preflight.templating.inventory import (
     GROUPS,
     HOSTVARS,
+    LOGIN_NAMES,
     MAP_METHODS,
     OTHER_HOSTS,
     Answer,
@@ -46,7 +46,7 @@ from preflight.templating.scope import (
 )
 
 _ABSENT = Answer("absent")
-_PASSWORDS = {PASSWORD_VARIABLE, "ansible_become_pass", "ansible_become_password", *PASSWORDS}
+_PASSWORDS = {PASSWORD_VARIABLE, *ansible_names.CREDENTIALS}
 _HIDDEN_PASSWORD = f"{REFERENCE}password"
 
 
@@ -64,6 +64,16 @@ def inventory_of(project: Project, overrides: Sequence[str]) -> Inventory | None
 class _HostData(NamedTuple):
     variables: dict[str, object]
     target: TargetNames
+    is_from_ansible: bool
+
+
+class _NoFacts(dict[str, object]):
+    """The facts of another host. Even a test for one fails, so that no fallback hides it."""
+
+    def __contains__(self, key: object) -> bool:
+        from preflight.templating.inventory_maps import NO_FACTS  # imports Jinja, which is slow
+
+        raise template_error(f"the fact {key} is not defined: {NO_FACTS}")
 
 
 class _Hosts(Mapping[str, _HostData]):
@@ -87,7 +97,8 @@ class _Hosts(Mapping[str, _HostData]):
             variables = merge_vars(self._project, host, {}, self._overrides)
             for password in _PASSWORDS.intersection(variables):
                 variables[password] = _HIDDEN_PASSWORD
-            self._merged[name] = _HostData(variables, host.names())
+            is_from_ansible = name in self._project.variables.ansible_hosts
+            self._merged[name] = _HostData(variables, host.names(), is_from_ansible)
         return self._merged[name]
 
     def __contains__(self, name: object) -> bool:
@@ -163,7 +174,7 @@ class ProjectInventory:
         # These import Jinja, which is slow.
         from preflight.templating.errors import wrap_errors
         from preflight.templating.inventory_maps import ONLY_THE_INVENTORY
-        from preflight.templating.values import Missing, plain
+        from preflight.templating.values import Implied, Missing, plain
 
         _, host, *keys = question.path
         found: object = self._variables_of(str(host), like_ansible=question.like_ansible)
@@ -181,6 +192,8 @@ class ProjectInventory:
             if "hostvars has " not in message:
                 message += f" ({ONLY_THE_INVENTORY})"
             answer = Answer("undefined", message=message)
+        elif isinstance(found, Implied):
+            answer = Answer("implied", found.value)
         elif isinstance(found, Mapping):
             answer = Answer("map")
         elif any(isinstance(item, Mapping) for item in as_list(found)):
@@ -203,28 +216,33 @@ class ProjectInventory:
             from preflight.templating.inventory_maps import NO_MACHINE_DATA
             from preflight.templating.lazy import RoutedVars
             from preflight.templating.renderer import Renderer
-            from preflight.templating.values import Missing
+            from preflight.templating.values import Missing, implied
 
-            variables, target = self._hosts[host]
+            variables, target, is_from_ansible = self._hosts[host]
             target = copy(target)
             target.inventory = self
-            scope = Scope(vars=variables, target=target, secret=self._refuse_secret)
-            names = Renderer(scope, like_ansible=like_ansible).names
-            for name in ("facts", "env"):
-                names[name] = Missing(path=name, cause=f"{name} is not defined: {NO_MACHINE_DATA}")
             from_inventory = ansible_names.of_host(target)
             del from_inventory[ansible_names.MANAGED]
+            logins = from_inventory.keys() & LOGIN_NAMES if is_from_ansible else ()
+            scope = Scope(
+                vars={name: implied(from_inventory[name]) for name in logins} | variables,
+                facts=_NoFacts(),
+                ansible_facts=_NoFacts(),
+                target=target,
+                secret=self._refuse_secret,
+            )
+            names = Renderer(scope, like_ansible=like_ansible).names
+            names["env"] = Missing(path="env", cause=f"env is not defined: {NO_MACHINE_DATA}")
             rendered = cast("Mapping[str, object]", names["vars"])
             keys = dict.fromkeys([*variables, *from_inventory])
             self._variables[host, like_ansible] = RoutedVars(keys, lambda _name: rendered)
         return self._variables[host, like_ansible]
 
     def _refuse_secret(self, name: str) -> None:
+        from preflight.templating.inventory_maps import NO_SECRETS  # imports Jinja, which is slow
+
         if SECRET_NAME.fullmatch(name) or name in self._secrets:
-            raise template_error(
-                "a secret or password cannot be read through hostvars: "
-                "if this target needs it, write secret('NAME') in the task"
-            )
+            raise template_error(NO_SECRETS)
 
 
 def _part_of_group(hosts: list[str], indexes: Sequence[str | int]) -> Answer:

@@ -201,6 +201,23 @@ _RARE_NAMES = lazy_pattern(
     r"|userspace|virtualization|windows)_\w+|python|become(_user|_method)?|password)"
 )
 
+_SETTINGS = lazy_pattern(
+    r"ansible_(check_mode|connection|version|password|become\w*|play_\w+|python_interpreter"
+    r"|ssh_(host|port|user|host_key_checking))"
+)
+_INTERFACE = lazy_pattern(r"ansible_(lo|(eth|wlan|br|bond|docker|tun|wg)\d\w*|(en|wl)[opsx]?\d\w*)")
+
+CREDENTIALS = frozenset(
+    f"{PREFIX}{name}"
+    for name in (
+        *("password", "ssh_pass", "ssh_password", "paramiko_pass", "paramiko_password"),
+        *("winrm_pass", "winrm_password", "psrp_password", "psrp_certificate_key_password"),
+        *("private_key", "private_key_passphrase", "ssh_private_key", "ssh_private_key_passphrase"),
+        *("become_pass", "become_password", "sudo_pass", "su_pass", "runas_pass", "doas_pass"),
+    )
+)
+"""The variables from which Ansible's connection and become plugins take a password or a key."""
+
 _MENTION = lazy_pattern(
     r"""\bansible_(?:facts(?:\.get\(\s*['"]|\.|\[\s*['"])(\w+)\b(?!['"]\s*[~+])|(\w*))"""
 )
@@ -210,6 +227,14 @@ def has_own_hint(path: Sequence[str]) -> bool:
     """Return whether ``path`` starts with a name that Ansible defines, and so is no typo."""
     name = PREFIX + path[1] if path[0] == ALL_FACTS and len(path) > 1 else path[0]
     return name in HINTS or name in NAMES or bool(_RARE_NAMES.fullmatch(name))
+
+
+def is_fact(name: str) -> bool:
+    """Return whether Ansible would gather ``name`` from a machine."""
+    if name in NAMES:
+        return not NAMES[name].of_host
+    is_known = name == ALL_FACTS or has_own_hint([name]) or bool(_INTERFACE.fullmatch(name))
+    return is_known and name.startswith(PREFIX) and not _SETTINGS.fullmatch(name)
 
 
 def hint_for(path: Sequence[str]) -> str:

@@ -81,7 +81,10 @@ class WithAnsibleNames(Mapping[str, object]):
         target = self._scope.target
         inventory = cast("Inventory | None", getattr(target, "inventory", None))
         if inventory is not None:
-            return InventoryMap(inventory, (name,), like_ansible=self._like_ansible)
+            in_roles = self._scope.in_roles
+            return InventoryMap(
+                inventory, (name,), like_ansible=self._like_ansible, is_defined=in_roles
+            )
         target.__contains__("name")  # offline, this marks the value as unknown
         cause = f"{name} is not defined, because the inventory is not available here"
         return Missing(path=f"{self.path}.{name}", cause=cause)

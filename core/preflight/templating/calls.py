@@ -19,6 +19,7 @@ from jinja2.runtime import Context, LoopContext
 from jinja2.utils import Namespace
 from jinja2.visitor import NodeTransformer
 
+from preflight.templating.filters import ON_DERIVED
 from preflight.templating.formatting import format_method
 from preflight.templating.limits import bounded, check_length, joined, metered
 from preflight.templating.values import Missing, python_text
@@ -86,7 +87,9 @@ def _method(
         if isinstance(value, Missing):
             value.fail()
     if isinstance(subject, str) and name in _TEXT_METHODS:
-        return _text_method(subject, name, args, kwargs)
+        text = _text_method(subject, name, args, kwargs)
+        context[ON_DERIVED](subject, text)
+        return text
     if isinstance(subject, LoopContext) and name in _LOOP_METHODS:
         return getattr(subject, name)(*args, **kwargs)
     is_list, is_map = isinstance(subject, list), isinstance(subject, Mapping)

@@ -1,11 +1,12 @@
-"""Mask what filters such as ``from_json`` and ``b64decode`` make from a secret."""
+"""Mask what filters make from a secret."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import NamedTuple
+from collections.abc import Callable, Iterator
+from typing import NamedTuple, cast
 
-from preflight.parsing.nested import texts_in
+from preflight.events.masking.forms import MIN_SECRET_CHARS
+from preflight.parsing.nested import as_dict, as_list
 from preflight.templating.scope import FindSecret
 
 
@@ -38,12 +39,29 @@ class DerivedSecrets:
             self._hide(secret)
 
     def mask_derived(self, source: object, result: object) -> None:
-        """Mask every string in ``result`` if ``source`` is a secret."""
+        """Mask the strings and numbers in ``result`` that a filter has made from a secret."""
+        if not self._values:
+            return
+        for text in self._made_from_secret(source, result):
+            # A single character, as from `list`, would turn unrelated values into secrets.
+            if len(text.strip()) > 1 and text.strip() not in self._values:
+                self._values.add(text.strip())
+                self._hide(text)
+
+    def _made_from_secret(self, source: object, result: object) -> list[str]:
         if self._is_secret(source):
-            for text in texts_in(result):
-                if text.strip() and text.strip() not in self._values:
-                    self._values.add(text.strip())
-                    self._hide(text)
+            return list(_texts_and_numbers(result))
+        if not isinstance(source, str):
+            return []
+        # The input has public parts too, as in 'user:' ~ password. Those stay readable, and so does
+        # a result in which the secrets are still recognised.
+        inside = [each for each in self._values if len(each) >= MIN_SECRET_CHARS and each in source]
+        texts = list(_texts_and_numbers(result)) if inside else []
+        if all(any(secret in text for text in texts) for secret in inside):
+            return []
+        for secret in sorted(inside, key=len, reverse=True):
+            source = source.replace(secret, "\0")
+        return [text for text in texts if text not in source]
 
     def _is_secret(self, source: object) -> bool:
         if isinstance(source, TakenApart):
@@ -51,4 +69,15 @@ class DerivedSecrets:
                 value in source.text and not any(value in piece for piece in source.pieces)
                 for value in self._values
             )
+        if type(source) in (int, float):  # a short one may be any number by chance
+            return len(str(source)) >= MIN_SECRET_CHARS and str(source) in self._values
         return isinstance(source, str) and source.strip() in self._values
+
+
+def _texts_and_numbers(value: object) -> Iterator[str]:
+    if isinstance(value, str | int | float) and not isinstance(value, bool):
+        yield str(value)
+    elif isinstance(value, tuple):
+        yield from _texts_and_numbers(list(cast("tuple[object, ...]", value)))
+    for item in as_dict(value).values() or as_list(value):
+        yield from _texts_and_numbers(item)

@@ -22,12 +22,13 @@ from preflight.templating.action_filters import ACTION_FILTERS
 from preflight.templating.ansible_vars import WITH_OWN_ERRORS
 from preflight.templating.calls import CALL_FILTERS
 from preflight.templating.errors import explaining_arguments
-from preflight.templating.filters import FILTERS, TESTS
+from preflight.templating.filters import FILTERS, ON_DERIVED, TESTS
 from preflight.templating.formatting import format_operator
 from preflight.templating.inventory_maps import (
     INVENTORY_FILTERS,
+    as_guard,
     group_lookup,
-    undefined_if_bare,
+    with_guarding_default,
 )
 from preflight.templating.limits import (
     bounded,
@@ -60,7 +61,7 @@ _FILTERS = _name_set(
     """
     abs capitalize count d default dictsort first float groupby int items join last length
     list lower map max min reject rejectattr reverse round select selectattr sort string sum
-    title trim truncate unique upper wordcount
+    title trim truncate upper wordcount
     """
 )
 _BY_CHARACTER = _name_set(
@@ -68,6 +69,8 @@ _BY_CHARACTER = _name_set(
 )
 _SELECTING_FILTERS = _name_set("d default first last mandatory ternary")  # these create no value
 _LAZY_FILTERS = _name_set("items map reject rejectattr reverse select selectattr unique")
+# These give a count, a boolean, one of their arguments, or a value that is not new.
+_UNMASKED_FILTERS = _SELECTING_FILTERS | _name_set("bool count length wordcount")
 _BY_WORD = _name_set("title wordcount")
 _TEXT_METHODS = _name_set(
     """
@@ -125,7 +128,8 @@ class Dialect(ImmutableSandboxedEnvironment):
             self.concat = cast("Callable[[Iterable[str]], str]", ansible.concat)
         for table, names in ((filters, ("d", "default")), (tests, ("defined", "undefined"))):
             for name in names:
-                table[name] = undefined_if_bare(cast("Callable[..., object]", table[name]))
+                table[name] = as_guard(cast("Callable[..., object]", table[name]))
+        filters["map"] = with_guarding_default(cast("Callable[..., object]", filters["map"]))
         for table, names, check in (
             (filters, _BY_CHARACTER, _check_characters),
             (filters, _BY_WORD, _check_words),
@@ -137,6 +141,8 @@ class Dialect(ImmutableSandboxedEnvironment):
         for table, names in ((filters, {*_FILTERS, *FILTERS, "bool", "string"}), (tests, TESTS)):
             for name in names:
                 table[name] = explaining_arguments(name, cast("Callable[..., object]", table[name]))
+        for name in {*_FILTERS, *FILTERS} - _UNMASKED_FILTERS:
+            filters[name] = _masking(cast("Callable[..., object]", filters[name]))
 
     def call(
         self, context: Context, function: object, /, *args: object, **kwargs: object
@@ -155,7 +161,10 @@ class Dialect(ImmutableSandboxedEnvironment):
                 check_parts(text.count(separator))
             else:
                 check_words(text)
-        return super().call(context, function, *args, **kwargs)
+        result = super().call(context, function, *args, **kwargs)
+        if isinstance(text, str) and not isinstance(result, int):  # a count or a position
+            context[ON_DERIVED](text, result)
+        return result
 
     def getattr(self, obj: object, attribute: str) -> object:
         """Look up a map key or an allowed method. Other attributes are undefined."""
@@ -250,6 +259,23 @@ def _checking(
         has_context = isinstance(args[0], Context | Environment | nodes.EvalContext)
         check(args[1] if has_context else args[0])
         return function(*args, **kwargs)
+
+    return apply
+
+
+def _masking(function: Callable[..., object]) -> Callable[..., object]:
+    """Wrap a filter so that its result is masked if its input is a secret."""
+    wanted = getattr(getattr(function, "jinja_pass_arg", None), "name", "")
+
+    @pass_context
+    def apply(context: Context, value: object, /, *args: object, **kwargs: object) -> object:
+        if wanted:
+            first = {"environment": context.environment, "eval_context": context.eval_ctx}
+            result = function(first.get(wanted, context), value, *args, **kwargs)
+        else:
+            result = function(value, *args, **kwargs)
+        context[ON_DERIVED](value, result)
+        return result
 
     return apply
 

@@ -15,7 +15,7 @@ import string
 import uuid
 from collections.abc import Callable, Generator, Iterable, Mapping
 from contextlib import contextmanager
-from functools import partial, reduce, wraps
+from functools import partial, reduce
 from operator import eq, ge, gt, le, lt, ne
 from typing import TYPE_CHECKING, Any, cast
 from urllib.parse import urlsplit
@@ -404,59 +404,46 @@ def _has_status(field: str, expected: bool, value: object) -> bool:
     return fields[field] == expected
 
 
-def _tracked(function: Callable[..., object]) -> Callable[..., object]:
-    """Wrap a filter so that its output is masked if its input is a secret."""
-
-    @pass_context
-    @wraps(function)
-    def apply(context: Context, value: object, *args: object, **kwargs: object) -> object:
-        result = function(value, *args, **kwargs)
-        context[ON_DERIVED](value, result)
-        return result
-
-    return apply
-
-
 FILTERS: Mapping[str, object] = {
     **LIST_FILTERS,
     **SERIALIZERS,
-    "b64decode": _tracked(_b64decode),
+    "b64decode": _b64decode,
     "b64encode": _b64encode,
-    "basename": _tracked(_basename),
+    "basename": _basename,
     "center": center,
-    "checksum": _tracked(_sha1),
+    "checksum": _sha1,
     "comment": partial(comment, False),
-    "dirname": _tracked(_dirname),
+    "dirname": _dirname,
     "e": _escape,
     "escape": _escape,
     "format": format_filter,
-    "from_json": _tracked(_from_json),
-    "from_yaml": _tracked(_from_yaml),
-    "hash": _tracked(_hash),
-    "indent": _tracked(_indent),
+    "from_json": _from_json,
+    "from_yaml": _from_yaml,
+    "hash": _hash,
+    "indent": _indent,
     "join": join_with(_text),
     "mandatory": _mandatory,
-    "md5": _tracked(_md5),
+    "md5": _md5,
     "path_join": _path_join,
     "pow": _pow,
     "quote": _quote,
-    "regex_escape": _tracked(_regex_escape),
-    "regex_findall": _tracked(_regex_findall),
-    "regex_replace": _tracked(_regex_replace),
-    "regex_search": _tracked(_regex_search),
+    "regex_escape": _regex_escape,
+    "regex_findall": _regex_findall,
+    "regex_replace": _regex_replace,
+    "regex_search": _regex_search,
     "replace": _replace,
     "round": _round,
     "safe": python_text,
-    "sha1": _tracked(_sha1),
-    "split": _tracked(_split),
-    "splitext": _tracked(_splitext),
+    "sha1": _sha1,
+    "split": _split,
+    "splitext": _splitext,
     "sum": _sum,
     "ternary": ternary_with(truth),
-    "to_uuid": _tracked(_to_uuid),
+    "to_uuid": _to_uuid,
     "urlencode": _urlencode,
-    "urlsplit": _tracked(_urlsplit),
-    "win_basename": _tracked(_win_basename),
-    "win_dirname": _tracked(_win_dirname),
+    "urlsplit": _urlsplit,
+    "win_basename": _win_basename,
+    "win_dirname": _win_dirname,
     "wordwrap": wordwrap,
 }
 TESTS: Mapping[str, object] = {

@@ -20,6 +20,7 @@ GROUPS = "groups"
 HOSTVARS = "hostvars"
 INVENTORY_NAMES = (GROUPS, HOSTVARS)
 MAP_METHODS = ("get", "items", "keys", "values")
+LOGIN_NAMES = ("ansible_host", "ansible_port", "ansible_user")
 OTHER_HOSTS = ""
 """In place of a host's name, it stands for all hosts that have no answer of their own."""
 
@@ -47,10 +48,11 @@ class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
     ``data`` is in ``value``. The content of a ``map`` takes further questions, and so does that of
     a ``list`` with maps in it, whose length is in ``value``. ``absent`` is a missing key.
     ``undefined`` and ``error`` have a ``message``, and only the former gives way to a default.
+    An ``implied`` value is one of :data:`LOGIN_NAMES` that an Ansible inventory does not set.
     ``made_from`` names the other variables from which a variable was rendered.
     """
 
-    kind: Literal["data", "map", "list", "absent", "undefined", "error"]
+    kind: Literal["data", "map", "list", "absent", "undefined", "error", "implied"]
     value: object = None
     message: str = ""
     made_from: tuple[str, ...] = ()

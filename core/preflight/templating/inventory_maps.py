@@ -9,10 +9,11 @@ from typing import NoReturn, cast
 from jinja2 import Environment, UndefinedError, nodes, pass_environment
 
 from preflight.parsing.suggest import did_you_mean
-from preflight.templating.ansible_names import ALL_FACTS, FACTS, PREFIX
+from preflight.templating.ansible_names import CREDENTIALS, is_fact
 from preflight.templating.inventory import (
     GROUPS,
     HOSTVARS,
+    LOGIN_NAMES,
     Answer,
     Inventory,
     KeyPath,
@@ -21,7 +22,7 @@ from preflight.templating.inventory import (
 )
 from preflight.templating.references import lookup_path
 from preflight.templating.scope import template_error
-from preflight.templating.values import Missing, as_text
+from preflight.templating.values import Implied, Missing, as_text, implied
 
 NO_MACHINE_DATA = (
     "hostvars has no facts, env or registered results, because no other machine is contacted"
@@ -30,33 +31,66 @@ ONLY_THE_INVENTORY = (
     "hostvars has only the variables from preflight.yml, the inventory and -e, "
     "and no playbook variables, facts, env or registered results"
 )
-_FROM_A_MACHINE = {"facts", "env", "ansible_env", ALL_FACTS, *(PREFIX + fact for fact in FACTS)}
+NO_FACTS = f"{NO_MACHINE_DATA}; set the value as a variable in the inventory, or read ansible_host"
+NO_SECRETS = (
+    "a secret or password cannot be read through hostvars: "
+    "if this target needs it, write secret('NAME') in the task"
+)
 
 
 class InventoryMap(Mapping[str, object]):
-    """``groups``, ``hostvars``, or a map below ``hostvars``."""
+    """``groups``, ``hostvars``, or a map below ``hostvars``.
 
-    __slots__ = ("_like_ansible", "inventory", "key_path")
+    Unless it ``is_defined``, as in a role, one of the two bare names gives way to a default.
+    """
 
-    def __init__(self, inventory: Inventory, path: KeyPath, *, like_ansible: bool = False) -> None:
+    __slots__ = ("_like_ansible", "inventory", "is_defined", "key_path")
+
+    def __init__(
+        self,
+        inventory: Inventory,
+        path: KeyPath,
+        *,
+        like_ansible: bool = False,
+        is_defined: bool = True,
+    ) -> None:
         self.inventory = inventory
         self.key_path = path
+        self.is_defined = is_defined
         self._like_ansible = like_ansible
 
     def __getitem__(self, key: str) -> object:
-        if key not in self:
+        if not self._has(key):
             raise KeyError(key)
         if self.key_path == (HOSTVARS,):
             return self._map_at((HOSTVARS, key))
         return self._value_at((*self.key_path, key))
 
     def __contains__(self, key: object) -> bool:
+        return self._has(key) and not self._is_implied(key)
+
+    def get(self, key: str, default: object = None) -> object:  # pyright: ignore[reportIncompatibleMethodOverride]
+        return self[key] if key in self else default  # noqa: SIM401 - this is get()
+
+    def _is_implied(self, key: object) -> bool:
+        is_login = len(self.key_path) == 2 and key in LOGIN_NAMES
+        return is_login and isinstance(self._value_at((*self.key_path, str(key))), Implied)
+
+    def _has(self, key: object) -> bool:
+        """Ask for a key. Fail where Ansible could have it, so that no guard hides that."""
         if isinstance(key, Missing):
             key.fail()
         if not isinstance(key, str | int):
             return False
         question = Question("has", (*self.key_path, key), self._is_like_ansible(self.key_path))
-        return bool(self._ask(question).value)
+        if self._ask(question).value:
+            return True
+        if len(self.key_path) == 2 and isinstance(key, str):
+            if key in CREDENTIALS:
+                raise template_error(f"{written(question.path)}: {NO_SECRETS}")
+            if key == "facts" or is_fact(key):
+                raise template_error(f"{written(question.path)} is not defined: {NO_FACTS}")
+        return False
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._keys())
@@ -71,12 +105,13 @@ class InventoryMap(Mapping[str, object]):
         """Return JSON, which ``~`` and string filters use as the map's text."""
         return str(as_text(self))
 
-    def missing(self, key: str) -> Missing:
-        """Return the undefined value for a key that the map does not have."""
-        path = written((*self.key_path, key))
-        if len(self.key_path) == 2 and key in _FROM_A_MACHINE:
-            fix = "set the value as a variable in the inventory, or read ansible_host"
-            return Missing(path=path, cause=f"{path} is not defined: {NO_MACHINE_DATA}; {fix}")
+    def missing(self, key: str) -> object:
+        """Return the value for a key that the map does not have, which is usually undefined."""
+        if len(self.key_path) == 2 and key in LOGIN_NAMES and self._has(key):
+            return self[key]
+        if len(self.key_path) == 2 and key == "env":  # it may also be an optional variable
+            path = written((*self.key_path, key))
+            return Missing(path=path, cause=f"{path} is not defined: {NO_FACTS}")
         advice = ""
         if self.key_path == (GROUPS,):
             advice = ": the inventory has no such group"
@@ -98,7 +133,7 @@ class InventoryMap(Mapping[str, object]):
             return [self._value_at((*path, index)) for index in range(cast("int", answer.value))]
         if answer.kind == "undefined":
             return Missing(path=written(path), cause=answer.message)
-        return answer.value
+        return implied(answer.value) if answer.kind == "implied" else answer.value
 
     def _map_at(self, path: KeyPath) -> InventoryMap:
         return InventoryMap(self.inventory, path, like_ansible=self._like_ansible)
@@ -141,17 +176,30 @@ def _checked(answer: Answer) -> Answer:
     return answer
 
 
-def undefined_if_bare(function: Callable[..., object]) -> Callable[..., object]:
-    """Wrap ``default`` or ``defined``, so that the bare names count as undefined.
+def as_guard(function: Callable[..., object]) -> Callable[..., object]:
+    """Wrap ``default`` or ``defined``, so that implied values and the bare names are undefined.
 
     ``groups | default([])`` asks for a variable of the user, such as the groups of an account.
     """
 
     @wraps(function)
     def apply(value: object, *args: object, **kwargs: object) -> object:
-        if isinstance(value, InventoryMap) and len(value.key_path) == 1:
+        if isinstance(value, InventoryMap) and not value.is_defined:
             value = Missing(path=f"vars.{value.key_path[0]}")
-        return function(value, *args, **kwargs)
+        return function(Missing() if isinstance(value, Implied) else value, *args, **kwargs)
+
+    return apply
+
+
+def with_guarding_default(function: Callable[..., object]) -> Callable[..., object]:
+    """Wrap the filter ``map``, so that its ``default`` also replaces implied values."""
+
+    @wraps(function)
+    def apply(*args: object, **kwargs: object) -> object:
+        items = cast("Iterator[object]", function(*args, **kwargs))
+        if (default := kwargs.get("default")) is None:
+            return items
+        return (default if isinstance(item, Implied) else item for item in items)
 
     return apply
 

@@ -212,8 +212,9 @@ class _Search:
             return _Shape.HOSTS if extracted is _Shape.HOST else None
         self.use(*args, *node.kwargs, node.dyn_args, node.dyn_kwargs)
 
-        if name in ("default", "d"):  # before which the bare names are undefined
-            return None if shape in (_Shape.GROUPS, _Shape.HOSTVARS) else shape
+        if name in ("default", "d"):  # outside roles, the bare names are undefined here
+            is_bare = shape in (_Shape.GROUPS, _Shape.HOSTVARS)
+            return None if is_bare and not self._scope.in_roles else shape
         if shape is _Shape.HOSTVARS and name in (*_ON_KEYS, "items", "dictsort"):
             return self._listing(shape, "keys" if name in _ON_KEYS else "items")
         if shape in (_Shape.HOSTS, _Shape.PAIRS) and name in ("list", "reverse"):

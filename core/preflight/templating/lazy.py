@@ -9,6 +9,7 @@ from jinja2 import UndefinedError
 
 from preflight.errors import PreflightError
 from preflight.parsing.ansible_vault import ENCRYPTED, encrypted_message
+from preflight.parsing.number_keys import numbered
 from preflight.templating.inputs import Inputs
 from preflight.templating.scope import template_error
 from preflight.templating.values import Missing, as_text
@@ -32,7 +33,7 @@ class VarResolver:
     def resolve(self, raw: object, path: str) -> object:
         """Render the variable at ``path``. Raises :class:`PreflightError` on a cycle."""
         if isinstance(raw, dict):
-            return LazyMap(cast("dict[str, object]", raw), path, self)
+            return LazyMap(numbered(cast("dict[str, object]", raw)), path, self)
         if not isinstance(raw, str | list):
             return raw
         if raw == ENCRYPTED:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import json
 import math
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from functools import reduce
@@ -12,8 +11,9 @@ from typing import cast
 
 from jinja2 import Environment, pass_environment
 from jinja2.exceptions import TemplateError
-from jinja2.filters import do_batch, sync_do_slice
+from jinja2.filters import do_batch, sync_do_slice, sync_do_unique
 
+from preflight.parsing.number_keys import with_numbers
 from preflight.templating.limits import bounded, check_length
 from preflight.templating.values import ITEM_COST, as_map, plain
 
@@ -63,9 +63,14 @@ class _FailingList:
         raise self._error
 
 
+def _data(value: object) -> object:
+    """Return a value as plain data, in which the keys that are numbers stay numbers."""
+    return with_numbers(plain(value))
+
+
 def as_list(name: str, value: object) -> list[object]:
     """Return the input of the filter ``name`` as a plain list."""
-    items = plain(value)
+    items = _data(value)
     if not isinstance(items, list):
         raise TemplateError(f"{name} expects a list")
     return cast("list[object]", items)
@@ -82,15 +87,54 @@ def _flatten(value: object, levels: int | None = None, skip_nulls: bool = True) 
     return list(members(as_list("flatten", value), 0))
 
 
+def _keys_if_map(value: object) -> object:
+    fields = as_map(value)
+    return value if fields is None else list(fields)
+
+
+def _hashable(value: object) -> object:
+    """Return a stand-in for plain data that is equal whenever the data is equal."""
+    if isinstance(value, list):
+        return tuple(map(_hashable, cast("list[object]", value)))
+    fields = as_map(value)
+    return value if fields is None else frozenset((key, _hashable(fields[key])) for key in fields)
+
+
+def _distinct(items: list[object]) -> dict[object, object]:
+    """Return the first of all equal items, by their stand-ins."""
+    distinct: dict[object, object] = {}
+    for item in items:
+        distinct.setdefault(_hashable(item), item)
+    return distinct
+
+
+@pass_environment
+def _unique(
+    dialect: Environment,
+    value: Iterable[object],
+    case_sensitive: bool | None = None,
+    attribute: str | int | None = None,
+) -> list[object]:
+    """As in Ansible, the case of strings matters if one of the items is a list or a map."""
+    items = list(value)
+    try:
+        return list(sync_do_unique(dialect, items, bool(case_sensitive), attribute))
+    except TypeError:
+        if case_sensitive is False or attribute is not None:
+            raise TemplateError("unique cannot compare lists or maps with arguments") from None
+        return list(_distinct(as_list("unique", items)).values())
+
+
 def _set_filter(name: str, keeps: Callable[[bool, bool], bool]) -> Callable[..., list[object]]:
     """Return a filter that ``keeps`` distinct items by which of two lists have them, in order."""
 
-    def by_content(items: object) -> dict[str, object]:
-        return {json.dumps(item, sort_keys=True): item for item in as_list(name, items)}
+    def by_content(items: object) -> dict[object, object]:
+        return _distinct(as_list(name, _keys_if_map(items)))
 
     def apply(value: object, other: object) -> list[object]:
         left, right = by_content(value), by_content(other)
-        return [item for key, item in (left | right).items() if keeps(key in left, key in right)]
+        both = left | {key: item for key, item in right.items() if key not in left}
+        return [item for key, item in both.items() if keeps(key in left, key in right)]
 
     return apply
 
@@ -128,7 +172,7 @@ def _seeded(name: str, seed: object) -> Random:
 
 
 def _random(value: object, start: int = 0, step: int = 1, seed: object = None) -> object:
-    choices = plain(value)
+    choices = _data(value)
     if isinstance(choices, int):
         return _seeded("random", seed).randrange(start, choices, step)
     return _seeded("random", seed).choice(as_list("random", choices))
@@ -141,7 +185,7 @@ def _shuffle(value: object, seed: object = None) -> list[object]:
 
 
 def _dict2items(value: object, key_name: str = "key", value_name: str = "value") -> list[object]:
-    fields = as_map(plain(value))
+    fields = as_map(_data(value))
     if fields is None:
         raise TemplateError("dict2items expects a map")
     return [{key_name: key, value_name: item} for key, item in fields.items()]
@@ -181,7 +225,7 @@ def _combine(
         return new
 
     combined: dict[str, object] = {}
-    for value in map(plain, values):
+    for value in map(_data, values):
         entries = cast("list[object]", value) if isinstance(value, list) else [value]
         for entry in entries:
             fields = as_map(entry)
@@ -189,7 +233,7 @@ def _combine(
                 raise TemplateError("combine expects maps, or lists of maps")
             for key, new in fields.items():
                 combined[key] = merged(combined.get(key), new)
-    return combined
+    return cast("dict[str, object]", _data(combined))
 
 
 def _all(value: Iterable[object]) -> bool:
@@ -228,6 +272,7 @@ LIST_FILTERS: Mapping[str, object] = {
     "slice": _slice,
     "symmetric_difference": _set_filter("symmetric_difference", lambda left, right: left != right),
     "union": _set_filter("union", lambda left, right: left or right),
+    "unique": _unique,
     "zip": _zip,
 }
 LIST_TESTS: Mapping[str, object] = {

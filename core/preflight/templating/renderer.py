@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError
 from preflight.parsing.nested import texts_in
+from preflight.parsing.number_keys import with_numbers
 from preflight.templating.ansible_vars import WithAnsibleNames
 from preflight.templating.dialect import Dialect, Rewriter
 from preflight.templating.errors import wrap_errors
@@ -213,7 +214,7 @@ def _outer_scopes(scope: Scope) -> Iterator[Scope]:
 
 def item_names(item: Names) -> dict[str, object]:
     """Wrap loop variables so that failed lookups report their path."""
-    return {name: with_path(entry, f"for_each.{name}") for name, entry in item.items()}
+    return {name: with_path(with_numbers(item[name]), f"for_each.{name}") for name in item}
 
 
 def compile_value(value: object, loop_names: tuple[str, ...]) -> Evaluator:

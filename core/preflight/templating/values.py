@@ -12,6 +12,7 @@ from jinja2.exceptions import TemplateError, UndefinedError
 from jinja2.runtime import StrictUndefined, Undefined
 
 from preflight.parsing.booleans import parse_boolean
+from preflight.parsing.number_keys import as_key
 from preflight.parsing.suggest import did_you_mean
 from preflight.templating.ansible_names import hint_for
 
@@ -67,6 +68,29 @@ class Missing(StrictUndefined):
     def fail(self) -> NoReturn:
         """Raise the error that names the undefined value."""
         raise _undefined_error(self.path, self.candidates, self.cause, self.advice)
+
+
+class Implied:
+    """A value that a template can read, but that counts as undefined for a test or a fallback."""
+
+    __slots__ = ()
+
+    @property
+    def value(self) -> str | int:
+        return int(self) if isinstance(self, int) else str(self)
+
+
+class _ImpliedText(Implied, str):
+    __slots__ = ()
+
+
+class _ImpliedNumber(Implied, int):
+    __slots__ = ()
+
+
+def implied(value: object) -> object:
+    """Return a string or a number as an :class:`Implied` value."""
+    return _ImpliedNumber(value) if isinstance(value, int) else _ImpliedText(value)
 
 
 def _undefined_error(
@@ -190,9 +214,15 @@ class _PlainConverter:
         self._keep_keys = keep_keys
 
     def _key(self, key: object) -> object:
-        return key if self._keep_keys and isinstance(key, _SCALARS) else require_unicode(str(key))
+        if isinstance(key, Implied):
+            key = key.value
+        return (
+            key if self._keep_keys and isinstance(key, _SCALARS) else require_unicode(as_key(key))
+        )
 
     def convert(self, value: object) -> object:
+        if isinstance(value, Implied):
+            value = value.value
         is_text = isinstance(value, str)
         self._remaining -= ITEM_COST + len(value) if is_text else ITEM_COST
         if self._remaining < 0:

@@ -23,12 +23,13 @@ from typing import NamedTuple, cast
 
 from preflight.errors import ConfigError, Problem
 from preflight.parsing.nested import KeyPath, as_dict
+from preflight.parsing.number_keys import as_key
 from preflight.parsing.source import Source, parse_source, read_text
 from preflight.parsing.syntax import unfinished_merge
 from preflight.parsing.text_file import paste_error_hint
 from preflight.project.inventory.ansible_yaml import (
     VAULT_HEADER,
-    AnsibleBuilder,
+    InventoryBuilder,
     base_60_warnings,
     is_portable,
 )
@@ -142,7 +143,7 @@ def read_ansible_inventory(path: Path) -> AnsibleInventory | None:
     first = _CONTENT_LINE.search(text)
     looks_like_yaml = first is not None and _YAML_START.match(first[0]) and suffix != ".ini"
     if looks_like_yaml or suffix in (".yml", ".yaml", ".json"):
-        _read_yaml(parse_source(file, text, AnsibleBuilder), inventory)
+        _read_yaml(parse_source(file, text, InventoryBuilder), inventory)
     else:
         _read_ini(file, text, inventory)
     if inventory.problems:
@@ -275,7 +276,7 @@ def _as_data(value: object) -> object:
         return [_as_data(item) for item in cast("Sequence[object]", value)]
     if isinstance(value, dict):
         items = cast("dict[object, object]", value).items()
-        return {str(key): _as_data(item) for key, item in items}
+        return {as_key(key): _as_data(item) for key, item in items}
     if not is_portable(value):
         raise ValueError(value)
     if isinstance(value, str):

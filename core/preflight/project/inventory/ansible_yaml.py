@@ -13,7 +13,8 @@ from yaml.resolver import Resolver
 
 from preflight.parsing.ansible_vault import ENCRYPTED
 from preflight.parsing.nested import KeyPath
-from preflight.parsing.source import PLAIN, Builder, Source
+from preflight.parsing.number_keys import NumberKey
+from preflight.parsing.source import PLAIN, Builder, Source, scalar
 from preflight.warnings import NamedWarning, Warn
 
 VAULT_HEADER = "$ANSIBLE_VAULT;"
@@ -56,8 +57,23 @@ class AnsibleBuilder(VaultBuilder):
         return value if is_portable(value) else text
 
     def key_of(self, node: yaml.ScalarNode, path: KeyPath) -> object:
-        """Return a key as it is written."""
-        return node.value
+        """Return a key as it is written. In a variable's value, it may stand for a number."""
+        is_number = node.tag == PLAIN and type(scalar(node.value)) is int
+        return NumberKey(node.value) if is_number and self.is_in_value(path) else node.value
+
+    def is_in_value(self, path: KeyPath) -> bool:
+        """Return whether the map at ``path`` is a part of a variable's value."""
+        return bool(path)
+
+
+class InventoryBuilder(AnsibleBuilder):
+    """Reads an inventory, in which the names of groups, hosts and variables are always text."""
+
+    def is_in_value(self, path: KeyPath) -> bool:
+        """Return whether ``path`` leads past a variable of a group or of a host."""
+        while path[1:2] == ("children",):
+            path = path[2:]
+        return len(path) > (2 if path[1:2] == ("vars",) else 3)
 
 
 def base_60_warnings(source: Source) -> Iterator[NamedWarning]:

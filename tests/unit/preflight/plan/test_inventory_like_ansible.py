@@ -2,32 +2,84 @@
 
 from __future__ import annotations
 
+import ast
 import json
 import os
 import subprocess
 import sys
+from importlib.util import find_spec
 from pathlib import Path
 from random import Random
 
 import pytest
+import yaml
 
+from preflight.bundles.plan_file import BundledPlan, decode_plan, encode_plan
+from preflight.errors import PreflightError
 from preflight.plan.inventory import inventory_of
 from preflight.project.inventory.hosts import LOCALHOST
-from preflight.project.inventory.loader import find_project
+from preflight.project.inventory.loader import find_project, merge_vars
+from preflight.templating.ansible_names import CREDENTIALS
 from preflight.templating.scope import Scope
-from preflight.templating.template import render
+from preflight.templating.template import render, render_text
 
 INPUTS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "24"))
 DRIVER = Path(__file__).parents[3] / "support" / "ansible_hostvars.py"
 HOSTS = [f"pc{number}.example" for number in range(9)]
 VALUES = {
     "port": [7000, 7001, "{{ inventory_hostname | length }}"],
-    "url": ["http://{{ ansible_host }}:{{ port }}", "{{ inventory_hostname_short }}/{{ port }}"],
+    "url": [
+        "http://{{ ansible_host | d('x') }}:{{ port }}",
+        "{{ inventory_hostname_short }}/{{ port }}",
+    ],
     "screen": [{"title": "{{ url }}", "size": 1}, ["{{ group_names | join('+') }}", {"a": 1}]],
     "peers": ["{{ groups['all'] | length }}", "{{ groups['site'] | sort }}"],
     "ansible_host": ["127.0.0.1", "localhost"],
 }
 NAMES = [*VALUES, "inventory_hostname", "inventory_hostname_short", "group_names"]
+EXPRESSIONS = [
+    *("m[2] | default('none')", "m.get(5, 'none')", "100 in m", "m.2 is defined", "m | list"),
+    *("m | dictsort", "m | sort", "m | max", "m | dict2items", "m | to_json", "m | to_nice_yaml"),
+    *("m", "m | combine({5: 'new'}) | dictsort", "m | dict2items | items2dict | dictsort"),
+    *("[m] | flatten | map('dictsort') | list", "deep[0].m | dictsort", "m.keys() | sum"),
+    *("[2, 5] | select('in', m) | map('extract', m) | list", "quoted[2] | default('none')"),
+    *("quoted | dictsort", "hostvars[last].m | dictsort", "hostvars[last].m[2] | default('none')"),
+    *("shares | unique", "['a', 'A', 'b'] | unique", "['a', 'A', [1], [1]] | unique"),
+    *("shares | unique(attribute='n')", "m | difference([2]) | sort", "m | unique"),
+    *(
+        f"shares | {name}([{{'n': 1}}, {{'n': 9}}]) | sort(attribute='n')"
+        for name in ("union", "intersect", "difference", "symmetric_difference")
+    ),
+    *("groups is defined", "hostvars is undefined", "groups | default({}) | length"),
+    *(f"hostvars[last].{name} is defined" for name in ("ansible_host", "ansible_port", "typo")),
+    *("hostvars[last].ansible_host | default('none')", "'ansible_host' in hostvars[last]"),
+    *("hostvars[last].get('ansible_host', 'none')", "hostvars[last].guarded"),
+    "hostvars.values() | selectattr('ansible_host', 'defined') | list | length",
+    "hostvars.values() | map(attribute='ansible_host', default='none') | list",
+]
+
+
+def write_maps(random: Random, folder: Path) -> None:
+    """Add variables with numeric keys and repeated maps, and the templates that read them."""
+
+    def numbered() -> dict[int, str]:
+        return {key: random.choice("abc") for key in random.sample([-1, 2, 5, 30, 100], 3)}
+
+    variables = {
+        "m": numbered(),
+        "deep": [{"m": numbered()}],
+        "quoted": {str(key): value for key, value in numbered().items()},
+        "shares": [{"n": random.randrange(3)} for _ in range(4)],
+        "last": "{{ groups.all | sort | last }}",
+        "guarded": "{{ ansible_host | default('none') }}",
+    }
+    shared = folder / "group_vars/all.yml"
+    common = json.loads(shared.read_text())
+    if random.random() < 0.5:  # some hosts then have no ansible_host
+        del common["ansible_host"]
+    shared.write_text(yaml.safe_dump(common | variables, sort_keys=False))
+    templates = [f"={{{{ {expression} }}}}" for expression in random.sample(EXPRESSIONS, 20)]
+    (folder / "templates.json").write_text(json.dumps(templates))
 
 
 def nesting(random: Random) -> dict[str, list[str]]:
@@ -63,6 +115,7 @@ def write_inventory(seed: int, folder: Path) -> Path:
             names = VALUES if owner == "all" else random.sample(list(VALUES), random.randint(0, 2))
             variables = {name: random.choice(VALUES[name]) for name in names}
             (folder / kind / f"{owner}.yml").write_text(json.dumps(variables))
+    write_maps(random, folder)
     file.write_text(text)
     (folder / "preflight.yml").write_text(f"inventory: {{hosts_file: {file.name}, vars_dir: .}}")
     return file
@@ -84,11 +137,60 @@ def test_generated_inventories(tmp_path: Path) -> None:
     assert run.returncode == 0, run.stderr
     for file, expected in zip(files, json.loads(run.stdout), strict=True):
         target = LOCALHOST.names()
-        target.inventory = inventory_of(find_project(file.parent), ())
+        project = find_project(file.parent)
+        target.inventory = inventory_of(project, ())
         scope = Scope(target=target)
         assert render("{{ groups }}", scope) == expected["groups"], file
         assert render("{{ groups | list }}", scope) == list(expected["groups"]), file
         assert render("{{ hostvars | list }}", scope) == list(expected["hostvars"]), file
         for host, variables in expected["hostvars"].items():
-            templates = {name: f"{{{{ hostvars['{host}'].{name} }}}}" for name in NAMES}
+            templates = {name: f"{{{{ hostvars['{host}'].{name} }}}}" for name in variables}
             assert render(templates, scope) == variables, (file, host)
+            assert render(f"{{{{ {NAMES} | select('in', hostvars['{host}']) }}}}", scope) == [
+                *variables
+            ]
+
+        first = next(host for host in project.hosts if host.name in [*expected["hostvars"]][:1])
+        own = merge_vars(project, first, {}, ())
+        plan = BundledPlan(name="", playbook="", start="", vars=own, tasks=[])
+        for variables in (own, decode_plan(encode_plan(plan)).vars):
+            role = Scope(vars=variables, target=target, in_roles=True)
+            rendered = {text: render_text(text, role) for text in expected["rendered"]}
+            assert rendered == expected["rendered"], file
+
+
+def test_credentials_are_those_of_ansibles_plugins() -> None:
+    spec = find_spec("ansible")
+    assert spec
+    plugins = Path(str(spec.origin)).with_name("plugins")
+    names: set[str] = set()
+    for file in (*plugins.glob("connection/*.py"), *plugins.glob("become/*.py")):
+        for node in ast.parse(file.read_bytes()).body:
+            match node:
+                case ast.Assign([ast.Name("DOCUMENTATION")], ast.Constant(str(text))):
+                    for option, body in yaml.safe_load(text).get("options", {}).items():
+                        if option.endswith(("pass", "password", "passphrase", "private_key")):
+                            names.update(entry["name"] for entry in body.get("vars", ()))
+                case _:
+                    pass
+    assert "ansible_sudo_pass" in names
+    assert names <= CREDENTIALS
+
+
+def test_inventory_keeps_numbers_as_keys_but_not_as_names(tmp_path: Path) -> None:
+    (tmp_path / "hosts.yml").write_text(
+        "all: {children: {7: {vars: {a: {1: x}}, hosts: {101: {b: {2: y}, ansible_su_pass: z}}}}}"
+    )
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts_file: hosts.yml}")
+    project = find_project(tmp_path)
+    (host,) = project.hosts
+    assert {type(name) for name in (host.name, *host.groups)} == {str}
+    target = host.names()
+    target.inventory = inventory_of(project, ())
+    scope = Scope(vars=merge_vars(project, host, {}, ()), target=target)
+    text = "{{ a[1] }}{{ a['1'] }}{{ b.get(2) }}{{ (a | combine(b)).get('2') }}"
+    assert render(text, scope) == "xxyy"
+    assert render("{{ item[1] }}", Scope(item={"item": render("{{ a }}", scope)})) == "x"
+    assert render("{{ hostvars['101'].ansible_host }}", scope) == "101"
+    with pytest.raises(PreflightError, match="cannot be read through hostvars"):
+        render("{{ hostvars | to_json }}", scope)
