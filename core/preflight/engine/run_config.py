@@ -248,6 +248,7 @@ def builtin_inputs(name: str) -> ModuleInputs:
         builtin.optional_sources,
         builtin.templates,
         is_command=builtin.is_command,
+        scripts=builtin.scripts,
         only_waits=builtin.only_waits,
         stages=builtin.stages,
         check_sources=builtin.check_sources,

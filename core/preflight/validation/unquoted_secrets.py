@@ -1,8 +1,8 @@
 """Warn about a secret that a template puts into a script without ``quote``.
 
-Nothing is decrypted, and no script is parsed. Templates are rendered with a stand-in for every
-secret, which so passes through variables, inputs and loops as in a run. The stand-in has an
-apostrophe, which ``quote`` escapes for either shell. If it comes out intact, it was not quoted.
+This only warns: the task itself refuses a value that the shell would really change.
+Here, nothing is decrypted. Templates are rendered with a stand-in for every secret, which so passes
+through variables, inputs and loops as in a run. If it comes out intact, it was not quoted.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import TaskTexts
+from preflight.scripting.quoting import STAND_IN, occurrences
 from preflight.secrets.usage import UsageScanner
 from preflight.templating.scope import Scope
 from preflight.warnings import NamedWarning, Warn
 
-_STAND_IN = "zq'xj"
 _MAX_ITEMS = 1000
 _PLACEHOLDER = re.compile(r"""\{\{(?:'[^']*'|"[^"]*"|[^'"])*?\}\}""")
 _MESSAGE = (
@@ -52,7 +52,8 @@ def unquoted_secrets(
                 continue
             if finder.has_unquoted_secret(task, str(task.params[param])):
                 remaining.remove((task, param))
-                yield task.warning(Warn.UNQUOTED_SECRET.saying(f"the {param} {_MESSAGE}"))
+                text = f"the {param} {_MESSAGE}"
+                yield task.warning(Warn.UNQUOTED_SECRET.saying(text, is_advisory=True))
 
 
 class _Finder:
@@ -61,7 +62,7 @@ class _Finder:
     def __init__(self, plan: TargetPlan, texts: TaskTexts) -> None:
         self._variables = texts.with_role_values(plan.vars)
         self._renderer = OfflineRenderer(
-            plan.vars, plan.names(), find_secret=lambda _name: _STAND_IN
+            plan.vars, plan.names(), find_secret=lambda _name: STAND_IN
         )
 
     def has_unquoted_secret(self, task: TaskSpec, script: str) -> bool:
@@ -77,8 +78,12 @@ class _Finder:
         if whole.error:  # one placeholder, such as a registered result, must not hide the others
             parts = _PLACEHOLDER.findall(script)
             return any(self._in_placeholder(task, part, scope) for part in parts)
-        is_secret_script = str(whole.value).strip() == _STAND_IN  # which is meant as code
-        return _has_stand_in(whole.value) and not is_secret_script
+        is_secret_script = str(whole.value).strip() == STAND_IN  # which is meant as code
+        # Without its apostrophe, the stand-in does not disturb the script's own quotes.
+        word = STAND_IN.replace("'", "_")
+        text = re.sub(STAND_IN, word, str(whole.value), flags=re.IGNORECASE)
+        found = occurrences(word, text, powershell=task.module == "powershell")
+        return any(place != "literal" for _, place in found) and not is_secret_script
 
     def _in_placeholder(self, task: TaskSpec, placeholder: str, scope: Scope) -> bool:
         rendered = self._renderer.value(placeholder, scope)
@@ -92,7 +97,7 @@ class _Finder:
 
 
 def _has_stand_in(value: object) -> bool:
-    return any(_STAND_IN in text.lower() for text in texts_in(value))
+    return any(STAND_IN in text.lower() for text in texts_in(value))
 
 
 def _reachable_words(template: str, definitions: list[Mapping[str, object]]) -> set[str]:

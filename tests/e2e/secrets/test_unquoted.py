@@ -1,9 +1,11 @@
-"""The warning about a secret in a script without ``quote``."""
+"""A secret in a script without ``quote`` gets a warning, and is refused if it would break."""
 
 import json
+import subprocess
 
 import pytest
 
+from preflight.scripting.quoting import occurrences, survives
 from tests.support.command import preflight
 
 PROJECT = "inventory: {hosts: [{name: a, transport: local}]}\n"
@@ -20,10 +22,10 @@ def echo(text, **keys):
     return {"shell": {"script": f"echo {text}"}, **keys}
 
 
-def run(folder, command, tasks, settings=""):
+def run(folder, command, tasks, settings="", secret=SECRET):
     (folder / "preflight.yml").write_text(PROJECT + settings)
     (folder / "p.yml").write_text(json.dumps({"targets": "all", "vars": VARS, "tasks": tasks}))
-    return preflight(folder, command, "p.yml", SECRET)
+    return preflight(folder, command, "p.yml", secret)
 
 
 @pytest.mark.parametrize(
@@ -44,6 +46,7 @@ def run(folder, command, tasks, settings=""):
         (echo("{{ first.stdout }} {{ safe_field }} {{ pw | quote('powershell') }}"), False),
         (echo("{{ pw }}", when="login.user == 'you'"), False),
         ({"shell": {"script": "{{ pw }}"}}, False),
+        ({"shell": {"script": "cat <<'END'\n{{ pw }}\nEND"}}, False),
         ({"shell": {"script": 'echo {{ 1 }} "$A"', "env": {"A": "{{ pw }}"}}}, False),
     ],
 )
@@ -58,12 +61,59 @@ def test_only_an_unquoted_secret_warns(tmp_path, task, warns):
     assert (done.out + done.err).count("[unquoted_secret]") == warns
 
 
-@pytest.mark.parametrize("command", ["check", "apply"])
-@pytest.mark.parametrize(("settings", "code"), [("", 0), ("warnings: {unquoted_secret: error}", 2)])
-def test_run_goes_on_unless_it_is_an_error(tmp_path, command, settings, code):
-    done = run(tmp_path, command, [echo("{{ pw }} >" + str(tmp_path / "ran"))], settings)
-    assert done.code == code
-    assert "unquoted_secret" in done.out + done.err
-    assert "env:" in done.out + done.err
-    assert " quote" not in done.out + done.err
-    assert (tmp_path / "ran").exists() == (command == "apply" and code == 0)
+def use(script, value, folder, command="apply", settings=""):
+    task = {"shell": {"script": script, "working_dir": str(folder)}}
+    return run(folder, command, [task], settings, f"--secret-var=pw={value}")
+
+
+@pytest.mark.parametrize(
+    ("command", "script", "value"),
+    [
+        ("apply", "printf %s {{ pw }}", "Tr0ub&zebra9;horse7"),
+        ("check", 'printf %s "{{ login.word }}"', "Tq7$zebra9"),
+        ("apply", "printf %s '{{ field }}'", '{"a": "it\'s zebra9"}'),
+        ("apply", 'printf %s "kiosk:{{ pw | quote }}"', "zebra9-27!"),
+    ],
+)
+def test_script_that_would_change_its_secret_never_starts(tmp_path, command, script, value):
+    done = use(f"touch ran; {script}", value, tmp_path, command)
+    assert done.code == 1, done
+    assert "--ignore-warning unquoted_secret" in done.out + done.err
+    assert "zebra9" not in done.out + done.err
+    assert not (tmp_path / "ran").exists()
+
+
+def test_script_that_keeps_its_secret_runs(tmp_path):
+    script = """\
+printf '%s\\n' "{{ pw }}" '{{ pw }}' "$(printf %s {{ pw | quote }})" >got # it's {{ pw }}
+sh -c "echo {{ pw | quote }}" >>got
+echo "'{{ pw }}'" | tr -d "'" >>got
+cat <<'END' >>got
+{{ pw }}
+END
+"""
+    done = use(script, "Tr0ub&zebra9; horse7", tmp_path)
+    assert done.code == 0, done
+    assert (tmp_path / "got").read_text() == "Tr0ub&zebra9; horse7\n" * 6
+
+
+@pytest.mark.parametrize(
+    ("value", "settings", "got"),
+    [("Plain-27", "", "Plain-27"), ("Tq7$wLm29", "warnings: {unquoted_secret: warn}", "Tq7")],
+)
+def test_plain_word_or_a_lower_level_only_warns(tmp_path, value, settings, got):
+    done = use("printf %s {{ pw }} >got", value, tmp_path, settings=settings)
+    assert (done.code, (tmp_path / "got").read_text()) == (0, got)
+    assert "[unquoted_secret]" in done.out + done.err
+
+
+@pytest.mark.parametrize("value", ["a b", "a$b", "ab$", "a'b", 'a"b', "a\\b", "a\\\\b", "a!b"])
+@pytest.mark.parametrize(
+    "form",
+    ["printf %s @", "printf %s '@'", 'printf %s "@"', "cat <<E\n@\nE", "cat <<\\E\n@\nE"],
+)
+def test_verdict_on_a_value_is_that_of_sh(form, value):
+    ((_, place),) = occurrences("@", form, powershell=False)
+    script = form.replace("@", value)
+    done = subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=False)
+    assert survives(value, place, powershell=False) == (done.stdout.rstrip("\n") == value)

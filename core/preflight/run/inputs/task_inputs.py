@@ -76,6 +76,7 @@ class ModuleInputs(NamedTuple):
     own_digests: Callable[[], Mapping[str, str]] = dict
     builds_digest: Callable[[], str] = str  # of the builds for all platforms, if it has several
     is_command: bool = False  # its params are the user's code
+    scripts: tuple[str, ...] = ()  # the params that a shell interprets
     only_waits: bool = False
     check_sources: tuple[str, ...] = ()
     effects: Callable[[Args], Effects] = undeclared
