@@ -33,6 +33,7 @@ async def test_update_drops_old_files_saves_edits_and_spares_the_rest(bench, mac
     await bench.apply("sync", src="first", **task)
     own = {"settings": b"mine", "photo": b"visitor"}
     write_tree(dest, {"scores": b"9", **own})
+    bench.change_context(ignored_warnings=["app_edits_saved"])
     await bench.apply("sync", src="second", **task)
     assert read_tree(dest) == {"start": b"2", "new": b"2", "scores": b"0", **own}
     (saved,) = dest.with_suffix(".saved").iterdir()

@@ -73,6 +73,11 @@ async def test_refuses_before_it_switches(bench, tmp_path, guard):
     with pytest.raises(WarningError, match=guard):
         await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
     assert (dest / "film").read_bytes() == before
+    if guard == "lfs_pointer":
+        first_clone = env | {"SYNC_DEST": str(tmp_path / "new")}
+        with pytest.raises(WarningError, match=guard):
+            await bench.apply("powershell", file=SYNC, args=["sync"], env=first_clone)
+        assert read_tree(tmp_path / "new") == {}
     bench.change_context(ignored_warnings=[guard])
     await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
     assert (dest / "film").read_bytes() == pointer_to(b"new")

@@ -1,7 +1,6 @@
 """In a project from ``init``, a file that the real mpv cannot show reaches no screen."""
 
 import json
-import re
 
 import pytest
 
@@ -23,9 +22,8 @@ pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(5 * TIMEO
 def init(folder, **machines):
     run(folder, "preflight init")
     config = folder / "preflight.yml"
-    warnings = re.search(r"(?ms)^warnings:.*?\n\n", config.read_text())[0]
     hosts = [machine.host(name) for name, machine in machines.items()]
-    config.write_text(f"{warnings}inventory: {json.dumps({'hosts': hosts})}")
+    config.write_text(f"inventory: {json.dumps({'hosts': hosts})}")
 
 
 def test_damaged_film_changes_no_screen_and_the_mended_one_both(tmp_path):
@@ -75,18 +73,20 @@ def copy(folder, code=0):
 
 
 @pytest.mark.tier("ci")
-def test_only_what_will_not_show_stops_the_swap(tmp_path, machine):
+def test_only_what_will_not_show_is_left_out(tmp_path, machine):
     add_picture(tmp_path, "known by its suffix.tga", "red")
     names = ["a.srt", "notes.txt", "Thumbs.db", "a.THM", "desktop.ini", "$(cut).mp4", "sale.pdf"]
     names += ["a.sbv", "a.md5", "SHA256SUMS", "a.rtf", "known by its suffix.de.wav", "notes.wav"]
     films = write_tree(tmp_path / "films", dict.fromkeys(names, b"x"))
-    assert "films: 'sale.pdf' (export" in copy(tmp_path, 1)
+    assert "'sale.pdf' (export" in copy(tmp_path, 1)
     (films / "sale.pdf").unlink()
     assert "films: '$(cut).mp4', 'notes.wav' (damaged" in copy(tmp_path, 1)
-    assert machine.run(f"ls {COPIES}/media") == ""
+    left_out = {"sale.pdf", "$(cut).mp4", "notes.wav"}
+    copied = {*names, "known by its suffix.tga"} - left_out
+    assert set(machine.run(f"ls {COPIES}/media").splitlines()) == copied
 
     config = tmp_path / "preflight.yml"
-    config.write_text(config.read_text().replace("media_unplayable: error", ""))
+    config.write_text(config.read_text() + "\nwarnings: {media_unplayable: warn}")
     assert "films: '$(cut).mp4', 'notes.wav' (damaged" in copy(tmp_path)
     assert "media_unplayable" not in copy(tmp_path)  # no film is opened again
 

@@ -189,7 +189,6 @@ def test_stale_site_is_held_back_but_old_pages_go(tmp_path, machine, ignored):
         for dest, app in ((site, "browser"), ("/srv/app", "own"))
     ]
     project = json.loads((tmp_path / "preflight.yml").read_text())
-    project["warnings"] = {"older_version": "error", "others_files_deleted": "error"}
     ours, theirs = tmp_path / "ours", tmp_path / "theirs"
     for folder, pages in ((ours, ["index"]), (theirs, ["index", "news"])):
         write_tree(folder, {f"dist/{page}.html": b"page" for page in pages})

@@ -134,7 +134,7 @@ def test_last_slide_is_never_swapped_for_a_damaged_one(tmp_path, machine):
         assert (files_on(machine), rejected(tmp_path)) == (["a.png"], ["b.png"])
 
     config = tmp_path / "preflight.yml"
-    config.write_text(config.read_text().replace("media_unplayable: error", ""))
+    config.write_text(config.read_text() + "\nwarnings: {media_unplayable: warn}")
     assert "'b.png' (damaged" in apply(tmp_path, **SLIDESHOW)
     assert (files_on(machine), rejected(tmp_path)) == (["b.png", "notes.txt"], [])
 

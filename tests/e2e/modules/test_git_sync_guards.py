@@ -1,6 +1,7 @@
 """``linux-git-sync`` loses no local file, and never switches to a checkout of Git LFS pointers."""
 
 import hashlib
+import json
 import os
 import shutil
 import subprocess
@@ -10,7 +11,7 @@ import pytest
 from tests.support.command import environment, preflight
 from tests.support.folders import write_tree
 from tests.support.lfs import pointer_to
-from tests.support.site import Site
+from tests.support.site import Site, sh
 from tests.support.stub_programs import write_program
 
 NEW_FILM = {"film": pointer_to(b"new"), ".gitattributes": b"film filter=lfs\n"}
@@ -72,6 +73,10 @@ def test_machine_without_git_lfs_keeps_its_commit(checkout):
     assert checkout.film == b"old"
     checkout.apply("--ignore-warning", "lfs_pointer")
     assert checkout.film == NEW_FILM["film"]
+
+    site = Site(checkout.folder)
+    site.playbook(sh("echo installs git-lfs"), *json.loads(site.read("site.yml"))["tasks"])
+    assert preflight(site.folder, "check", "site.yml", env=checkout.env).code == 0
 
 
 @pytest.mark.skipif(not shutil.which("git-lfs"), reason="needs git-lfs")

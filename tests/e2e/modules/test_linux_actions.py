@@ -733,10 +733,12 @@ def test_git_sync_names_and_keeps_what_it_discards(kiosk):
     for number in range(1, 11):
         (store / str(number)).mkdir(parents=True)
     kiosk.preflight("check", 0, "--save", "review.json")
-    assert "failed to copy: film" in kiosk.preflight("apply", 0, "--reviewed", "review.json")
+    kiosk.preflight("apply", 0, "--reviewed", "review.json")
+    assert (store / "11/film").stat().st_size == 20_000_001
+    (store / "11/film").unlink()
     assert read_files(store / "11") == dict.fromkeys(("page", "scores", "a é"), "local")
     assert read_files(store / "11/logs") == {"today": "local"}
-    assert ((store / "11").stat().st_mode & 0o777, len(os.listdir(store))) == (0o700, 10)
+    assert ((store / "11").stat().st_mode & 0o777, len(os.listdir(store))) == (0o700, 11)
 
     with (kiosk.folder / "play.yml").open("a") as playbook:
         playbook.write(f"  - file_line: {{path: {dest}/page, line: more}}\n")
@@ -783,7 +785,7 @@ def test_git_sync_follows_submodules(kiosk):
     assert not (dest / "a theme").exists()
 
 
-def test_git_sync_warns_about_lfs_placeholders_and_a_home(kiosk):
+def test_git_sync_reports_lfs_placeholders_and_a_home(kiosk):
     repo, home = kiosk.folder / "repo", kiosk.folder / "home/kiosk"
     home.mkdir(parents=True)
     os.chown(home, 4321, 4321)
@@ -792,8 +794,8 @@ def test_git_sync_warns_about_lfs_placeholders_and_a_home(kiosk):
     (kiosk.etc / "gitconfig").write_text("")
     kiosk.program("git-lfs", "exit 1")
     kiosk.write("linux-git-sync", {"repo": repo, "dest": home / ".local/show"})
-    assert "belongs to root" in kiosk.preflight("apply", 0)
-    assert "install the package git-lfs" in kiosk.preflight("check", 0, "--exit-code")
+    assert "belongs to root" in kiosk.preflight("apply", 0, "--ignore-warning", "lfs_pointer")
+    assert "install the package git-lfs" in kiosk.preflight("check", 1)
     assert (home / ".local").stat().st_uid == 4321
 
 

@@ -707,15 +707,14 @@ def test_health_without_a_name_checks_the_apps_that_should_run(exhibit):
     assert (code, output.splitlines()[-1]) == (1, "unstarted has not been started")
 
 
-def test_edits_saved_as_an_error_stops_before_the_file_is_replaced(exhibit):
+def test_edit_stops_the_update_before_the_file_is_replaced(exhibit):
     exhibit.build("1", scores=b"0")
     exhibit.deploy()
     running = exhibit.has_run("1")
     (exhibit.dest / "scores").write_text("14")
-    exhibit.create({"preflight.yml": "warnings: {app_edits_saved: error}"})
     assert "app_edits_saved" in exhibit.deploy(code=1)
     assert ((exhibit.dest / "scores").read_text(), exhibit.running()) == ("14", [running])
-    exhibit.create({"preflight.yml": "{}"})
+    exhibit.create({"preflight.yml": "warnings: {app_edits_saved: warn}"})
     exhibit.deploy()
     assert (exhibit.dest / "scores").read_text() == "0"
 
@@ -726,7 +725,6 @@ def test_edit_that_the_app_makes_as_it_closes_stops_the_update_before_the_swap(e
     exhibit.build("1", start=script, unsaved=b"default")
     exhibit.deploy()
     exhibit.has_run("1")
-    exhibit.create({"preflight.yml": "warnings: {app_edits_saved: error}"})
     exhibit.build("2", start=script, unsaved=b"default")
     assert "would move to" in exhibit.deploy(code=1)
     exhibit.has_run("1 1")

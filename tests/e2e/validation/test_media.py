@@ -21,7 +21,7 @@ def site(tmp_path):
 
 def test_each_file_is_named_with_its_remedy(site):
     site.playbook(KIOSK)
-    output = " ".join(site.run("validate", "site.yml").split())
+    output = " ".join(site.run("validate", "site.yml", code=2).split())
     assert [name for name in NAMED + QUIET if name.split("/")[0] in output] == NAMED
     assert "'more/IMG_1.heic' (export as JPEG)" in output
     assert "'a.docx' (export each page as PNG or JPEG)" in output  # no PDF would play
@@ -34,7 +34,6 @@ def test_task_that_is_off_or_ignores_it_gets_no_warning(site, keys):
 
 
 def test_error_never_stops_a_run_that_skips_the_task(site):
-    site.write("preflight.yml", "warnings: {media_unplayable: error}")
     site.playbook(sh("true") | {"register": "first"}, KIOSK | {"when": "first.failed"})
     assert "sale.PDF" in site.run("validate", "site.yml", code=2)
     assert "media_unplayable" not in site.run("apply", "site.yml")
@@ -53,7 +52,8 @@ def test_brackets_and_pdfs_are_judged_by_slideshow(site, slideshow, named, spare
     for name in ("Gala [untill]/a.png", "Gala [untill]/b.png", *dated):
         site.write(f"slides/{name}", "x")
     site.playbook(KIOSK | {"with": KIOSK["with"] | {"slideshow": slideshow}})
-    output = " ".join(site.run("validate", "site.yml").split())
+    code = 2 if named else 0  # the folder has files that never play
+    output = " ".join(site.run("validate", "site.yml", code=code).split())
     assert named in output
     assert not [name for name in spared if name in output]
 
@@ -61,7 +61,7 @@ def test_brackets_and_pdfs_are_judged_by_slideshow(site, slideshow, named, spare
 def test_each_folder_of_a_list_is_judged(site):
     site.write("2027/own.pptx", "x")
     site.playbook(KIOSK | {"with": {"media_folder": ["slides", 2027]}})
-    output = " ".join(site.run("validate", "site.yml").split())
+    output = " ".join(site.run("validate", "site.yml", code=2).split())
     assert "out of 2027: 'own.pptx'" in output
     assert "sale.PDF" in output
 
@@ -78,7 +78,8 @@ def test_each_folder_of_a_list_is_judged(site):
 )
 def test_bad_list_is_named(site, folders, problem):
     site.write("preflight.yml", "inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
-    site.playbook(KIOSK | {"with": {"media_folder": folders}}, become=True)
+    kiosk = KIOSK | {"with": {"media_folder": folders}, "ignore_warnings": ["media_unplayable"]}
+    site.playbook(kiosk, become=True)
     code = 0 if "gone" in folders else 2  # as for a single folder, which a clone may lack
     assert problem in " ".join(site.run("validate", "site.yml", code=code).split())
 
