@@ -265,6 +265,43 @@ async def test_leftover_processes_in_the_group_are_killed(exec_target: TargetFix
         assert not (await target.exec("true & wait")).killed_children
 
 
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize(
+    ("script", "is_kept", "warns"),
+    [
+        ("cd / && nohup sleep {kept} >/dev/null 2>&1 &", True, False),
+        ("nohup sleep {kept} >/dev/null 2>&1 & sleep {other} & exit 1", True, True),
+        # The first program undoes nohup, as Node does. The second hides the word, as a file does.
+        ("nohup env --default-signal=HUP sleep {kept} >/dev/null 2>&1 &", True, False),
+        ("no''hup sleep {kept} >/dev/null 2>&1 &", True, False),
+        ("nohup sleep {other} >/dev/null &", False, True),
+        ("sleep {other} >/dev/null 2>&1 &", False, True),
+        ("nohup sleep {other} >/dev/null 2>&1 & sleep 0.1; kill $$", False, True),
+    ],
+    ids=["subshell", "mixed", "undone", "hidden", "holds output", "plain", "signalled"],
+)
+async def test_nohup_keeps_a_process_without_the_output(exec_target, script, is_kept, warns):
+    kept, other = unique_duration(), unique_duration()
+    try:
+        async with entered(exec_target) as target:
+            result = await target.exec(script.format(kept=kept, other=other))
+            assert result.killed_children == warns
+            await wait_for_no_sleepers(other)
+            assert (await target.exec("echo next")).text == "next\n"
+        assert bool(sleepers(kept)) == is_kept
+    finally:
+        kill_and_wait(*sleepers(kept), *sleepers(other))
+
+
+@pytest.mark.tier("ci")
+async def test_cancel_kills_a_process_despite_nohup(exec_target: TargetFixture) -> None:
+    seconds = unique_duration()
+    script = f"trap 'exit 0' TERM; nohup sleep {seconds} >/dev/null 2>&1 & echo ready; wait"
+    async with entered(exec_target) as target:
+        await cancel_when_ready(target, script)
+        await wait_for_no_sleepers(seconds)
+
+
 async def test_daemon_may_leave_the_group_after_its_script_exits(exec_target, monkeypatch) -> None:
     delays = "02 05 1 1 2"
     assert delays in posix_shell._BOOT

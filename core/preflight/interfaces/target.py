@@ -29,8 +29,8 @@ Such a script depends on no variable and no working directory, and exits only to
 
 
 KILLED_CHILDREN = (
-    "a process that it left in the background was killed, even with nohup: run it as a service, "
-    "or write setsid PROGRAM >/dev/null 2>&1 &"
+    "a process that it left in the background was killed: run it as a service, "
+    "or write nohup PROGRAM >/dev/null 2>&1 &"
 )
 """The warning for :attr:`ExecResult.killed_children`."""
 

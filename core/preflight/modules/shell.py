@@ -87,13 +87,20 @@ therefore safest if your command writes to a temporary name, and renames the fil
 
 ## Keep a background process running
 
-When the command exits, the processes that it left in the background are killed, with a warning.
-`nohup` does not protect them. To keep a program running, make it a [service](service.md), or an
-[app](../apps.md) if it has a window.
+To keep a process running after the command exits, start it with `nohup`, and redirect both of its
+output streams:
 
-A daemon that detaches itself survives. A program also survives if you start it with
-`setsid PROGRAM >/dev/null 2>&1 &`. Keep that redirection, or the program is terminated as soon as
-it prints something.
+```yaml
+- shell: {script: "nohup ./player >player.log 2>&1 &"}
+```
+
+If a command uses `nohup`, each of its processes that does not hold the task's output keeps running.
+Otherwise, the processes that the command left in the background are killed, with a warning. A
+cancel or a timeout kills all of them. `nohup` has this effect only on Linux, but a daemon that
+detaches itself, as with `setsid`, survives on every POSIX system.
+
+Nothing restarts such a process after a crash or a reboot. For that, make the program a
+[service](service.md), or an [app](../apps.md) if it has a window.
 
 ## Run scripts and programs on Windows
 

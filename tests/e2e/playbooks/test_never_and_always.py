@@ -45,7 +45,7 @@ def test_selection_is_that_of_ansible(tmp_path):
         ]
         site.write(f"roles/{group}/tasks/main.yml", json.dumps(tasks))
         site.write(f"actions/{group}/action.yml", json.dumps({"name": group, "tasks": tasks}))
-    site.playbook(*({"uses": f"./actions/{group}", "tags": own} for group, own in groups.items()))
+    site.playbook(*({"uses": group, "tags": own} for group, own in groups.items()))
     roles = [{"role": group, "tags": own} for group, own in groups.items()]
     site.write("play.yml", json.dumps([{"hosts": "all", "gather_facts": False, "roles": roles}]))
 
@@ -67,8 +67,8 @@ def test_task_runs_only_on_request_and_is_no_drift(site):
     status = site.run("status")
     assert "up to date" in status
     assert "healthy" in status
-    assert [verdict for verdict, _ in site.state_diff().values()] == ["same"]
-    site.run("watch", "site.yml", "--once")
+    assert site.state_diff() == {}
+    site.run("watch", "site.yml")
     site.apply("--tags", "reset")
     assert site.read("reset") == ""
     assert "up to date" in site.run("status")
@@ -88,6 +88,6 @@ def test_retry_keeps_the_selection(site, flags, reset):
 @pytest.mark.parametrize(("flags", "reset"), [([], None), (["--tags", "reset"], "")])
 def test_bundle_keeps_the_selection_of_its_stage(site, flags, reset):
     site.run("stage", "site.yml", *flags)
-    (bundle,) = site.folder.rglob("here*.zip")
-    site.run("apply", "--bundle", str(bundle))
+    (bundle,) = site.folder.rglob("*.zip")
+    site.run("apply", "--bundle", str(bundle), "-t", "here")
     assert site.read("reset") == reset

@@ -9,6 +9,7 @@ import asyncio
 import glob
 import os
 import re
+import shlex
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Mapping
@@ -33,6 +34,7 @@ from preflight.targets.posix.kill import (
     new_operation_id,
     strongest_signal,
 )
+from preflight.targets.posix.nohup import FIRST_SIGNAL_CODE, KEEP_NOHUP, nohup_word
 from preflight.targets.posix.shell import RUN, assignment, boot_text, new_token, operation_text
 from preflight.targets.posix.sudo import SudoAuthLock, SudoHandshake, sudo_missing
 from preflight.targets.posix.work_shell import WorkShell, ignore
@@ -188,6 +190,8 @@ class _ShellProcess:
     ) -> None:
         self._become = become
         self._op = env.get(MARK, "")
+        self._nohup_word = nohup_word(script)
+        self._keeps_group = False
         sudo = self._sudo = SudoHandshake(become, on_stderr) if become else None
         self._preamble = b""
         try:
@@ -231,15 +235,31 @@ class _ShellProcess:
     async def communicate(
         self, stdin: Iterable[bytes], on_children_killed: Callable[[], None] = ignore
     ) -> None:
-        """Send ``stdin``, wait for the script to exit, and kill the rest of its group."""
+        """Send ``stdin``, wait for the script to exit, and kill what ``nohup`` does not keep."""
         await self.authenticate()
         self.stdin.finish(stdin)
         await self.process.wait_exit()
         has_children = not await self.process.wait_group_exit(_DETACH_S)
+        if has_children and self._op and (result := await self._keep_nohup()):
+            if result == "killed":
+                on_children_killed()
+            await self.drain()
+            self._keeps_group = True
+            return
         self.process.kill_group()
         if has_children and await self.process.wait_group_exit(_DETACH_S):  # sudo's may survive
             on_children_killed()
         await self.drain()
+
+    async def _keep_nohup(self) -> str:
+        """Return what ``pf_keep_nohup`` prints for the group of a script that has exited."""
+        if _was_signalled(self.process.pid):
+            return ""
+        outputs = self.process.stdout_fd, self.process.stderr_fd
+        links = [f"pipe:[{os.fstat(fd).st_ino}]" for fd in outputs]
+        arguments = shlex.join([str(self.process.pid), self._nohup_word, *links])
+        script = f"{KEEP_NOHUP}pf_keep_nohup {arguments}"
+        return (await _run_kill_script(script, self._become, _KILL_SCRIPT_S)).strip()
 
     async def drain(self) -> None:
         """Read the output that is left in the pipes."""
@@ -257,7 +277,10 @@ class _ShellProcess:
         self.stdin.close()
         for reader in self._readers:
             reader.close()
-        self.process.kill_and_reap()
+        if self._keeps_group:
+            self.process.reap()
+        else:
+            self.process.kill_and_reap()
         guard.unregister(self.process.pid)
 
     async def cancel(self, on_kill: OnKill | None) -> None:
@@ -298,6 +321,17 @@ class _ShellProcess:
             await _run_kill_script(
                 f"kill -s {signal_name} -- -{self.process.pid}", become, _SIGNAL_S
             )
+
+
+def _was_signalled(pid: int) -> bool:
+    """Return whether a signal may have ended a child that has exited, without reaping the child."""
+    try:
+        status = os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
+    except ChildProcessError:  # SIGCHLD is ignored, so the exit code is lost
+        return True
+    if status is None or status.si_code != os.CLD_EXITED:
+        return True
+    return status.si_status >= FIRST_SIGNAL_CODE
 
 
 def _spawn(script: str, env: Mapping[str, str]) -> Process:

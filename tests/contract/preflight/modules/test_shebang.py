@@ -11,6 +11,7 @@ from preflight.errors import ModuleError, NotStartedError
 from preflight.modules.windows.shell import WindowsShell
 from preflight.scripting.shebang import read_shebang
 from tests.support.modules import Workbench
+from tests.support.processes import kill_and_wait, sleepers, unique_duration
 
 
 @pytest.mark.parametrize(
@@ -69,3 +70,13 @@ async def test_windows_refuses_any_program_but_powershell(bench: Workbench) -> N
         await WindowsShell().check({"script": "#!/bin/sh\nrm a"}, bench.ctx)
     check = await WindowsShell().check({"script": "#!/usr/bin/env pwsh\nrm a"}, bench.ctx)
     assert check.needs_change
+
+
+async def test_nohup_in_a_bash_script_keeps_a_program_that_undoes_it(bench: Workbench) -> None:
+    seconds = unique_duration()
+    script = f"#!/bin/bash\nnohup env --default-signal=HUP sleep {seconds} &>/dev/null &"
+    try:
+        await bench.apply("shell", script=script)
+        assert (bench.lines, len(sleepers(seconds))) == ([], 1)
+    finally:
+        kill_and_wait(*sleepers(seconds))
