@@ -45,6 +45,7 @@ from preflight.engine.config_paths import plugins_with_config_files, with_config
 from preflight.engine.first_schemas import certain_tasks, refuse_violations, schema_violations
 from preflight.engine.preparation import Prepared
 from preflight.engine.queries import gather_facts
+from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.modules import BUILTINS
 from preflight.plan.offline import OfflineRenderer
@@ -121,7 +122,9 @@ def _python_version(text: str) -> str:
 def run(args: Namespace) -> int:
     """Write the bundles. Only targets without a declared platform are contacted."""
     prepared = prepare_request(playbook_request(args), args, fetch=True)
-    prepared.warning_policy.sift(prepared.warnings())  # an error would stop the bundle on site
+    prepared.warning_policy.sift(
+        narrowed_to_run(prepared, prepared.warnings())
+    )  # an error would stop the bundle on site
     machines = _identify_machines(prepared)
     output: Path = args.bundle_output_dir or prepared.project.folder / _DEFAULT_OUTPUT
     names = _bundle_names(prepared.playbook.name, machines)

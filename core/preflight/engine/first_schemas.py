@@ -22,6 +22,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from preflight.engine.preparation import Prepared
+from preflight.engine.warning_scope import refusal_of_run
 from preflight.errors import PreflightError, Problem, sort_problems
 from preflight.interfaces.effects import on_path, overlaps
 from preflight.modules import BUILTINS, is_builtin
@@ -153,7 +154,7 @@ def refuse_violations(
 ) -> None:
     """Raise :class:`ConfigError` if a plugin's schemas reject its config or one of ``tasks``."""
     if problems := schema_violations(prepared, plans, tasks, handshakes):
-        raise prepared.warning_policy.refusal(problems, prepared.project.warnings)
+        raise refusal_of_run(prepared, problems)
 
 
 def schema_violations(

@@ -10,7 +10,7 @@ Every run goes through :class:`Engine`, in four stages:
 4. ``__aexit__`` closes everything, updates the summary of the runs, and prunes old records.
 
 Warnings are collected during the first two stages and emitted when the run begins.
-``_settle_warnings`` refuses the run if the project has set one of them to ``error``.
+``_settle_warnings`` refuses the run if one of them is an error, and concerns its tasks and hosts.
 """
 
 from __future__ import annotations
@@ -58,6 +58,7 @@ from preflight.engine.run_config import (
     task_definitions,
 )
 from preflight.engine.validation import validate_only_errors
+from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
@@ -601,7 +602,8 @@ class Engine:
             suffix = "; waiting for it to finish" if other in awaited else ""
             self._warnings.append(Warn.TARGET_BUSY.saying(f"{other}{suffix}"))
         await self._warn_of_edits_before_a_retry()
-        self._warnings = self._prepared.warning_policy.sift(self._warnings)
+        narrowed = narrowed_to_run(self._prepared, self._warnings)
+        self._warnings = self._prepared.warning_policy.sift(narrowed)
 
     async def _warn_of_edits_before_a_retry(self) -> None:
         """Warn if a retry leaves the passed targets with content that has been edited since."""

@@ -27,6 +27,7 @@ from typing import TYPE_CHECKING, TypeVar
 import msgspec
 
 from preflight.advice import Advice
+from preflight.engine.certain_mistakes import confirmed
 from preflight.engine.project_warnings import project_warnings
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
@@ -57,7 +58,7 @@ from preflight.project.playbook.used_vars import reads_variable
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.settings import Settings
-from preflight.records.run_folders import runs_folder
+from preflight.records.run_folders import is_script_in, runs_folder
 from preflight.request import Request, load_request
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.rollout.outcome import targets_to_resume
@@ -81,7 +82,8 @@ from preflight.validation.false_words import false_words
 from preflight.validation.host_variables import overridden_host_vars
 from preflight.validation.joined_overrides import joined_overrides
 from preflight.validation.letter_case import miscased_vars
-from preflight.validation.lint import lint_playbook
+from preflight.validation.lint import duplicate_addresses, lint_playbook
+from preflight.validation.misread_values import suspect_values
 from preflight.validation.misused_names import (
     hidden_vars,
     misspelt_vars,
@@ -129,6 +131,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     verify_folder: VerifyFolder | None = None  # set for a bundle
     staged_from: Checkout | None = None  # set for a bundle
     single_target: bool = True
+    saves_review: bool = False  # such a check refuses what the review's apply should not do
     retry_warnings: list[NamedWarning] = []  # also those about the command line
 
     @property
@@ -151,6 +154,11 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         path = os.path.realpath(self.playbook.path)
         name = Path(os.path.relpath(path, self.unpacked or self.project.folder)).as_posix()
         return os.fsencode(name).decode("utf-8", "backslashreplace")
+
+    @property
+    def is_command(self) -> bool:
+        """Whether the playbook was generated for a one-off command, such as that of ``exec``."""
+        return is_script_in(runs_folder(self.project.folder), self.playbook.path)
 
     @property
     def state_paths(self) -> StatePaths:
@@ -309,7 +317,13 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         of_project = project_warnings(
             self.project, lambda column: reads_variable(self.playbook, variables, column)
         )
-        return [*of_project, *self.retry_warnings, *warnings, *lint_warnings]
+        if not (self.request.bundle or self.is_command):
+            misread = confirmed(self, suspect_values(self.playbook, self.project))
+            warnings += [warning for warning in misread if not warning.is_advisory]
+            only_checks = self.request.dry_run and not self.saves_review
+            duplicates = duplicate_addresses(plan.host for plan in self.plans)
+            warnings += [warning.with_advisory(only_checks) for warning in duplicates]
+        return [*confirmed(self, of_project), *self.retry_warnings, *warnings, *lint_warnings]
 
     # Names that earlier releases used.
     remarks = warnings
@@ -326,6 +340,13 @@ def _explain_shadowed_builtins(problems: list[Problem], plugins: Collection[str]
 
 def _overrides(request: Request) -> list[str]:
     return [*request.overrides, *secret_overrides(request.secret_vars)]
+
+
+def _without_tag_all(request: Request, playbook: Playbook) -> Request:
+    """``--tags all`` selects every task, unless the playbook has a tag of that name."""
+    if "all" in request.tags and not any("all" in task.tags for task in playbook.tasks):
+        return msgspec.structs.replace(request, tags=())
+    return request
 
 
 def overriding_roles(playbook: Playbook, request: Request) -> Playbook:
@@ -378,6 +399,7 @@ def try_prepare(
     if playbook is None:
         return None, problems
     playbook = overriding_roles(playbook, request)
+    request = _without_tag_all(request, playbook)
 
     refs = _plugins_to_fetch(playbook, discovery)
     if refs and fetch_plugin is not None:
@@ -489,7 +511,7 @@ def plan_request(
     request: Request, playbook: Playbook, project: Project, hosts: list[Host], discovery: Discovery
 ) -> tuple[list[TargetPlan], list[Problem]]:
     """Return one plan per host, and the problems, including unknown modules and tags."""
-    names = discovery.names
+    names, request = discovery.names, _without_tag_all(request, playbook)
 
     def module_kind(module: str) -> str | None:
         if is_builtin(module, names):

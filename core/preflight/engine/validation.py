@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 
 from preflight.advice import Advice
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
-from preflight.parsing.nested import as_dict, as_list
-from preflight.parsing.source import Source, read_source
+from preflight.parsing.source import Source
 from preflight.plugins.descriptors import CachedSchemas, DescriptorCache, may_become
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.project.playbook.raw import split_names
-from preflight.project.root import CONFIG_NAME
-from preflight.validation.lint import duplicate_addresses, misread_values
+from preflight.validation.misread_values import ignored_at, misread_values, yaml_sources
 from preflight.validation.secrets import (
     invalid_recipients,
     plaintext_passwords,
@@ -33,8 +29,6 @@ from preflight.validation.tasks import (
 from preflight.validation.template_files import selected_files, template_problems
 from preflight.validation.variables import items_in_names, undefined_vars
 from preflight.warnings import NamedWarning, Warn
-
-_TASK_POINTER = re.compile(r"/(tasks|health)/(\d+)/")
 
 
 class PluginStartNeededError(Exception):
@@ -123,6 +117,8 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     finders = _VALIDATE_ONLY.values()
     found = [warning for find in finders for warning in find(prepared)]
     found += _missing_for_first_machine(prepared)
+    for source in yaml_sources(prepared.playbook, prepared.project):
+        found += misread_values(source, prepared.playbook, prepared.project)
     undefined = [*_undefined_in_optional_templates(prepared), *_undefined_if_enabled(prepared)]
     return [*prepared.warnings(), *found, *undefined, *folders, *prepared.bad_inputs.warnings]
 
@@ -158,21 +154,10 @@ def _in_sources(
     find: Callable[[Source], Iterable[NamedWarning]], prepared: Prepared
 ) -> Iterator[NamedWarning]:
     """Yield the warnings about the YAML files, without those that the task around them ignores."""
-    config = prepared.project.folder / CONFIG_NAME
-    tasks = prepared.playbook.tasks
-    files = dict.fromkeys([prepared.playbook.path, *(task.file for task in tasks), config])
-    sources = [read_source(path) for path in files if path.is_file()]
-    for source in (*sources, *prepared.project.sources, *prepared.playbook.role_sources):
+    for source in yaml_sources(prepared.playbook, prepared.project):
         for warning in find(source):
-            if warning.name not in _ignored_at(source, warning.pointer):
+            if warning.name not in ignored_at(source, warning.pointer):
                 yield warning
-
-
-def _ignored_at(source: Source, pointer: str) -> list[str]:
-    if (found := _TASK_POINTER.match(pointer)) is None:
-        return []
-    tasks = as_list(as_dict(source.data).get(found[1]))[int(found[2]) :]
-    return split_names(as_dict(tasks[0]).get("ignore_warnings")) if tasks else []
 
 
 def _plaintext_passwords(prepared: Prepared) -> Iterator[NamedWarning]:
@@ -217,10 +202,6 @@ def _invalid_params(prepared: Prepared) -> Iterator[NamedWarning]:
         yield playbook.as_warning(Warn.INVALID_PARAM, problem)
 
 
-def _duplicate_addresses(prepared: Prepared) -> Iterator[NamedWarning]:
-    return duplicate_addresses(plan.host for plan in prepared.plans)
-
-
 def _unvalidated_plugins(prepared: Prepared) -> Iterator[NamedWarning]:
     """Yield a warning for each plugin whose schema is not cached yet, as in a fresh CI job."""
     descriptors = DescriptorCache()
@@ -245,11 +226,9 @@ def _schema_advice(plugin: DiscoveredPlugin) -> str:
 _VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
     Warn.SECRET_UNREADABLE: _unreadable_key,
     Warn.WRONG_RECIPIENTS: _wrong_recipients,
-    Warn.MISREAD_VALUE: partial(_in_sources, misread_values),
     Warn.PLAINTEXT_PASSWORD: _plaintext_passwords,
     Warn.INVALID_PARAM: _invalid_params,
     Warn.MISSING_SOURCE: _missing_sources,
-    Warn.DUPLICATE_ADDRESS: _duplicate_addresses,
     Warn.PARAMS_NOT_VALIDATED: _unvalidated_plugins,
 }
 

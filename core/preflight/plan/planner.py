@@ -108,6 +108,12 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
         """The tasks and the health checks."""
         return [*self.tasks, *self.health] if self.health else self.tasks
 
+    @property
+    def selected_tasks(self) -> list[TaskSpec]:
+        """The tasks that the tags select, and the health checks that an apply would evaluate."""
+        selected = (task for task in self.all_tasks if task.key not in self.skipped_by_tag)
+        return [*selected, *self.health_of_apply]
+
 
 def plan(
     playbook: Playbook,

@@ -35,8 +35,18 @@ def lost_become(
                 continue
             if advice := become_advice(name, layer.values[name], playbook, plans):
                 problem = locate(f"{name} is not carried over: {advice}")
-                found[name] = Warn.ANSIBLE_SETTING_LOST.about(problem)
+                hosts = [plan.host.name for plan in plans if changes_account(name, plan)]
+                warning = Warn.ANSIBLE_SETTING_LOST.about(problem, is_advisory=not hosts)
+                found[name] = warning.concerning(hosts)
     return list(found.values())
+
+
+def changes_account(name: str, plan: TargetPlan) -> bool:
+    """Return whether Ansible would run a target's tasks as another account for this variable."""
+    value = plan.vars.get(name)
+    if name.endswith("_user"):  # without become, Ansible does not use it either
+        return value not in (None, "root") and any(task.become is not None for task in plan.tasks)
+    return name in _PREFIXES and value is not None and not is_off(value)
 
 
 def become_advice(name: str, value: object, playbook: Playbook, plans: Sequence[TargetPlan]) -> str:

@@ -10,7 +10,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.ansible_connection import field_of, is_connection_variable
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook
-from preflight.validation.ansible_become import become_advice, is_become_variable
+from preflight.validation.ansible_become import become_advice, changes_account, is_become_variable
 from preflight.warnings import NamedWarning, Warn
 
 
@@ -57,4 +57,6 @@ def lost_overrides(
             advice = "set it in the inventory instead"
         if advice:
             text = f"{name} on the command line is not used to log in or to become root: {advice}"
-            yield Warn.ANSIBLE_SETTING_LOST.saying(text)
+            is_other_user = field == "username" and plan.vars[name] != plan.host.username
+            is_certain = is_other_user or (is_become_variable(name) and changes_account(name, plan))
+            yield Warn.ANSIBLE_SETTING_LOST.saying(text, is_advisory=not is_certain)

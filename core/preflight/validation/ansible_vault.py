@@ -32,7 +32,7 @@ def encrypted_variables(
 ) -> list[NamedWarning]:
     """Warn once about each such value that at least one target would need to read."""
     problems = [*_in_inventory(project, plans), *_in_roles(playbook, plans)]
-    return [Warn.ANSIBLE_VAULT.about(problem) for problem in problems]
+    return [Warn.ANSIBLE_VAULT.about(problem, is_advisory=True) for problem in problems]
 
 
 def _in_inventory(project: Project, plans: Sequence[TargetPlan]) -> list[Problem]:

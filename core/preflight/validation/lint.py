@@ -12,7 +12,6 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from preflight.modules import BUILTINS
 from preflight.parsing.nested import as_dict, texts_in
-from preflight.parsing.source import PLAIN, Source
 from preflight.parsing.suggest import did_you_mean, nearest
 from preflight.parsing.text_file import BACKSLASH_HINT
 from preflight.plan.planner import TargetPlan
@@ -34,9 +33,6 @@ _OWN_FACT = re.compile(r"\bfacts\.own\.(\w+)(?!\w|\s*\|\s*d(?:efault)?\b|\s+is\s
 _ONE_BRACE = re.compile(r"(?<![{$%])\{\s*((?:vars|facts|target)\.[\w.]+)\s*\}")
 _BLOCK_TAG = lazy_pattern(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b.*?%\}", re.DOTALL)
 _COMPARED = re.compile(r"\bfacts\.os\.(\w+)\s*[!=]=\s*(['\"])(.+?)\2")
-_CURLY_QUOTED = lazy_pattern(
-    "[\u2018\u201a\u201c\u201e][^\u2018-\u201e]*[\u2018\u2019\u201c\u201d]"
-)
 _FACT_VALUES = {
     "family": ("windows", "linux", "darwin", "unknown"),
     "package_manager": ("apt", "dnf"),
@@ -173,7 +169,8 @@ def _step_warnings(step: TaskSpec | Action, own_facts: Collection[str]) -> Itera
     for text in arguments:
         for expression in _ONE_BRACE.findall(text):
             yield Warn.TEMPLATE_NOT_RENDERED.saying(
-                f"{{{expression}}} is not a template: write {{{{ {expression} }}}}"
+                f"{{{expression}}} is not a template: write {{{{ {expression} }}}}",
+                is_advisory=True,  # it is also valid Python
             )
     compared = [(fact, value) for fact, _, value in _COMPARED.findall(str(step.when))]
     for fact, value in compared:
@@ -251,24 +248,8 @@ def duplicate_addresses(hosts: Iterable[Host]) -> Iterator[NamedWarning]:
         if len(names) > 1:
             yield Warn.DUPLICATE_ADDRESS.saying(
                 f"{', '.join(names[:5])} have the same address, {address}: check for a typo"
-            )
+            ).concerning(names)
 
 
 def _is_loopback(address: str) -> bool:
     return address.startswith("127.") or address in ("localhost", "::1")
-
-
-def misread_values(source: Source) -> Iterator[NamedWarning]:
-    """Warn about values that YAML parses differently than the author probably intended.
-
-    These are ``#ff0000`` (a comment) and text in curly quotes.
-    """
-    for node, path in source.scalars():
-        if _CURLY_QUOTED.fullmatch(node.value) and node.tag == PLAIN:
-            yield Warn.MISREAD_VALUE.about(
-                source.problem("curly quotes become part of the value: use straight quotes", path)
-            )
-        elif not node.value:
-            problem = source.problem("", path)
-            if problem.message:
-                yield Warn.MISREAD_VALUE.about(problem)

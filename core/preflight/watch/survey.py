@@ -45,6 +45,8 @@ from preflight.status.playbooks import (
 )
 from preflight.status.targets import TargetStatus, fleet_status
 from preflight.system.listing import first_few
+from preflight.warnings import NamedWarning
+from preflight.warnings.policy import without_flag
 from preflight.watch.applies import Applies
 from preflight.watch.imports import causes_in, import_count, needs_own_run
 from preflight.watch.observation import LOGIN, task_cause
@@ -281,7 +283,8 @@ class Survey:
     async def _try_playbook(self, queue: _Queue, targets: list[str]) -> None:
         """Check a playbook on the gathered targets, and release each of them from the queue.
 
-        If the playbook cannot be checked, its health checks are tried alone.
+        If the playbook cannot be checked, its health checks are tried alone. A mistake that
+        concerns only some targets does not keep the others from being checked.
         """
         playbook, error = queue.playbook, ""
 
@@ -296,14 +299,25 @@ class Survey:
             await self._check(playbook, targets, finish, with_tasks=not self._is_health_only)
         except _CANNOT_RUN as exc:
             cause = exc.problems[0] if isinstance(exc, ConfigError) else exc
-            error = debug_log.mask(f"{playbook.name} cannot be checked: {cause}")
+            error = debug_log.mask(without_flag(f"{playbook.name} cannot be checked: {cause}"))
             self._shared.errors.append(error)
+            if spared := self._spared_by(cause, targets):
+                self._start_run(queue, spared)
+                targets = [target for target in targets if target not in spared]
         if error:
             left = [target for target in targets if not queue.finished[target].is_set()]
             with suppress(*_CANNOT_RUN):  # the health is then unknown, with the first error
                 await self._check(playbook, left, finish, with_tasks=False)
         for target in targets:
             finish(target)
+
+    def _spared_by(self, cause: object, targets: list[str]) -> list[str]:
+        """Return the other targets, if the cause of a refusal concerns only some of them."""
+        if not isinstance(cause, NamedWarning):
+            return []
+        hosts = (host for host in self._project.hosts if host.name in targets)
+        spared = [host.name for host in hosts if not cause.subject.includes(host.name, host.groups)]
+        return spared if len(spared) < len(targets) else []
 
     async def _check(
         self,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 
 from preflight.errors import ConfigError, Problem
 from preflight.parsing.ansible_vault import encrypted_message, is_encrypted
@@ -156,9 +157,9 @@ class AnsibleLogin:
                 raise ConfigError([problem]) from None
             if is_encrypted(value):
                 problem = self._locator(name)(encrypted_message(_PREFIX + name))
-                self.warnings.append(Warn.ANSIBLE_VAULT.about(problem))
+                self.warnings.append(Warn.ANSIBLE_VAULT.about(problem, is_advisory=True))
             else:
-                self.warnings.append(Warn.ANSIBLE_SETTING_LOST.about(problem))
+                self.warnings.append(lost_setting(_PREFIX + name, problem.message).at(problem))
             return ""
 
     def _fill(self, value: object, budget: Iterator[int]) -> str:
@@ -238,8 +239,13 @@ def field_of(name: str, transport: str) -> str:
     return next((key for key, names in settings for each in names if _PREFIX + each == name), "")
 
 
+def lost_setting(variable: str, text: str) -> NamedWarning:
+    """Return the warning about a login variable. ``certain_mistakes.py`` may make it an error."""
+    return Warn.ANSIBLE_SETTING_LOST.saying(text, is_advisory=True).concerning(None, [variable])
+
+
 def _loss(name: str, value: object, connects: bool) -> NamedWarning | None:
-    lost = Warn.ANSIBLE_SETTING_LOST.saying
+    lost = partial(lost_setting, name)
     if is_connection_variable(name):
         return None if connects else lost(f"{name} has no effect: set this among the host's fields")
     if is_connection_variable(name.lower()):
@@ -247,5 +253,5 @@ def _loss(name: str, value: object, connects: bool) -> NamedWarning | None:
         return lost(f"{name} has no effect on the login: {fix}")
     if connects and any("{%" in text for text in texts_in(value)):
         text = f"{name} uses {{% … %}}, which stays text in a variable: write it with {{{{ }}}}"
-        return Warn.TEMPLATE_NOT_RENDERED.saying(text)
+        return Warn.TEMPLATE_NOT_RENDERED.saying(text, is_advisory=True)
     return None

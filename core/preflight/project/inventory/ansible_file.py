@@ -240,7 +240,10 @@ def _read_host_line(line: str, group: str, inventory: AnsibleInventory, locate: 
     if words and f"{words[-1]}#" in line:
         name = words[-1].partition("=")[0]
         message = f"the # in the value of {name} starts a comment: put the value in quotes"
-        inventory.warnings.append(Warn.MISREAD_VALUE.about(locate(message)))
+        warning = Warn.MISREAD_VALUE.about(locate(message), is_advisory=True)
+        if words[-1].endswith("="):  # as in colour=#ff0000, which leaves nothing of the value
+            warning = warning.concerning(None, [name], "")
+        inventory.warnings.append(warning)
     inventory.add_hosts(pattern, group, variables, locate)
 
 
@@ -250,9 +253,8 @@ def _read_variable_line(line: str, group: str, inventory: AnsibleInventory, loca
     # A comment after a value without quotes has become part of that value.
     if line.endswith(str(value)) and re.search(r"\s[#;]", str(value)):
         hint = "move the comment to its own line, or put the value in quotes"
-        inventory.warnings.append(
-            Warn.MISREAD_VALUE.about(locate(f"the value of {name} has a comment: {hint}"))
-        )
+        problem = locate(f"the value of {name} has a comment: {hint}")
+        inventory.warnings.append(Warn.MISREAD_VALUE.about(problem, is_advisory=True))
 
 
 def _assignment(text: str, *, strip: bool) -> tuple[str, object]:

@@ -81,7 +81,7 @@ def base_60_warnings(source: Source) -> Iterator[NamedWarning]:
     for node, path in source.scalars():
         if node.tag == PLAIN and _BASE_60.fullmatch(node.value):
             message = "digits with colons are read as one number, as in Ansible: put them in quotes"
-            yield Warn.MISREAD_VALUE.about(source.problem(message, path))
+            yield Warn.MISREAD_VALUE.about(source.problem(message, path), is_advisory=True)
 
 
 def is_portable(value: object) -> bool:

@@ -152,7 +152,8 @@ class _Assembly:
             fields = msgspec.structs.asdict(entry.host).items()
             written = {name: value for name, value in fields if value and name != "vars"}
             for violation in literal_templates(written):
-                self._warnings.append(Warn.TEMPLATE_NOT_RENDERED.about(entry.problem(violation)))
+                warning = Warn.TEMPLATE_NOT_RENDERED.about(entry.problem(violation))
+                self._warnings.append(warning.concerning([entry.host.name]))
 
         ansible_sources = self._ansible.sources if self._ansible else []
         return Inventory(
@@ -207,9 +208,9 @@ class _Assembly:
     def _variables(self, host_names: Sequence[str]) -> InventoryVariables:
         """Read the variable files, and collect the layers of all groups and hosts."""
         files, ansible = self._files, self._ansible
-        folders = self._variable_folders()
         group_names = dict.fromkeys(["all", *self._groups])
         names = dict.fromkeys([*host_names, LOCALHOST.name])
+        folders = self._variable_folders(group_names, names)
         group_files = [files.read(path / FOLDERS[0], group_names) for path in folders]
         host_files = [files.read(path / FOLDERS[1], names) for path in folders]
         self._problems += files.problems
@@ -247,7 +248,7 @@ class _Assembly:
     def _own_layer(self, name: str, values: dict[str, object], path: KeyPath) -> Layer:
         return Layer(name, values, {key: self._locate(*path, "vars", key) for key in values})
 
-    def _variable_folders(self) -> list[Path]:
+    def _variable_folders(self, groups: Collection[str], hosts: Collection[str]) -> list[Path]:
         """Return the folders in ``vars_dir``, and report those that are missing or forgotten."""
 
         def has_files(folder: Path) -> bool:
@@ -270,7 +271,15 @@ class _Assembly:
                 shown = folder.relative_to(self._folder) if is_inside else folder
                 name = shown.as_posix()
                 message = f"group_vars and host_vars in {name!r} are not read: add it to vars_dir"
-                self._warnings.append(Warn.VARS_FILE_IGNORED.about(locate(message)))
+                unread = VariableFiles(self._folder, AnsibleBuilder)
+                owners = [
+                    owner
+                    for kind, known in zip(FOLDERS, (groups, hosts), strict=True)
+                    for owner, layers in unread.read(folder / kind, known).items()
+                    if any(layer.values or layer.is_encrypted for layer in layers)
+                ]
+                warning = Warn.VARS_FILE_IGNORED.about(locate(message), is_advisory=not owners)
+                self._warnings.append(warning.concerning(owners))
         return folders
 
     def _ansible_entries(
@@ -362,7 +371,9 @@ def _ambiguous_names(
                 effect = Advice.GROUP_IS_SELECTED.format(name=host.name)
                 hint = "rename one" + Advice.SELECT_HOST.format(selector=HOST_PREFIX + host.name)
                 message = f"{host.name!r} is also a group{effect}: {hint}"
-                yield Warn.HOST_NAMED_LIKE_GROUP.about(entry.problem(Violation(("name",), message)))
+                problem = entry.problem(Violation(("name",), message))
+                warning = Warn.HOST_NAMED_LIKE_GROUP.about(problem, is_advisory=True)
+                yield warning.concerning(None, value=host.name)
 
 
 class GroupTree:

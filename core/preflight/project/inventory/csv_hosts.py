@@ -25,7 +25,7 @@ from preflight.errors import ConfigError, Problem
 from preflight.parsing.booleans import parse_boolean
 from preflight.parsing.source import read_text, scalar
 from preflight.parsing.text_file import paste_error_hint
-from preflight.project.inventory.ansible_connection import field_of
+from preflight.project.inventory.ansible_connection import field_of, lost_setting
 from preflight.project.inventory.hosts import MAC_NAME, HostEntry, LoginCell
 from preflight.project.schema import Violation, convert, violations
 from preflight.warnings import NamedWarning, Warn
@@ -60,6 +60,7 @@ _LOGIN_HEADINGS = {
         r"(ssh|login|remote|admin)?(user|login|(user)?account|benutzer|utilisateur)(name)?"
     ),
 }
+_WORDS_FOR_YES = ("yes", "ja", "oui", "si", "sí", "sì", "sim", "tak", "да", "x", "1")
 _WORDS_FOR_NO = ("nein", "non", "nee", "nej", "nei", "nie", "não", "нет")
 
 
@@ -189,7 +190,7 @@ class HostTable:
             field = field_of(column.lower(), "ssh")
             if field in _FIELDS and (unset := [row for row in rows if field not in row.cells]):
                 message = f"{column} has no effect on the login: name the column {field!r}"
-                self._warn(Warn.ANSIBLE_SETTING_LOST.saying(message), unset[0].line)
+                self._warn(lost_setting(column, message), unset[0].line)
 
             cells = [row.cells[column] for row in rows]
             if all(parse_boolean(cell) is not None for cell in cells):
@@ -197,7 +198,10 @@ class HostTable:
                     row.cells[column] = "true" if parse_boolean(cell) else "false"
             elif cell := next(filter(_misread_hint, cells), ""):  # one warning for each column
                 message = f"{column}: {cell!r} is a string, {_misread_hint(cell)}"
-                self._warn(Warn.MISREAD_VALUE.saying(message), rows[cells.index(cell)].line)
+                warning = Warn.MISREAD_VALUE.saying(message, is_advisory=True)
+                if all(map(_is_yes_or_no, cells)):  # in any other column, the word may be meant
+                    warning = warning.concerning(None, [column], cell)
+                self._warn(warning, rows[cells.index(cell)].line)
 
     def _warn(self, warning: NamedWarning, line: int) -> None:
         self.warnings.append(warning.at(Problem("", file=self._file, line=line)))
@@ -250,6 +254,11 @@ def _totals_label(row: _Row) -> str:
     # If the name is empty or a count, the label may be in any column.
     candidates = row.cells.values() if _NUMBER.fullmatch(name) else [name]
     return next(filter(_TOTALS_LABEL.fullmatch, candidates), "")
+
+
+def _is_yes_or_no(cell: str) -> bool:
+    words = (*_WORDS_FOR_YES, *_WORDS_FOR_NO, "no", "0")
+    return parse_boolean(cell) is not None or cell.lower() in words
 
 
 def _misread_hint(cell: str) -> str:

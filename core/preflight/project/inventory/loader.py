@@ -152,7 +152,7 @@ def read_project(folder: Path, source: Source) -> Project:
         watch_problems=watch_problems,
         warnings=[
             *inventory.warnings,
-            *map(Warn.TEMPLATE_NOT_RENDERED.about, templates),
+            *(Warn.TEMPLATE_NOT_RENDERED.about(each, is_advisory=True) for each in templates),
             *map(Warn.INVALID_WATCH_SETTING.about, watch_problems),
         ],
         warning_levels=config.warnings or {},

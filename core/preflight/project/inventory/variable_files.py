@@ -74,15 +74,11 @@ class VariableFiles:
             found = [name + suffix for suffix in _SUFFIXES if name + suffix in unused]
             if not found:
                 continue
-            layers[name] = self.layers(folder / found[0])
+            layers[name] = self.layers(folder / found[0], name)
             # "a.yml" may also be the name of another host.
             for other in (entry for entry in found[1:] if entry not in names):
-                self._warn(
-                    Warn.VARS_FILE_IGNORED.saying(
-                        f"is ignored in favour of {found[0]}: merge the two"
-                    ),
-                    folder / other,
-                )
+                message = f"is ignored in favour of {found[0]}: merge the two"
+                self._warn_of_ignored(folder / other, message, name, layers[name])
             for entry in (entry for entry in found if entry == name or entry not in names):
                 del unused[entry]
 
@@ -90,17 +86,31 @@ class VariableFiles:
         by_lowercase = {name.lower(): name for name in names} if unused else {}
         for entry in unused:  # one with quite another name may belong to another inventory
             if (owner := entry.partition(".")[0]) in names or (owner := Path(entry).stem) in names:
+                if owner in layers and Path(entry).suffix.lower() not in _SUFFIXES:
+                    continue  # such as lobby.yml.orig next to lobby.yml
                 message = f"is ignored because of its extension: rename it to {owner}.yml"
             elif owner := by_lowercase.get(Path(entry).stem.lower()):
                 message = f"is ignored because of upper or lower case: did you mean {owner!r}?"
             else:
                 continue
-            self._warn(Warn.VARS_FILE_IGNORED.saying(message), folder / entry)
+            self._warn_of_ignored(folder / entry, message, owner, layers.get(owner, ()))
         return layers
 
-    def layers(self, path: Path) -> list[Layer]:
-        """Return the layer of a file, or those of all files in a folder."""
-        return [self._layer(file) for file in self._files(path, ())]
+    def layers(self, path: Path, owner: str = "all") -> list[Layer]:
+        """Return the layer of a host's or group's file, or those of all files in its folder."""
+        return [self._layer(file, owner) for file in self._files(path, ())]
+
+    def _warn_of_ignored(self, path: Path, message: str, owner: str, read: Sequence[Layer]) -> None:
+        """Warn about an ignored entry. It is an error if ``owner`` certainly loses values."""
+        ending = path.name.lower().removeprefix(owner.lower())
+        is_lost = False
+        if ending.removesuffix(".txt") in _SUFFIXES:  # lobby.yml.off is probably off on purpose
+            known = {name: value for layer in read for name, value in layer.values.items()}
+            is_lost = any(
+                layer.is_encrypted or not layer.values.items() <= known.items()
+                for layer in VariableFiles(self._project, self._builder).layers(path)
+            )
+        self._warn(Warn.VARS_FILE_IGNORED.saying(message, is_advisory=not is_lost), path, owner)
 
     def _list(self, folder: Path) -> list[str]:
         """List a folder without hidden files and editors' backups."""
@@ -121,7 +131,7 @@ class VariableFiles:
                 if entry.suffix in (("",) if os.path.isdir(entry) else _SUFFIXES):
                     yield from self._files(entry, (*ancestors, real))
 
-    def _layer(self, path: Path) -> Layer:
+    def _layer(self, path: Path, owner: str) -> Layer:
         is_inside = path.is_relative_to(self._project)
         shown = path.relative_to(self._project) if is_inside else path
         layer = Layer(shown.as_posix())
@@ -129,7 +139,7 @@ class VariableFiles:
         try:
             text = read_text(path)
             if text.startswith(VAULT_HEADER):
-                self._warn(Warn.ANSIBLE_VAULT.saying(ENCRYPTED_FILE_MESSAGE), path)
+                self._warn(Warn.ANSIBLE_VAULT.saying(ENCRYPTED_FILE_MESSAGE), path, owner)
                 return Layer(layer.name, is_encrypted=True)
             source = parse_source(str(path), text, self._builder)
         except ConfigError as exc:
@@ -145,5 +155,5 @@ class VariableFiles:
             layer.set(name, value, partial(source.problem, path=(name,), key=True))
         return layer
 
-    def _warn(self, warning: NamedWarning, path: Path) -> None:
-        self.warnings.append(warning.at(Problem("", file=str(path))))
+    def _warn(self, warning: NamedWarning, path: Path, owner: str) -> None:
+        self.warnings.append(warning.at(Problem("", file=str(path))).concerning([owner]))

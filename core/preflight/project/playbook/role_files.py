@@ -1,7 +1,7 @@
 """Read the ``defaults`` and ``vars`` folders beside an ``action.yml``, as Ansible reads a role's.
 
 An older action may keep something else under these names. So a file that does not hold variables
-is left out with a warning, which a project from ``init`` makes an error.
+is left out with the warning ``vars_file_ignored``, which is an error by default.
 """
 
 from __future__ import annotations
@@ -61,11 +61,12 @@ def _backslash_warnings(source: Source) -> Iterator[NamedWarning]:
             if like_ansible.has_doubled_backslashes(node.value):
                 cause = r"inside {{ }}, \\ stays two backslashes, as in Ansible"
                 problem = source.problem(f"{cause}: if you mean one, write it once", path)
-                yield Warn.MISREAD_VALUE.about(problem)
+                yield Warn.MISREAD_VALUE.about(problem, is_advisory=True)
             if escape := like_ansible.lone_escape(node.value):
                 cause = "inside {{ }}, " + escape + " keeps its backslash, as in Ansible"
                 fix = "for a newline or a tab, write the whole value in YAML's double quotes"
-                yield Warn.MISREAD_VALUE.about(source.problem(f"{cause}: {fix}", path))
+                problem = source.problem(f"{cause}: {fix}", path)
+                yield Warn.MISREAD_VALUE.about(problem, is_advisory=True)
 
 
 class RoleFiles:

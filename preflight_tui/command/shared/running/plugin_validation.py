@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from preflight.engine.first_schemas import refuse_bad_params, tasks_without_schema
 from preflight.engine.preparation import Prepared
 from preflight.engine.validation import PluginStartNeededError, blocking_errors
+from preflight.engine.warning_scope import refusal_of_run
 from preflight.errors import Problem, sort_problems
 from preflight.system.processes import kill_all
 from preflight_tui.command.shared.signals import cancel_on_signal
@@ -42,8 +43,7 @@ class TwoStepValidation:
 
     async def _ask_plugins(self, prepared: Prepared) -> None:
         if self._is_postponed and (problems := await _blocking_errors_in_thread(prepared)):
-            warnings = prepared.project.warnings
-            raise prepared.warning_policy.refusal(sort_problems(problems), warnings)
+            raise refusal_of_run(prepared, sort_problems(problems))
         if tasks := tasks_without_schema(prepared):  # the step above may have cached some
             await refuse_bad_params(prepared, tasks, self._notify)
 

@@ -11,6 +11,7 @@ from msgspec import structs
 
 from preflight.engine.preparation import Prepared, try_prepare
 from preflight.engine.validation import blocking_errors
+from preflight.engine.warning_scope import refusal_of_run
 from preflight.errors import ConfigError, Problem, sort_problems
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.actions.remote import locate
@@ -58,10 +59,12 @@ def prepare_request(
     Raises :class:`ConfigError` with all problems, including those that ``validate`` returns.
     It carries the project's warnings, or those of ``find_warnings`` if the whole playbook loaded.
     """
+    is_binding = fetch and not request.dry_run  # only runs and stage fetch
     if request.bundle:
         from preflight_tui.command.shared.running.bundle_run import prepare_bundle_run
 
-        return _with_flag_warnings(prepare_bundle_run(_with_flags(request, args), args), args)
+        prepared = prepare_bundle_run(_with_flags(request, args), args)
+        return _with_flag_warnings(prepared, args, is_binding=is_binding)
     remotes = make_fetcher(args) if fetch else locate
     prepared, problems = try_prepare(
         _with_flags(request, args),
@@ -77,17 +80,25 @@ def prepare_request(
             raise ConfigError(f"{path} is a review, not a playbook: use apply --reviewed {path}")
         if prepared is None:
             raise ConfigError(sort_problems(problems))
-        warnings = prepared.project.warnings
-        if find_warnings is not None and is_loaded:
-            warnings = sort_problems(find_warnings(prepared))
+        if find_warnings is None:
+            raise refusal_of_run(prepared, sort_problems(problems))
+        warnings = (
+            sort_problems(find_warnings(prepared)) if is_loaded else prepared.project.warnings
+        )
         raise prepared.warning_policy.refusal(sort_problems(problems), warnings)
-    return _with_flag_warnings(prepared, args)
+    return _with_flag_warnings(prepared, args, is_binding=is_binding)
 
 
-def _with_flag_warnings(prepared: Prepared, args: Namespace) -> Prepared:
-    if not getattr(args, "has_empty_tags", False):
+def _with_flag_warnings(prepared: Prepared, args: Namespace, *, is_binding: bool) -> Prepared:
+    """``is_binding`` says that the selected tasks will change machines, now or from a bundle."""
+    if getattr(args, "save", None) is not None:
+        prepared = structs.replace(prepared, saves_review=True)
+    if not getattr(args, "has_empty_tags", False) or args.tags:
         return prepared
-    warning = Warn.EMPTY_TAGS.saying("an empty --tags is ignored, and leaves out no task")
+    warning = Warn.EMPTY_TAGS.saying(
+        "an empty --tags leaves out no task: name a tag, or pass --tags all for every task",
+        is_advisory=not (is_binding or prepared.saves_review),
+    )
     return structs.replace(prepared, retry_warnings=[*prepared.retry_warnings, warning])
 
 
