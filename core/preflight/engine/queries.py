@@ -185,7 +185,7 @@ async def gather_facts(
         limit = asyncio.timeout_at(deadline)
         try:
             async with limit, semaphore, connect(host, last_seen, limit) as target:
-                facts = await collect_facts(target, custom_facts, lambda _: None)
+                facts = await collect_facts(target, custom_facts, lambda _name, _message: None)
                 last_seen.record_facts(host.name, facts)
                 if wanted := ansible_facts.get(host.name):
                     return {**facts, ALL_FACTS: await collect_ansible_facts(target, wanted)}

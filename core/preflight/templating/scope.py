@@ -68,6 +68,7 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
     vars: dict[str, object] = {}
     facts: dict[str, object] = {}
     ansible_facts: dict[str, object] = {}  # those that were gathered, without "ansible_"
+    failed_facts: dict[str, str] = {}  # why each of these custom facts is null
     env: dict[str, object] = {}
     target: dict[str, object] = {}
     item: dict[str, object] = {}

@@ -269,35 +269,6 @@ def names_of_any_type(text: Text) -> set[str]:
     return names
 
 
-def lookups_that_expect_null(text: Text) -> Iterator[tuple[str, ...]]:
-    """Yield the lookups that a template tests for a value, or replaces if they are null."""
-    tree = _tree(text)
-    tested: list[nodes.Node | None] = [tree] if text.condition else []
-    for node in tree.find_all(nodes.Node):
-        match node:
-            case nodes.If() | nodes.CondExpr():
-                tested.append(node.test)
-            case nodes.Or() | nodes.And():
-                tested.append(node.left)
-            case nodes.Not() | nodes.Test(name="none" | "string" | "truthy" | "falsy"):
-                tested.append(node.node)
-            case nodes.Compare(ops=[nodes.Operand(expr=nodes.Const(value=None | ""))]):
-                tested.append(node.expr)
-            case nodes.Filter(name="default" | "d", args=[nodes.Const(value=None | "")] | []):
-                tested.append(node.node)
-            case nodes.Filter(name="default" | "d") if len(node.args) + len(node.kwargs) > 1:
-                tested.append(node.node)  # only default(x, true) replaces null
-            case nodes.Filter(name="ternary" | "bool"):
-                tested.append(node.node)
-            case _:
-                pass
-    for value in (part for node in filter(None, tested) for part in operands(node)):
-        while isinstance(value, nodes.Filter) and value.node:
-            value = value.node
-        if path := lookup_path(value):
-            yield path
-
-
 def _assigned_names(text: Text) -> set[str]:
     return {node.name for node in _tree(text).find_all(nodes.Name) if node.ctx != "load"}
 

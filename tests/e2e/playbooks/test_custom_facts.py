@@ -62,7 +62,7 @@ def test_rejects_invalid_fact_name(site: Path) -> None:
 
 
 async def test_hanging_fact_command_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    warnings: list[str] = []
+    failures: dict[str, str] = {}
     quick_finished = asyncio.Event()
     async with LocalTarget("here") as target:
 
@@ -74,9 +74,43 @@ async def test_hanging_fact_command_times_out(monkeypatch: pytest.MonkeyPatch) -
 
         monkeypatch.setattr(target, "exec", run_script)
         commands = {"slow": "sleep 1000", "quick": "echo 1"}
-        collecting = asyncio.create_task(collect_facts(target, commands, warnings.append))
+        collecting = asyncio.create_task(collect_facts(target, commands, failures.__setitem__))
         await eventually(quick_finished.is_set)
         await advance_clock(30)
         facts = await collecting
     assert facts["own"] == {"slow": None, "quick": "1"}
-    assert [*map(str, warnings)] == ["facts.own.slow is null: its command timed out after 30 s"]
+    assert failures == {"slow": "facts.own.slow is null: its command timed out after 30 s"}
+
+
+@pytest.mark.parametrize(
+    ("task", "written"),
+    [
+        ({"content": "room={{ facts.own.broken }}"}, None),
+        ({"content": "room={{ room }}"}, None),
+        ({"content_template": "room.j2"}, None),
+        ({"content": "room={{ facts.own.broken | default('Hall') }}"}, None),
+        ({"content": "a", "when": "facts.own.broken != 'Hall'"}, None),
+        ({"content": "room={{ facts.own.broken | default('Hall', true) }}"}, "room=Hall"),
+        ({"content": "room={{ room or 'Hall' }}"}, "room=Hall"),
+        ({"content": "room={{ facts.own.gone }}"}, "room="),
+        ({"content": "room={{ room }}", "ignore_warnings": "custom_fact_failed"}, "room="),
+        ({"content": "room={{ facts.own.broken }}", "when": "facts.own.broken"}, "old"),
+        ({"content": "room={{ facts.own.broken }}", "when": "facts.cpus < 0"}, "old"),
+    ],
+)
+def test_failed_fact_fails_only_a_task_without_a_fallback(
+    site: Path, task: dict[str, str], written: str | None
+) -> None:
+    params = {key: value for key, value in task.items() if key.startswith("content")}
+    keys = {key: value for key, value in task.items() if key not in params}
+    first = {"directory": {"path": f"{site}/made"}}
+    tasks = [first, {"file": {"dest": f"{site}/out", **params}, **keys}]
+    playbook = {"vars": {"room": "{{ facts.own.broken }}"}, "tasks": tasks}
+    (site / "site.yml").write_text(json.dumps(playbook))
+    (site / "room.j2").write_text("room={{ facts.own.broken }}")
+    (site / "out").write_text("old")
+    applied = preflight(site, "apply", "site.yml")
+    assert applied.code == (0 if written else 1), applied
+    assert ("--ignore-warning custom_fact_failed" in applied.out) is (written is None)
+    assert (site / "out").read_text() == (written or "old")
+    assert (site / "made").exists() is (written is not None)

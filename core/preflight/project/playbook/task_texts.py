@@ -45,10 +45,15 @@ class TaskTexts:
 
 def read_template(task: TaskSpec, playbook: Playbook) -> tuple[Path, str] | None:
     """Return the path and text of the task's ``content_template``, if it can be read."""
+    return read_template_beside(task, playbook.path)
+
+
+def read_template_beside(task: TaskSpec, playbook: Path) -> tuple[Path, str] | None:
+    """Like :func:`read_template`, given only the playbook's path."""
     name = task.params.get("content_template")
     if not isinstance(name, str):
         return None
-    path = resolve_source(name, task.folders(playbook.path))
+    path = resolve_source(name, task.folders(playbook))
     try:
         return path, decode(read_limited(path))
     except (OSError, ValueError):

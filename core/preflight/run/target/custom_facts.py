@@ -8,7 +8,6 @@ from typing import TypeAlias
 
 from preflight.interfaces.target import NO_SHELL, Target
 from preflight.system.cancellation import unwrap_exception_group
-from preflight.warnings import NamedWarning, Warn
 
 Commands: TypeAlias = Mapping[str, str | Mapping[str, str]]
 """Maps a fact's name to a script, or to one script per OS family."""
@@ -17,11 +16,12 @@ _TIMEOUT_S = 30.0
 
 
 async def collect_facts(
-    target: Target, commands: Commands, warn: Callable[[NamedWarning], None]
+    target: Target, commands: Commands, on_failure: Callable[[str, str], None]
 ) -> dict[str, object]:
     """Return the target's facts, with the custom ones under ``own``.
 
-    A fact whose command fails is ``None``, and its error is passed to ``warn``.
+    A fact whose command fails is ``None``, and ``on_failure`` gets its name and a message.
+    A command that fails without printing an error is expected to, so that is no failure.
     """
 
     async def gather(name: str, command: str | Mapping[str, str]) -> str | None:
@@ -32,20 +32,14 @@ async def collect_facts(
             async with asyncio.timeout(_TIMEOUT_S):
                 result = await target.exec(script)
         except TimeoutError:
-            warn(
-                Warn.CUSTOM_FACT_FAILED.saying(
-                    f"facts.own.{name} is null: its command timed out after {_TIMEOUT_S:g} s"
-                )
-            )
+            cause = f"its command timed out after {_TIMEOUT_S:g} s"
+            on_failure(name, f"facts.own.{name} is null: {cause}")
             return None
         if result.exit_code == 0:
             return result.text.rstrip("\r\n")
         if result.stderr.strip():
-            warn(
-                Warn.CUSTOM_FACT_FAILED.saying(
-                    f"facts.own.{name} is null: {result.error_text.strip().splitlines()[-1]}"
-                )
-            )
+            cause = result.error_text.strip().splitlines()[-1]
+            on_failure(name, f"facts.own.{name} is null: {cause}")
         return None
 
     facts = await target.facts()

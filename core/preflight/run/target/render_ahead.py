@@ -3,9 +3,10 @@
 Variables and facts stay the same during a run, so only what reads a result has to wait for its
 turn. A task that may not run, or may fail, does not count. The run takes over what was rendered.
 
-If a task has a ``template_error``, that task fails and all other tasks are skipped. The tasks that
-do not count are those that the test of requirements leaves out (``run/requirements.py``), handlers,
-and tasks that need a registered result. A loop counts only if none of its items can be rendered.
+If a task has a ``template_error``, or reads a custom fact that has failed, that task fails and all
+other tasks are skipped. The tasks that do not count are those that the test of requirements leaves
+out (``run/requirements.py``), handlers, and tasks that need a registered result. A loop counts only
+if none of its items can be rendered.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.run.context import TargetContext
+from preflight.run.inputs.failed_facts import root_scope
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.target.task_pass import TaskPass
@@ -41,6 +43,8 @@ async def render_ahead(plan: TargetPlan, context: TargetContext) -> dict[int, Ta
     for index, spec in enumerate(plan.tasks):
         if spec.tolerates_failure or spec.on_change or spec.key in plan.skipped_by_tag:
             continue
+        if context.scope.failed_facts:
+            scopes = Scopes(root_scope(context, spec))
         try:
             if scopes.actions_enabled(spec):
                 module = context.module_inputs(spec.module)
@@ -50,7 +54,7 @@ async def render_ahead(plan: TargetPlan, context: TargetContext) -> dict[int, Ta
                 if not spec.reads:
                     rendered[index] = inputs
         except PreflightError as exc:
-            if exc.reason is Reason.TEMPLATE_ERROR:
+            if exc.reason in (Reason.TEMPLATE_ERROR, Reason.WARNING_AS_ERROR):
                 guard = await _failing_guard(replace(plan, tasks=plan.tasks[:index]), context)
                 raise guard or RenderingError(spec, exc) from exc
     return rendered

@@ -60,6 +60,7 @@ from preflight.run.target.task_pass import TaskPass
 from preflight.run.task.retries import retry_delays
 from preflight.templating.derived import DerivedSecrets
 from preflight.templating.scope import Scope
+from preflight.warnings import Warn
 
 if TYPE_CHECKING:
     from preflight.run.rollout.gate import Gate, Stage
@@ -425,13 +426,17 @@ class TargetRun:
     async def _build_scope(self, target: Target) -> Scope:
         """Build the template scope, gathering facts only if a template needs them."""
         facts: dict[str, object] = {}
+        failed_facts: dict[str, str] = {}
         if self._plan.needs_facts:
-            facts = await collect_facts(target, self._plan.own_facts, self.report.warn)
+            facts = await collect_facts(target, self._plan.own_facts, failed_facts.__setitem__)
+        for message in failed_facts.values():  # only a task that reads the fact fails
+            self.report.warn(Warn.CUSTOM_FACT_FAILED.saying(message, is_advisory=True))
         wanted = wanted_facts(self._plan, self._context.playbook)
         secrets = DerivedSecrets(self._context.secret, self._context.hide)
         return Scope(
             vars=self._plan.vars,
             facts=facts,
+            failed_facts=failed_facts,
             ansible_facts=usable_facts(await collect_ansible_facts(target, wanted), self._plan),
             env=cast("dict[str, object]", facts.get("env", {})),
             target=self._plan.names(),

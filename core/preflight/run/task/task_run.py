@@ -42,6 +42,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.run.context import Modules, TargetContext
 from preflight.run.inputs.bundled_sources import unpack_for_plugin, verify_folders
+from preflight.run.inputs.failed_facts import root_scope
 from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
@@ -75,7 +76,7 @@ _log = logging.getLogger(__name__)
 
 def resolve_task(context: TargetContext, spec: TaskSpec) -> TaskInputs:
     """Return the inputs of a task on a target, with the results that are registered so far."""
-    scope = Scopes(context.scope, context.results.get).of(spec)
+    scope = Scopes(root_scope(context, spec), context.results.get).of(spec)
     return TaskInputs(spec, scope, context.module_inputs(spec.module), context.playbook)
 
 
@@ -298,7 +299,8 @@ class TaskRun:
     def _is_enabled(self) -> bool:
         """Evaluate the conditions of the enclosing actions and, without a loop, of the task."""
         context, spec, inputs = self._context, self._spec, self._inputs
-        scopes = Scopes(context.scope.tracking_secrets(inputs.secrets), context.results.get)
+        root = root_scope(context, spec).tracking_secrets(inputs.secrets)
+        scopes = Scopes(root, context.results.get)
         if not scopes.actions_enabled(spec):
             return False
         return inputs.items.is_loop or evaluate_condition(spec.when, inputs.scope)

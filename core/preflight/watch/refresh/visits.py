@@ -179,7 +179,7 @@ class _Visit:
         self._last_seen.record_newer_commit(name, newer)
         if self._order.is_asked:
             with suppress(PreflightError):  # the facts keep their age
-                facts = await collect_facts(target, {}, lambda _warning: None)
+                facts = await collect_facts(target, {}, lambda _name, _message: None)
                 self._last_seen.record_facts(name, facts)
         answer, log = await list_apps(target), None
         if app := answer.main_app:
