@@ -100,6 +100,8 @@ class FolderRules(NamedTuple):
     """Whether what the action's task excludes is litter, and so is deleted on the target."""
     needs_content: bool = False
     """Whether emptying it gets ``folder_emptied`` even from the checkout that has filled it."""
+    is_public: bool = False
+    """Whether its files are meant to be shown, and so are copied even if they are private."""
     guards_build: bool = False
     """Whether it gets ``older_version`` although it is an app's build."""
 

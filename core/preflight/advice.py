@@ -68,6 +68,7 @@ class ParamAdvice(Enum):
         "exclude them and use 'file' with mode: \"0600\" and their reader as owner",
         "move them out of the source",
     )
+    SET_MODE = "mode", 'give all files mode: "0644" or ', ""
     SPARE = "exclude", "to exclude, or to keep if it is a default", "with only one of the two tasks"
     KEEP_WRITTEN = "keep", "if a program on the target writes it, list it in the task's keep; ", ""
     OR_DELETE = "delete", ", or set delete: true", ""

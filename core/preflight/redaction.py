@@ -69,7 +69,7 @@ def without_hint(change: Change) -> Change:
 
 
 def readable_secret_warning(path: str, *, windows: bool) -> NamedWarning:
-    problem = f"{path} gets a secret, but every account can read it"
+    problem = f"{path} is to hold a secret, but every account can read it"
     if windows:
         return Warn.READABLE_SECRET.saying(f"{problem}: set access and only_access on its folder")
     return Warn.READABLE_SECRET.saying(f"{problem}: set mode: '0600', or another explicit mode")

@@ -261,7 +261,10 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
     modules = {task.module for plan in prepared.plans for task in plan.all_tasks}
     plugins = [plugin for plugin in prepared.discovery.plugins if plugin.name in modules]
     staged: dict[tuple[str, str], StagedPlugin] = {}
-    warn = cache(partial(print_warning, prepared.warning_policy))
+    policy = prepared.warning_policy
+    if not args.plaintext_secrets:  # a bundle leaves the controller, so the default is stricter
+        policy = replace(policy, levels={Warn.PLAINTEXT_PASSWORD: "error", **policy.levels})
+    warn = cache(partial(print_warning, policy))
 
     def stage_once(plugin: DiscoveredPlugin, machine: Machine) -> StagedPlugin:
         key = plugin.name, machine.platform

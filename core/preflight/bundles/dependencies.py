@@ -268,11 +268,11 @@ class Dependencies:
             return
         finding = f"Git ignores {name}" if is_ignored else f"your repository does not have {name}"
         text = (
-            f"{finding}, in the config of plugin {task.module}, but a bundle holds it "
-            "unencrypted: if it is a login, guard the bundle, or give its full path on the target"
+            f"{finding}, in the config of plugin {task.module}, but the bundle would hold it "
+            "unencrypted: if it is a login, install it on the target, and give its full path there"
         )
-        warning = task.warning(Warn.PLUGIN_LOGIN_BUNDLED.saying(text))
-        warning.is_advisory = not is_ignored  # 0.12.0 staged such a file under any policy
+        is_guess = not self._logins.looks_confidential(path)
+        warning = task.warning(Warn.PLUGIN_LOGIN_BUNDLED.saying(text, is_advisory=is_guess))
         self.warnings.append(warning)
         if not warning.is_waived:
             self._named_logins.add(path)

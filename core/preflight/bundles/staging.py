@@ -37,6 +37,7 @@ from preflight.bundles.manifest import (
 )
 from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, encode_plan
 from preflight.bundles.plugins import StagedPlugin
+from preflight.bundles.private_sources import add_private_sources
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError
 from preflight.events.masking.names import is_plaintext_password
@@ -190,6 +191,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
                 writer.add(f"{name}/{EMPTY_MARKER}", b"")
             if links := dependencies.links.get(file):
                 writer.add(f"{name}/{BUNDLED_LINKS}", msgspec.json.encode(links, order="sorted"))
+        add_private_sources(writer, files, config.vault)
         _add_origins(writer, files, dependencies, SyncMemory(config.project.folder))
         # This follows the files, so that a real preflight.yml among them wins over the empty one.
         _mark_project(writer, project_of(playbook.parent), layout)
@@ -299,15 +301,16 @@ def _plaintext_warnings(plan: BundledPlan) -> Iterator[NamedWarning]:
     values: list[object] = [plan.vars, plan.plugins]
     values += [{str(asked.path[-1]): answer.value} for asked, answer in plan.inventory or ()]
     for task in (*plan.tasks, *plan.health):
-        values += [task.params, task.become, task.for_each]
-        values += [action.inputs.given for action in task.actions]
+        if Warn.PLAINTEXT_PASSWORD not in task.ignored_warnings:
+            values += [task.params, task.become, task.for_each]
+            values += [action.inputs.given for action in task.actions]
     roles = (action.role for action in actions_of([*plan.tasks, *plan.health]) if action.role)
     values += [role.layers for role in roles]
     for keys, text in texts_with_paths((), values):
         if is_plaintext_password(keys[-1], text):
             hint = "run preflight secret encrypt NAME, and write secret:NAME"
             yield Warn.PLAINTEXT_PASSWORD.saying(
-                f"the bundle contains the value of {keys[-1]!r} in plain text: {hint}"
+                f"the bundle would contain the value of {keys[-1]!r} in plain text: {hint}"
             )
 
 

@@ -22,6 +22,7 @@ from preflight.bundles.layout import relocate
 from preflight.bundles.legacy import is_legacy_plan, read_legacy_plan
 from preflight.bundles.manifest import Manifest
 from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, decode_plan
+from preflight.bundles.private_sources import private_sources
 from preflight.bundles.reader import BundleReader
 from preflight.bundles.selection import machine_mismatch
 from preflight.bundles.signature import verify_signature
@@ -31,6 +32,7 @@ from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.task_keys import slug
 from preflight.project.settings import SecretFile, SecretsConfig
+from preflight.sources.private import add_bundle
 from preflight.system.locks import file_lock, lock_until_exit
 from preflight.system.paths import make_private_directory
 
@@ -82,6 +84,7 @@ def open_bundle(
         try:
             kept = set[str]() if whole else _stay_packed(manifest, content)
             bundle.unpack(content, kept)
+            add_bundle(content, private_sources(bundle, is_legacy=is_legacy))
             for name in manifest.files.keys() - kept:
                 if name.endswith(f"/{EMPTY_MARKER}"):  # a plugin would take it for content
                     (content / name).unlink()

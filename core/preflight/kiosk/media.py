@@ -207,5 +207,6 @@ RULES = FolderRules(
     _judge_names,
     _TRIAL,
     excludes_litter=True,
+    is_public=True,
     needs_content=True,
 )

@@ -241,10 +241,12 @@ def _removal_guard(path: str) -> str:
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     yield from lint_wildcard(task.params, "path")
     mode = known_mode(task.params.get("mode"), is_folder=True) or 0
-    if unsearchable := ((mode & 0o444) >> 2) & ~mode:
+    unsearchable = ((mode & 0o444) >> 2) & ~mode
+    if unsearchable and task.params.get("ensure") != "absent":
         fix = f'write "{mode | unsearchable:04o}"'
         yield Warn.FOLDER_NOT_SEARCHABLE.saying(
-            f"mode {mode:04o} lets accounts list the directory, but not open its files: {fix}"
+            f"mode {mode:04o} lets accounts list the directory, but not open its files: {fix}",
+            is_advisory=bool(mode & 0o100),  # it works for its owner
         )
 
 

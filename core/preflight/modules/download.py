@@ -99,6 +99,7 @@ from preflight.module_support.web.urls import display_url, parse_url
 from preflight.parsing.modes import parse_mode
 from preflight.project.settings import Duration, parse_duration
 from preflight.redaction import is_private_mode
+from preflight.system.patterns import lazy_pattern
 from preflight.transfers.content import (
     ABSENT,
     Side,
@@ -126,6 +127,11 @@ from preflight.warnings import NamedWarning, Warn
 
 _COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)
 _NOT_A_PAGE = re.compile(r"\.(?!\w?html?$|php$|aspx?$)\w+$", re.IGNORECASE)
+_PAGE_START = lazy_pattern(
+    r"(?is)\s*(?><\?xml.*?>\s*)?(?><!--.*?-->\s*)*"
+    r"<(!doctype\s+html|html|head|body|meta|script|title|form|div|h1|p|a|br?)[\s>]"
+)
+_MAX_PAGE_BYTES = 4 * 1024 * 1024
 _Checksum = Annotated[
     str,
     Meta(pattern=r"^(sha256:|SHA256:)?[0-9a-fA-F]{64}$", description="a SHA-256 of 64 hex digits"),
@@ -322,15 +328,24 @@ async def _fetch(params: DownloadParams, spool: Spool, ctx: TaskContext) -> str:
     """Fill the spool, and return its SHA-256."""
     timeout_s = max(1, math.ceil(parse_duration(params.timeout)))
     actual, response = await params.download.run(spool, timeout_s, ctx)
-    is_page = response.header("content-type").lower().startswith("text/html")
-    if is_page and not params.sha256 and _NOT_A_PAGE.search(params.dest):
+    is_html = response.header("content-type").lower().startswith("text/html")
+    if is_html and _expects_no_page(params) and await _is_page(spool):
         problem = f"the server sent a web page for {params.dest}, perhaps for a login"
-        ctx.warn(
-            Warn.DOWNLOAD_IS_WEB_PAGE.saying(
-                f"{problem}, and later runs keep it: check url, and set checksum"
-            )
-        )
+        ctx.warn(Warn.DOWNLOAD_IS_WEB_PAGE.saying(f"{problem}: check url and headers"))
+        ctx.raise_if_refused()
     return actual
+
+
+def _expects_no_page(params: DownloadParams) -> bool:
+    asks_for_page = parse_url(params.url).path.lower().endswith((".html", ".htm"))
+    return bool(_NOT_A_PAGE.search(params.dest)) and not (params.sha256 or asks_for_page)
+
+
+async def _is_page(spool: Spool) -> bool:
+    """Some servers call everything ``text/html``, so the content must look like a page too."""
+    if spool.size > _MAX_PAGE_BYTES:
+        return False
+    return bool(_PAGE_START.match((await spool.read()).decode("utf-8-sig", "replace")))
 
 
 def _expect_checksum(params: DownloadParams, actual: str, state: PathState) -> None:

@@ -30,8 +30,8 @@ version](../transfers.md#protect-git-ignored-videos-when-several-people-apply).
 ## Set a file's permissions and owner
 
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
-or 0755 if its source is executable. Every account can read such a file, so set a `mode` if the
-source is private or [holds a
+or 0755 if its source is executable. Every account can read such a file, so a task without a `mode`
+fails if [its source is private](../warnings.md#private_source), or if it [writes a
 secret](../secrets.md#set-the-permissions-of-a-file-that-contains-a-secret).
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
@@ -110,7 +110,7 @@ from preflight.interfaces.target import ExecResult
 from preflight.interfaces.transfers import LARGE_BYTES, Savings
 from preflight.module_support.base import Applied, Diff, PosixModule, StateModule, changed
 from preflight.module_support.builtin import Builtin, NewPath
-from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
+from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
 from preflight.module_support.effects import (
     claims_on,
     content_claims,
@@ -135,6 +135,7 @@ from preflight.module_support.params import (
     source_file,
     validate_access,
 )
+from preflight.module_support.paths.exposure import has_secret
 from preflight.module_support.paths.inspection import (
     PathState,
     digest_script,
@@ -143,15 +144,18 @@ from preflight.module_support.paths.inspection import (
     lint_wildcard,
     parse_path,
     path_script,
+    unless_prepared,
 )
 from preflight.module_support.paths.permissions import Permissions, executable_mode
 from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.parsing.modes import known_mode, leaves_reading_open, parse_mode
 from preflight.parsing.text_file import decode, encode_as, encoding_message, read_limited
 from preflight.project.playbook.model import OtherModule, TaskSpec
-from preflight.redaction import is_private_mode, redact_content
+from preflight.redaction import is_private_mode, readable_secret_warning, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer
+from preflight.sources.private import private_among
 from preflight.system import packed
+from preflight.system.threads import run_in_thread
 from preflight.transfers.content import (
     ABSENT,
     Content,
@@ -255,6 +259,7 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
     permissions: Permissions
     content: Content | None = None
     pointer: Content | None = None
+    is_confidential: bool = False  # it has a private source, and that is not just due to a umask
 
     def resolved(self, state: PathState) -> DesiredFile:
         """Return the file for this target, with a number in place of a relative mode.
@@ -344,7 +349,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
         if content and file.params.src and (real := read_pointer(content.data)):
             stand_in = Content(sha256=real.sha256, size=real.size, private=content.private)
             return msgspec.structs.replace(file, content=stand_in, pointer=content)
-        return msgspec.structs.replace(file, content=content)
+        file = msgspec.structs.replace(file, content=content)
+        return msgspec.structs.replace(file, is_confidential=await _is_confidential(file, ctx))
 
     async def apply(self, args: Args, ctx: TaskContext) -> ApplyResult:
         """Make the change, and start again if a small source is saved meanwhile."""
@@ -449,7 +455,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
             return []
         general = file.resolved(state).permissions.write_warnings(file.path, state, ctx)
         full_disk = self._check_space(file, state, ctx)
-        return [*general, *full_disk, *self._content_warnings(file, state, ctx)]
+        return [*general, *full_disk]
 
     def _check_space(
         self, file: DesiredFile, state: PathState, ctx: TaskContext
@@ -463,18 +469,6 @@ class FileModule(StateModule[DesiredFile, PathState]):
             if not ctx.unapplied:
                 raise
             return [Warn.LOW_DISK_SPACE.saying(f"{exc.message}, unless an earlier task does")]
-        return []
-
-    def _content_warnings(
-        self, file: DesiredFile, state: PathState, ctx: TaskContext
-    ) -> list[NamedWarning]:
-        if file.has_private_source and not (state.private or is_windows(ctx)):
-            problem = f"the source of {file.path} is private, but every account can read the copy"
-            return [
-                Warn.PRIVATE_SOURCE.saying(
-                    f'{problem}: set mode: "0600", or "0644" if that is intended'
-                )
-            ]
         return []
 
     def forecast(
@@ -522,6 +516,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             guard=guard,
             known=known,
             staging_folders=True,
+            private_folder=file.is_confidential or _writes_secret(file, ctx),
             free_space=file.checks_space(ctx),
         )
 
@@ -563,6 +558,16 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
         warnings = list(super().warnings(file, state, diff, ctx))
         if file.cannot_run(state, ctx) and not state.becomes_executable:
             warnings.append(_not_executable_warning(file.path))
+        if not diff.steps or state.private or state.in_private_folder:
+            return warnings
+        if _writes_secret(file, ctx):
+            warning = readable_secret_warning(file.path, windows=False)
+            warnings += unless_prepared(warning, file.path, ctx)
+        elif file.is_confidential:
+            problem = f"the source of {file.path} is private, but every account could read the copy"
+            fix = 'set mode: "0600", or mode: "0644" if the file is not private'
+            warning = Warn.PRIVATE_SOURCE.saying(f"{problem}: {fix}")
+            warnings += unless_prepared(warning, file.path, ctx)
         return warnings
 
     async def change(
@@ -676,6 +681,24 @@ async def _desired_content(params: FileParams, ctx: TaskContext) -> Content | No
     if params.content is not None:
         return content_of(as_text(params.content).encode("utf-8", "surrogateescape"))
     return None
+
+
+async def _is_confidential(file: DesiredFile, ctx: TaskContext) -> bool:
+    """A built-in action copies its own files, and leaves the user's files to ``sync``."""
+    if not file.has_private_source or ctx.builtin_inputs is not None:
+        return False
+    param = "src" if file.params.src else "content_template"
+    if not (name := file.params.src or file.params.content_template):
+        return True  # the source is on the target
+    with source_file(param, name, ctx) as source:
+        return bool(await run_in_thread(partial(private_among, [str(source)], ctx.transfers)))
+
+
+def _writes_secret(file: DesiredFile, ctx: TaskContext) -> bool:
+    """Return whether a secret is written without a mode. Validation judges built-in actions."""
+    if not (ctx.used_secrets and file.content) or ctx.builtin_inputs is not None:
+        return False
+    return leaves_reading_open(file.params.mode) and has_secret(file.content.data or b"", ctx)
 
 
 async def _compare_versions(file: DesiredFile, state: PathState, ctx: TaskContext) -> PathState:

@@ -134,7 +134,7 @@ class StatModule:
 
 
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
-    if "*" in re.sub(r"\{\{.*?\}\}", "", str(task.params.get("path"))):
+    if "*" in re.sub(r"\{\{.*?\}\}", "", str(task.params.get("path")), flags=re.DOTALL):
         yield Warn.LITERAL_WILDCARD.saying(
             "* in path is not a wildcard: to match names, use a command with read_only"
         )

@@ -15,9 +15,8 @@
 ## Permissions of synced files
 
 Each file gets the [permissions](file.md#set-a-files-permissions-and-owner) that the module `file`
-would give it. Without `mode`, every account can therefore read a new file, even if only you can
-read its source. You get a warning if a private file becomes readable in this way. There is no
-warning if everything in the source is private. A new file inherits its folder's default ACL and
+would give it. Without `mode`, every account can read a new file, so the task fails if [a source
+file is private](../warnings.md#private_source). A new file inherits its folder's default ACL and
 setgid group.
 
 If you run `chmod +x` on a source file, the next apply makes its copy executable too. The copy keeps

@@ -158,20 +158,31 @@ class FileRules:
         """Note what ``compare`` found beside its changes, such as the owner of a new file."""
         self._implied.setdefault(ctx.item_index, {}).update(dict.fromkeys(changes))
 
-    async def warn_if_exposed(self, path: str, data: bytes, ctx: TaskContext) -> None:
-        """Warn if a file that is written without a mode shows a secret to every account."""
-        text = _as_text(data)
-        if ctx.mask(text) != text and await public_files([path], ctx):
-            self._warn_of_secret(path, ctx)
+    async def refuse_if_exposed(self, path: str, data: bytes, ctx: TaskContext) -> None:
+        """Raise before a write without a mode shows one of the task's secrets to every account.
 
-    def _warn_of_secret(self, path: str, ctx: TaskContext) -> None:
+        Any other secret only warns, since the content may have the same word by chance.
+        """
+        text = _as_text(data)
+        if ctx.mask(text) == text or not await public_files([path], ctx):
+            return
+        from preflight.module_support.paths.exposure import has_secret, is_in_private_folder
+
+        if not await is_in_private_folder(path, ctx):
+            self._warn_of_secret(path, ctx, is_certain=has_secret(data, ctx))
+            ctx.raise_if_refused()
+
+    def _warn_of_secret(self, path: str, ctx: TaskContext, *, is_certain: bool = False) -> None:
         # An earlier task of a dry run may restrict the file, or on Windows its folder.
         if any(is_windows(ctx) or touch.path == path for touch in ctx.unapplied):
             return
         warning = readable_secret_warning(path, windows=is_windows(ctx))
         takes_mode = is_windows(ctx) or "mode" in (self._params or ())
-        place = "" if takes_mode else ", where the plugin writes it"
-        self.warn(warning.with_text(warning.text + place), ctx)
+        text = warning.text + ("" if takes_mode else ", where the plugin writes it")
+        if is_certain and not ctx.dry_run:
+            ctx.warn(warning.with_text(text))
+        else:
+            self.warn(warning.name.saying(text, is_advisory=True), ctx)
 
     async def applied_to(self, check: CheckResult, ctx: TaskContext) -> CheckResult:
         """Return a check with the diff that may be shown."""

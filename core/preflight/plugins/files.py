@@ -109,6 +109,8 @@ def permissions_of(params: CopyParams | PutFileParams) -> dict[str, object]:
 async def write_file(params: PutFileParams, data: bytes | IO[bytes], ctx: TaskContext) -> None:
     """Serve ``put_file``. With permissions, the module ``file`` does it."""
     args = {"dest": params.path, **permissions_of(params)}
+    if leaves_reading_open(params.mode):
+        await FileRules.of(ctx).refuse_if_exposed(params.path, _head(data), ctx)
     if not permissions_of(params):
         await ctx.put_file(params.path, data)
     elif isinstance(data, bytes):
@@ -117,8 +119,6 @@ async def write_file(params: PutFileParams, data: bytes | IO[bytes], ctx: TaskCo
         with TemporaryDirectory() as folder:
             source = await asyncio.to_thread(_saved_in, folder, data)
             await ctx.run.call_builtin("file", {**args, "src": source}, _for_builtin(ctx), True)
-    if leaves_reading_open(params.mode):
-        await FileRules.of(ctx).warn_if_exposed(params.path, _head(data), ctx)
 
 
 def _saved_in(folder: str, data: IO[bytes]) -> str:
@@ -183,7 +183,10 @@ async def _copy(params: CopyParams, name: str, ctx: TaskContext, *, apply: bool)
     check = await ctx.run.call_builtin(module, args, _for_builtin(ctx), apply)
     await ctx.review.bind_source(ctx.item_index, params.path, source)
     if check.forecast and params.mode is None:
-        await rules.warn_if_exposed(params.path, check.forecast.leaves.data or b"", ctx)
+        # The source is a plain file on the controller, so the secret in it only gets a warning.
+        await rules.refuse_if_exposed(
+            params.path, check.forecast.leaves.data or b"", _for_builtin(ctx)
+        )
     rules.record_implied(check.implied, ctx)
     return ctx.visible_changes(msgspec.structs.replace(check, implied=[]))
 

@@ -282,7 +282,9 @@ def chmod_error(reason: str) -> str:
 def owner_warning(path: str, owner: str) -> NamedWarning:
     """Return the warning for a file that was replaced without its ``owner``."""
     problem = f"{path} belonged to {owner}, and only root could have kept that owner"
-    return Warn.OWNER_NOT_KEPT.saying(f"{problem}: set become and owner to give it back")
+    return Warn.OWNER_NOT_KEPT.saying(
+        f"{problem}: set become and owner to give it back", is_advisory=True
+    )
 
 
 def access_warnings(path: str, stderr: bytes) -> list[NamedWarning]:

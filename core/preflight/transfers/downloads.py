@@ -54,6 +54,10 @@ class Spool(ABC):
         """Return the SHA-256 of the file."""
 
     @abstractmethod
+    async def read(self) -> bytes:
+        """Return the whole file, which must be small."""
+
+    @abstractmethod
     async def discard(self) -> None:
         """Remove the file, and measure again."""
 
@@ -77,6 +81,9 @@ class TargetSpool(Spool):
 
     async def digest(self) -> str:
         return (await self._folders.digests(self._root, [self._name], flush=True))[0]
+
+    async def read(self) -> bytes:
+        return await self._ctx.get_file(self.path)
 
     async def discard(self) -> None:
         if self.size:
@@ -108,6 +115,9 @@ class ControllerSpool(Spool):
 
     async def digest(self) -> str:
         return (await content_at(self._file)).sha256
+
+    async def read(self) -> bytes:
+        return await asyncio.to_thread(self._file.read_bytes)
 
     async def discard(self) -> None:
         await asyncio.to_thread(self._file.unlink, missing_ok=True)

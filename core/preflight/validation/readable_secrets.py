@@ -1,4 +1,8 @@
-"""Warn about a secret that is written to a file which every account may read."""
+"""Warn about a secret that is written to a file which every account may read.
+
+Only the target knows the file's permissions, so the module refuses the write. A built-in action is
+refused here instead, because its files are known.
+"""
 
 from __future__ import annotations
 
@@ -18,11 +22,12 @@ from preflight.project.playbook.task_texts import TaskTexts
 from preflight.secrets.usage import UsageScanner
 from preflight.warnings import NamedWarning, Warn
 
-_DRIVE = re.compile(r"[A-Za-z]:|\\\\")
+_WINDOWS_PATH = re.compile(r"[A-Za-z]:|.*\\")
 _WORLD_READABLE = (
     "the task writes a secret, and a new file's default mode lets every account read it: "
     "set mode: '0600', or another explicit mode"
 )
+_IN_ACTION = "the action writes a secret to a file that every account can read: leave it out"
 _OTHER_TASK_HINT = ", in an earlier file task with create_only: true"
 _WINDOWS_HINT = "; Windows rejects mode, so use a separate task with when: facts.os.family"
 
@@ -59,11 +64,12 @@ def world_readable_warnings(
             if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
                 message = _WORLD_READABLE + ("" if new.can_set_mode else _OTHER_TASK_HINT) + hint
                 action = task.builtin_action
-                if action and (own_message := rules_of(action.ref).readable_secret):
+                if action:
                     if not _changes_with_secrets(task, plan, texts):
                         continue
-                    message = own_message
-                warnings.append(task.warning(Warn.READABLE_SECRET.saying(message)))
+                    message = rules_of(action.ref).readable_secret or _IN_ACTION
+                warning = Warn.READABLE_SECRET.saying(message, is_advisory=not action)
+                warnings.append(task.warning(warning))
                 remaining.remove((task, new))
     return warnings
 
@@ -99,6 +105,6 @@ def _private_folders(playbook: Playbook) -> Iterator[str]:
 
 def _has_default_mode(new: NewPath, with_mode: Collection[str]) -> bool:
     """Return whether it may be a world-readable file, given the paths that get a mode."""
-    if new.is_folder or _DRIVE.match(new.path):
+    if new.is_folder or _WINDOWS_PATH.match(new.path):
         return False
     return leaves_reading_open(new.mode) if new.can_set_mode else new.path not in with_mode

@@ -142,14 +142,14 @@ def test_desktop_that_nothing_starts_draws_a_warning(tmp_path, starter):
         ("http://127.0.0.1/?key={{ secret('key') | b64encode }}", [], True),
     ],
 )
-def test_only_a_secret_that_stays_in_the_address_gets_a_warning(tmp_path, url, args, is_readable):
+def test_only_a_secret_that_stays_in_the_address_is_refused(tmp_path, url, args, is_readable):
     write_project(tmp_path, {"url": url, "args": args, "idle_minutes": 0})
     project = json.loads((tmp_path / "preflight.yml").read_text())
     project["secrets"] = {"entries": {"key": {"file": "key.age"}}}
     (tmp_path / "preflight.yml").write_text(json.dumps(project))
     (tmp_path / "key.age").touch()
     outcome = preflight(tmp_path, "validate", "play.yml")
-    assert outcome.code == 0, outcome.err
+    assert outcome.code == (2 if is_readable else 0), outcome.err
     assert ("[readable_secret]" in outcome.err) == is_readable
     assert "set mode" not in outcome.err
 

@@ -103,14 +103,17 @@ if [ "$kind" != missing ] && {{ [ -n "$stat" ] || [ "$hash" != "$expected" ]; }}
   read_stat "$p"
   add "stat=$stat"
   # Owning / implies root, and testing that starts no process.
-  [ -O "$p" ] || [ -O / ] || [ "$(id -u)" = 0 ] || add cannot_chmod=yes
+  if ! {{ [ -O "$p" ] || [ -O / ] || [ "$(id -u)" = 0 ]; }}; then
+    add cannot_chmod=yes
+    path=$p; follow
+    case $(ls -ld "${{path%/*}}/") in d????w* | d???????w*) add in_shared_folder=yes ;; esac
+  fi
 fi
 """)
-# A link may lead out of its folder.
 _PRIVATE_FOLDER = compact(r"""
-dir=${p%/*}
+path=$p; follow; dir=${path%/*}
 while [ ! -d "$dir/" ] && [ "$dir" != "${dir%/*}" ]; do dir=${dir%/*}; done
-[ ! -L "$p" ] && dir=$(cd -P "$dir/" 2>/dev/null && pwd) || dir=
+dir=$(cd -P "$dir/" 2>/dev/null && pwd) || dir=
 while [ -n "$dir" ]; do
   case $(ls -ld "$dir") in d????????[-T]*) add in_private_folder=yes; break ;; esac
   dir=${dir%/*}
@@ -200,6 +203,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     rights: dict[str, tuple[int, int]] = {}  # on Windows: allowed and denied, by account
     private: bool = False  # ordinary users cannot read it
     in_private_folder: bool = False  # they cannot enter a folder above it; only if asked for
+    in_shared_folder: bool = False  # not only its folder's owner may write; only if ``is_foreign``
     unreadable: bool = False  # also for a link whose destination may or may not exist
     sha256: str = ""  # empty if the target has no hashing tool
     signature: str = ""  # changes with the content; only for large files
@@ -324,6 +328,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         gid=gid,
         private="stat" in values and is_private_mode(int(mode or "0", 8)),
         in_private_folder="in_private_folder" in values,
+        in_shared_folder="in_shared_folder" in values,
         unreadable="unreadable" in values,
         sha256=values.get("sha256", ""),
         signature=values.get("signature", ""),
@@ -380,19 +385,32 @@ def expect_writable(path: str, state: PathState) -> None:
         raise TargetError(f"can't write {path!r}: {state.unwritable_parent}: {cause}")
 
 
-def link_warnings(path: str, real_path: str) -> list[NamedWarning]:
-    """Warn about a write to a path that looks permanent, but is a link into memory."""
+def unless_prepared(warning: NamedWarning, path: str, ctx: TaskContext) -> list[NamedWarning]:
+    """Return a warning about the state of ``path``, as far as a dry run can be sure of it.
+
+    An earlier task that would change the path, or a folder above it, may remove the cause. So may
+    a command, but that is less likely, so the warning is then still shown, without refusing.
+    """
+    resource = path_resource(path)
+    earlier = [each for each in ctx.unapplied if resource[: len(each.resource)] == each.resource]
+    if any(touch.path for touch in earlier):
+        return []
+    return [warning.name.saying(warning.text, is_advisory=warning.is_advisory or bool(earlier))]
+
+
+def link_warnings(path: str, real_path: str, ctx: TaskContext) -> list[NamedWarning]:
+    """Refuse a setting that is written through a link into memory. Logs and caches only warn."""
     real_path = posixpath.normpath(re.sub("/+", "/", real_path))
     looks_permanent = path.startswith("/") and not f"{path}/".startswith(_VOLATILE)
     is_disk = real_path.startswith(("/run/media/", "/run/mount/"))
     if is_disk or not (looks_permanent and real_path.startswith(_VOLATILE)):
         return []
     problem = f"{path} leads through a link to {real_path}, which is lost at the next boot"
-    return [
-        Warn.LINK_INTO_MEMORY.saying(
-            f"{problem}: configure the program that writes it, or remove the link first"
-        )
-    ]
+    warning = Warn.LINK_INTO_MEMORY.saying(
+        f"{problem}: configure the program that writes it, or remove the link first",
+        is_advisory=not path.startswith("/etc/"),
+    )
+    return unless_prepared(warning, path, ctx)
 
 
 def too_large_error(path: str) -> ModuleError:
@@ -408,7 +426,7 @@ def dangling_link_error(link: str) -> ModuleError:
 
 def lint_wildcard(params: Args, name: str) -> Iterator[NamedWarning]:
     """Warn about a path to remove that looks like a pattern, and so matches nothing."""
-    literal = re.sub(r"\{\{.*?\}\}", "", str(params.get(name)))
+    literal = re.sub(r"\{\{.*?\}\}", "", str(params.get(name)), flags=re.DOTALL)
     if params.get("ensure") == "absent" and "*" in literal:
         yield Warn.LITERAL_WILDCARD.saying(
             f"{name} is a literal path, so * is not expanded: list the paths in for_each"

@@ -13,7 +13,12 @@ from preflight.events import Change
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.params import Account, as_text, quote_path
 from preflight.module_support.paths.homes import HAND_OVER, shown_owner
-from preflight.module_support.paths.inspection import NO_NAME, PathState, link_warnings
+from preflight.module_support.paths.inspection import (
+    NO_NAME,
+    PathState,
+    link_warnings,
+    unless_prepared,
+)
 from preflight.module_support.script_output import assign, expect
 from preflight.parsing.modes import RelativeMode, parse_mode
 from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
@@ -60,6 +65,27 @@ def reserved_warning(path: str) -> NamedWarning:
     problem = f"{path} is in an account's home, but its mode reserves it for root"
     return Warn.PRIVATE_FILE_IN_HOME.saying(
         f"{problem}: set owner to that account, or to root if that is intended"
+    )
+
+
+def foreign_file_warnings(
+    path: str, owner: str, modes: tuple[int, int], ctx: TaskContext, *, in_shared_folder: bool
+) -> list[NamedWarning]:
+    """Refuse to replace another account's file if that account would lose access to it.
+
+    ``modes`` are the old and the new one. The account is taken to be in the file's group. In a
+    shared folder, it need not write to the file, because it can replace the file in turn.
+    """
+    old, new = modes
+    needed = old >> 6 & (0o4 if in_shared_folder else 0o6)
+    loses_access = owner not in ("root", "0") and bool(needed & ~(new >> 3 | new))
+    if not (loses_access or ctx.dry_run):
+        return []  # an apply warns if the owner has really changed
+    problem = f"{path} belongs to {owner}, and only root could keep that owner when it is replaced"
+    effect = f", so {owner} would lose access" if loses_access else ""
+    text = f"{problem}{effect}: set become"
+    return unless_prepared(
+        Warn.OWNER_NOT_KEPT.saying(text, is_advisory=not loses_access), path, ctx
     )
 
 
@@ -224,15 +250,17 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         return [
             *self._owner_warnings(path, state, ctx),
             *self.heir_warnings(path, state.heir),
-            *link_warnings(path, state.real_path),
+            *link_warnings(path, state.real_path, ctx),
         ]
 
     def _owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
-        """Return the warning of a dry run that :meth:`take_over` would give in an apply."""
-        if not (ctx.dry_run and state.is_foreign and self.owner is None):
+        if not state.is_foreign or self.owner is not None:
             return []
-        problem = f"{path} belongs to {state.owner}, and only root could keep that owner"
-        return [Warn.OWNER_NOT_KEPT.saying(f"{problem} when it is replaced: set become")]
+        modes = state.mode, state.mode if self.mode is None else self.mode
+        owner = state.uid if state.owner == "UNKNOWN" else state.owner
+        return foreign_file_warnings(
+            path, owner, modes, ctx, in_shared_folder=state.in_shared_folder
+        )
 
     async def take_over(self, state: PathState, ctx: TaskContext) -> None:
         """Become the owner of another account's file, which a write would otherwise refuse."""

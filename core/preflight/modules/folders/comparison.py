@@ -35,7 +35,6 @@ from __future__ import annotations
 import stat
 from typing import NamedTuple
 
-from preflight.advice import ParamAdvice
 from preflight.errors import TargetError
 from preflight.interfaces.effects import containers
 from preflight.interfaces.module import TaskContext
@@ -48,6 +47,7 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
+from preflight.modules.folders.access_guards import access_warnings
 from preflight.modules.folders.action_checks import judge_names
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
 from preflight.modules.folders.saving import BackupCleanup, plan_savings
@@ -76,7 +76,7 @@ from preflight.transfers.posix import PosixFolders
 from preflight.transfers.programs import may_become_executable, not_executable
 from preflight.transfers.room import expect_room, find_moved, is_short, with_room
 from preflight.transfers.staging import estimate, folders_of
-from preflight.transfers.tree import Tree, kept_names, parent_of
+from preflight.transfers.tree import Tree, kept_names
 from preflight.warnings import NamedWarning, Warn
 
 
@@ -226,6 +226,8 @@ async def inspect_folder(
     # This comes before an apply too, so that as an error it stops the change.
     saved = await plan_saving(found, found.plan, ctx)
     _warn_of_steps(found, ctx)
+    for warning in await access_warnings(goal, dest, found.plan, permissions, ctx):
+        ctx.warn(warning)
     return found._replace(saved=saved)
 
 
@@ -255,7 +257,9 @@ def _warn_of_steps(found: Comparison, ctx: TaskContext) -> None:
     written = found.plan.steps.moves
     if written:
         heir = dest.heir if written.keys() - dest.entries.keys() else ""
-        warnings = permissions.heir_warnings(goal.path, heir) + link_warnings(goal.path, dest.root)
+        warnings = permissions.heir_warnings(goal.path, heir) + link_warnings(
+            goal.path, dest.root, ctx
+        )
         for warning in warnings:
             ctx.warn(warning)
     decomposed = sorted(filter(is_decomposed, [*written, *found.plan.steps.directories]))
@@ -263,14 +267,6 @@ def _warn_of_steps(found: Comparison, ctx: TaskContext) -> None:
         ctx.warn(_decomposed_warning(goal.origin, decomposed))
     if found.not_executable:
         ctx.warn(not_executable_warning(goal.path, found.not_executable))
-    if names := _exposed(found):
-        ctx.warn(
-            Warn.PRIVATE_SOURCE.saying(
-                f"private in the source, but every account can read the copy in {goal.path}: "
-                f"{first_few(names)}; {ParamAdvice.PRIVATE}, "
-                "or run chmod o+rX in the source if that is intended"
-            )
-        )
 
 
 async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> BackupCleanup:
@@ -306,23 +302,6 @@ def _decomposed_warning(source: str, names: list[str]) -> NamedWarning:
         f"{source} has names with decomposed accents, which a page or playlist may not find on "
         f"Linux or Windows: {first_few(names)}; rename them without accents"
     )
-
-
-def _exposed(found: Comparison) -> list[str]:
-    """Return the source's private files that the plan makes readable for everybody."""
-    copies = found.plan.public_copies
-    if not copies or found.permissions.mode is not None or found.dest.naming in ("fat", "windows"):
-        return []
-    private, has_public_file = set[str](), False
-    for name, (entry, _, _) in found.goal.select(found.dest).items():
-        needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
-        is_closed = entry.mode and not entry.mode & needed  # an archive may store no modes
-        if is_closed or parent_of(name) in private:
-            private.add(name)
-        has_public_file |= entry.kind == "file" and not is_closed
-    if not has_public_file:
-        return []  # that is only a umask
-    return [name for name in copies if name in private]
 
 
 def _is_closed_to(uid: str, dest: Tree) -> bool:

@@ -11,6 +11,7 @@ from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import Call
 from preflight.module_support.base import Applied, Diff
 from preflight.module_support.params import invalid, unsupported_on_windows
+from preflight.module_support.paths.exposure import has_secret
 from preflight.module_support.paths.inspection import PathState
 from preflight.module_support.windows.access import access_steps, diff_access
 from preflight.modules.file import EMPTY, DesiredFile, FileModule, folder_path_advice
@@ -54,7 +55,8 @@ class WindowsFile(FileModule):
         warnings = list(super().warnings(file, state, diff, ctx))
         is_exposed = not (state.private or file.params.only_access)
         # An earlier task of a dry run may restrict the folder.
-        if diff.steps.get("write") and ctx.used_secrets and is_exposed and not ctx.unapplied:
+        is_written = diff.steps.get("write") and not ctx.unapplied
+        if is_written and is_exposed and has_secret((file.content or EMPTY).data or b"", ctx):
             warnings.append(readable_secret_warning(file.path, windows=True))
         return warnings
 

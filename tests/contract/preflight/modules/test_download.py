@@ -252,13 +252,13 @@ async def test_credentials_stay_with_their_origin(bench, web, film, via):
 
 
 @both_ways
-async def test_web_page_in_place_of_a_file_warns(bench, web, tmp_path, via):
+async def test_file_that_is_only_called_a_web_page_is_kept(bench, web, tmp_path, via):
     args = {"url": f"{web.url}/?Content-Type=text/html", "via": via}
     await bench.apply("download", **args, dest=str(tmp_path / "index.html"))
     await bench.apply("download", **args, dest=str(tmp_path / "a.zip"), checksum=CHECKSUM)
-    assert bench.lines == []
     await bench.apply("download", **args, dest=str(tmp_path / "b.zip"))
-    assert "sent a web page" in str(bench.lines)
+    assert bench.lines == []
+    assert (tmp_path / "b.zip").read_bytes() == (tmp_path / "a.zip").read_bytes()
 
 
 @both_ways

@@ -460,7 +460,7 @@ async def test_new_file_from_an_executable_source_is_executable(bench, tmp_path,
 
 
 @pytest.mark.parametrize("param", ["src", "remote_src", "content_template"])
-async def test_private_source_is_neither_shown_nor_published_silently(bench, tmp_path, param):
+async def test_private_source_is_not_shown(bench, tmp_path, param):
     source = tmp_path / "pin"
     source.write_text("1234")
     source.chmod(0o600)
@@ -469,7 +469,6 @@ async def test_private_source_is_neither_shown_nor_published_silently(bench, tmp
     assert bench.lines == []
     (change,) = (await bench.check("file", **args)).redacted
     assert "content hidden" in change.after
-    assert "every account can read the copy" in str(bench.lines)
 
 
 async def test_permissions_for_a_missing_file_create_it(bench, tmp_path):

@@ -10,7 +10,9 @@ import pytest
 
 from preflight.errors import ModuleError
 from preflight.events import Change
+from preflight.interfaces.effects import on_path
 from preflight.interfaces.transfers import LARGE_BYTES
+from preflight.module_support.paths.inspection import link_warnings
 from preflight.modules import BUILTINS
 from preflight.run.task.dry_run import touches_of
 
@@ -122,6 +124,18 @@ async def test_a_link_into_memory(bench, warnings):
         await bench.check("file", dest=str(link), content="x")
         await bench.check("file_line", path=str(link), line="x")
     assert ["lost at the next boot" in warning for warning in warnings] == [True, True]
+
+
+@pytest.mark.parametrize(
+    ("path", "is_replaced_first", "is_refused"),
+    [("/etc/a.conf", False, True), ("/etc/a.conf", True, False), ("/var/log/a", False, False)],
+)
+async def test_only_a_setting_in_memory_is_refused(bench, path, is_replaced_first, is_refused):
+    bench.change_context(unapplied=on_path("writes", path) if is_replaced_first else ())
+    for warning in link_warnings(path, "/run/a", bench.ctx):
+        bench.ctx.warn(warning)
+    error = bench.ctx.run.warning_gate.remaining_error(bench.target.name)
+    assert (error is not None) == is_refused
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,85 @@
+"""Refuse a copy of a folder that would publish a private file, or lock a file's owner out."""
+
+from __future__ import annotations
+
+import stat
+from collections.abc import Collection
+from functools import partial
+
+from preflight.advice import ParamAdvice
+from preflight.builtin_actions import folder_rules
+from preflight.interfaces.module import TaskContext
+from preflight.module_support.paths.exposure import is_in_private_folder
+from preflight.module_support.paths.inspection import unless_prepared
+from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
+from preflight.redaction import is_private_mode
+from preflight.sources.private import private_among
+from preflight.system.listing import first_few
+from preflight.system.threads import run_in_thread
+from preflight.transfers.goal import Goal
+from preflight.transfers.plan import SyncPlan
+from preflight.transfers.tree import Tree, parent_of
+from preflight.warnings import NamedWarning, Warn
+
+
+async def access_warnings(
+    goal: Goal, dest: Tree, plan: SyncPlan, permissions: Permissions, ctx: TaskContext
+) -> list[NamedWarning]:
+    """Return what speaks against the permissions that the plan's files would get."""
+    if dest.naming in ("fat", "windows"):
+        return []
+    warnings = _owner_warnings(goal, dest, plan.steps.moves, permissions, ctx)
+    is_on_show = folder_rules(goal.path).is_public and ctx.builtin_inputs is not None
+    if permissions.mode is not None or is_on_show or not (copies := plan.public_copies):
+        return warnings
+    names = await _private_sources(goal, dest, copies, ctx)
+    if not names or await is_in_private_folder(f"{goal.path}/{names[0]}", ctx):
+        return warnings
+    warning = Warn.PRIVATE_SOURCE.saying(
+        f"private in the source, but every account could read the copy in {goal.path}: "
+        f"{first_few(names)}; {ParamAdvice.PRIVATE}, "
+        f"or if they are not private, {ParamAdvice.SET_MODE}run chmod -R o+rX in the source"
+    )
+    return warnings + unless_prepared(warning, goal.path, ctx)
+
+
+async def _private_sources(
+    goal: Goal, dest: Tree, copies: Collection[str], ctx: TaskContext
+) -> list[str]:
+    items = goal.select(dest)
+    closed, has_public_file = set[str](), False
+    for name, (entry, _, _) in items.items():
+        needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
+        is_closed = entry.mode and not entry.mode & needed  # an archive may store no modes
+        if is_closed or parent_of(name) in closed:
+            closed.add(name)
+        has_public_file |= entry.kind == "file" and not is_closed
+    names = [
+        name for name in copies if name in closed and not is_private_mode(items[name].new_mode)
+    ]
+    if goal.is_archive or not names:
+        return names if has_public_file else []  # else, that is the umask of whoever packed it
+    sources = [items[name].source for name in names]
+    private = set(await run_in_thread(partial(private_among, sources, ctx.transfers)))
+    return [name for name in names if items[name].source in private]
+
+
+def _owner_warnings(
+    goal: Goal, dest: Tree, written: Collection[str], permissions: Permissions, ctx: TaskContext
+) -> list[NamedWarning]:
+    """Refuse the first file whose owner would lose access. The update warns of the others."""
+    uid = ctx.target.account.uid
+    if uid <= 0 or ctx.become or permissions.owner:
+        return []
+    for name in written:
+        old = dest.entries.get(name)
+        if old is None or old.kind != "file" or old.uid == str(uid):
+            continue
+        folder = dest.entries.get(parent_of(name)) or dest
+        modes = old.mode, old.mode if permissions.mode is None else permissions.mode
+        is_shared = bool(folder.mode & (stat.S_IWGRP | stat.S_IWOTH))
+        path = f"{goal.path}/{name}"
+        found = foreign_file_warnings(path, old.uid, modes, ctx, in_shared_folder=is_shared)
+        if any(not warning.is_advisory for warning in found):
+            return found
+    return []

@@ -1,0 +1,186 @@
+"""With default settings, a leak or a useless change is refused, and a near miss still runs."""
+
+import json
+import os
+import subprocess
+import tempfile
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+
+import pytest
+
+from tests.support.command import preflight
+
+pytestmark = pytest.mark.tier("ci")
+
+SECRET = "--secret-var=pw=hunter2-xyzzy"
+
+
+@pytest.fixture
+def out():
+    """A folder that every account can enter, unlike ``tmp_path``."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        os.chmod(folder, 0o755)
+        yield Path(folder)
+
+
+def run(folder, tasks, *args, command="apply"):
+    (folder / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    (folder / "p.yml").write_text(json.dumps({"name": "p", "targets": "all", "tasks": tasks}))
+    return preflight(folder, command, "p.yml", *args)
+
+
+def is_refused(done, name):
+    return done.code != 0 and f"--ignore-warning {name}" in done.out + done.err
+
+
+def write(path, text, mode):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(text)
+    path.chmod(mode)
+
+
+def track(folder, *names):
+    subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
+    subprocess.run(["git", "add", *names], cwd=folder, check=True)
+
+
+@pytest.mark.tier("quick")
+@pytest.mark.parametrize("module", ["file", "file_line"])
+def test_secret_is_not_written_to_a_public_file(tmp_path, out, module):
+    params = {
+        "file": {"dest": f"{out}/a", "content": "key={{ pw | b64encode }}"},
+        "file_line": {"path": f"{out}/a", "line": "key={{ pw }}", "create": True},
+    }
+    assert is_refused(run(tmp_path, [{module: params[module]}], SECRET), "readable_secret")
+    assert not [*out.iterdir()]
+
+
+@pytest.mark.parametrize("command", ["check", "apply"])
+def test_secret_is_written_where_it_stays_private(tmp_path, out, command):
+    write(out / "closed", "old", 0o600)
+    tasks = [
+        {"directory": {"path": f"{out}/own", "mode": "0700"}},
+        {"file": {"dest": f"{out}/own/a", "content": "{{ pw }}"}},
+        {"file": {"dest": f"{out}/closed", "content": "{{ pw }}"}},
+        {"file": {"dest": f"{out}/meant", "content": "{{ pw }}", "mode": "0644"}},
+        {"file": {"dest": f"{out}/chosen", "content": "{{ 'on' if pw else 'off' }}"}},
+        {"file_line": {"path": f"{out}/own/b", "line": "{{ pw }}", "create": True}},
+    ]
+    done = run(tmp_path, tasks, SECRET, command=command)
+    assert done.code == 0, done.out
+    assert (out / "own/a").exists() == (command == "apply")
+
+
+def copy(module, out):
+    source = "conf/wifi.key" if module == "file" else "conf"
+    return [{module: {"src": source, "dest": f"{out}/copy"}}]
+
+
+@pytest.mark.parametrize("module", ["file", "sync"])
+def test_private_source_is_copied_only_into_a_private_folder_or_from_git(tmp_path, out, module):
+    write(tmp_path / "conf/wifi.key", "KEY", 0o600)
+    assert is_refused(run(tmp_path, copy(module, out)), "private_source")
+    assert not [*out.iterdir()]
+    (out / "own").mkdir(mode=0o700)
+    assert run(tmp_path, copy(module, out / "own")).code == 0
+    track(tmp_path, "conf")
+    assert run(tmp_path, copy(module, out)).code == 0
+    assert (out / "copy").exists()
+
+
+@pytest.mark.parametrize(
+    ("module", "mode", "is_tracked"),
+    [("file", 0o600, False), ("sync", 0o600, False), ("file", 0o600, True), ("sync", 0o644, False)],
+)
+def test_bundle_knows_which_sources_were_private(tmp_path, out, module, mode, is_tracked):
+    write(tmp_path / "conf/wifi.key", "KEY", mode)
+    if is_tracked:
+        track(tmp_path, "conf")
+    assert run(tmp_path, copy(module, out), command="stage").code == 0
+    (bundle,) = tmp_path.glob("dist/bundles/*.zip")
+    umask = os.umask(0o077)
+    try:
+        done = preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "a")
+    finally:
+        os.umask(umask)
+    is_private = mode == 0o600 and not is_tracked
+    assert is_refused(done, "private_source") == is_private, done
+    assert (out / "copy").exists() != is_private
+
+
+@pytest.fixture
+def server():
+    """Calls everything a web page. Only ``/login`` is one."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200)
+            self.send_header("Content-Type", "text/html")
+            self.end_headers()
+            self.wfile.write(b"\n<!DOCTYPE html>Log in" if self.path == "/login" else b"{}")
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as web:
+        threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
+        yield f"http://127.0.0.1:{web.server_port}"
+        web.shutdown()
+
+
+@pytest.mark.parametrize("via", ["target", "controller"])
+def test_web_page_is_not_kept_as_a_download(tmp_path, out, server, via):
+    def download(path, **keys):
+        params = {"url": server + path, "dest": f"{out}/a.json", "via": via}
+        return run(tmp_path, [{"download": params, **keys}])
+
+    assert is_refused(download("/login"), "download_is_web_page")
+    assert not [*out.iterdir()]
+    assert download("/data").code == 0
+    assert (out / "a.json").read_text() == "{}"
+
+
+@pytest.mark.skipif(os.getuid() != 0, reason="only root can act for other accounts")
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_file_is_not_taken_from_an_owner_who_would_lose_access(tmp_path, out, is_shared):
+    file = out / "folder/settings"
+    write(file, "old", 0o644)
+    os.chown(file, 4321, 4321)
+    os.chown(file.parent, 65534, 65534)
+    file.parent.chmod(0o775 if is_shared else 0o755)
+    task = {"file": {"dest": str(file), "content": "new"}, "become": {"user": "nobody"}}
+    done = run(tmp_path, [task])
+    assert is_refused(done, "owner_not_kept") != is_shared, done
+    assert (done.code, file.read_text()) == ((0, "new") if is_shared else (1, "old"))
+
+
+def test_wildcard_is_refused_and_never_expanded(tmp_path, out):
+    (out / "a.log").touch()
+
+    def remove(name):
+        return run(tmp_path, [{"file": {"dest": f"{out}/{name}", "ensure": "absent"}}])
+
+    assert is_refused(remove("*.log"), "literal_wildcard")
+    assert (out / "a.log").exists()
+    assert remove("{{ 'a' *\n 1 }}.log").code == 0
+    assert not (out / "a.log").exists()
+
+
+def test_folder_that_its_owner_cannot_enter_is_refused(tmp_path, out):
+    def create(mode):
+        return run(tmp_path, [{"directory": {"path": f"{out}/a", "mode": mode}}])
+
+    assert is_refused(create("0644"), "folder_not_searchable")
+    assert not (out / "a").exists()
+    done = create("0744")
+    assert (done.code, "[folder_not_searchable]" in done.out + done.err) == (0, True)
+
+
+def test_only_stage_refuses_a_plaintext_password(tmp_path, out):
+    tasks = [{"file": {"dest": f"{out}/a", "content": "{{ token }}"}}]
+    assert is_refused(
+        run(tmp_path, tasks, "-e", "token=abc", command="stage"), "plaintext_password"
+    )
+    assert not [*tmp_path.glob("dist/bundles/*")]
+    assert run(tmp_path, tasks, "-e", "token=abc").code == 0
+    flag = "--allow-plaintext-secrets-in-bundle"
+    assert run(tmp_path, tasks, "-e", "token=abc", flag, command="stage").code == 0
