@@ -3,6 +3,7 @@
 import pytest
 
 from preflight.errors import ModuleError, TargetError
+from preflight.interfaces.module import RunEnvironment
 from tests.support.processes import alive
 from tests.support.waiting import eventually
 from tests.support.windows.targets import shares_powershell
@@ -123,9 +124,9 @@ async def test_does_not_discard_a_stored_password(bench, machine):
 
 
 @pytest.mark.tier("full")
-async def test_run_as_keeps_a_stored_password_or_warns(bench, machine):
-    warnings = []
-    bench.change_context(on_warning=lambda warning: warnings.append(str(warning)))
+async def test_run_as_keeps_a_stored_password_or_is_refused(bench, machine):
+    bench.change_context(run=RunEnvironment())
+    gate, target = bench.ctx.run.warning_gate, bench.ctx.target.name
     job = {**DAILY, "run_as": "kiosk"}
     await bench.converge("user", name="kiosk")
     await bench.converge("scheduled_task", **job)
@@ -133,9 +134,9 @@ async def test_run_as_keeps_a_stored_password_or_warns(bench, machine):
     machine["tasks"] = {name: xml.replace("InteractiveToken", "Password")}
     assert not (await bench.check("scheduled_task", **job)).needs_change
     assert (await bench.check("scheduled_task", **DAILY)).needs_change
-    assert not warnings
-    await bench.converge("scheduled_task", **job, start_at="04:00")
-    assert ["discards its stored password" in text for text in set(warnings)] == [True]
+    assert gate.remaining_error(target) is None
+    await bench.check("scheduled_task", **job, start_at="04:00")
+    assert "discards its stored password" in gate.remaining_error(target).message
 
 
 async def test_weekly_repeating_and_restarting(bench, machine):

@@ -3,6 +3,7 @@
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.interfaces.module import RunEnvironment
 from tests.support.windows.machine import CONTROL_KEY
 from tests.support.windows.targets import shares_powershell
 
@@ -83,7 +84,9 @@ async def test_removed_key_is_flushed_through_its_parent(bench, machine, path, f
     assert sorted(machine["flushed_keys"]) == flushed
 
 
-@pytest.mark.parametrize(("ports", "warnings"), [("", 1), ("any", 0), (22, 0)])
-async def test_new_firewall_rule_without_limits_warns(bench, ports, warnings):
+@pytest.mark.parametrize(("ports", "is_refused"), [("", True), ("any", False), (22, False)])
+async def test_new_firewall_rule_without_limits_is_refused(bench, ports, is_refused):
+    bench.change_context(run=RunEnvironment())
     await bench.check("firewall_rule", name="OpenSSH", ports=ports)
-    assert sum("opens every port" in line for _, line in bench.output) == warnings
+    error = bench.ctx.run.warning_gate.remaining_error(bench.ctx.target.name)
+    assert (error and error.name) == ("firewall_wide_open" if is_refused else None)

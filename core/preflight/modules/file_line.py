@@ -32,18 +32,19 @@ replaced only one line, each later run would find another line to replace.
 If you set `after` or `before`, the task first looks for the old line
 near that position. With `before`, that means anywhere above the position. With
 `after: interface eth0`, it means from that line down to the next line that begins with the same
-word, `interface`, or to the end of the block indented below it. If the only match is elsewhere in
-the file, the task changes or removes that line and warns you.
+word, `interface`, or to the end of the block indented below it. If the only match is under
+another such heading, as in `interface wlan0`, the task fails. If the match is elsewhere in the
+file, the task changes or removes that line and warns you.
 
 ## Edit one section of an INI file or sshd_config
 
 To edit only one section of an INI file, give its heading, as in `after: "[all]"`. The `*` in
 LightDM's heading `[Seat:*]` is never treated as a wildcard.
 
-In sshd's configuration, the lines below a `Match` line apply only to some logins, so the task first
-looks for the old line above the first `Match`. To edit the lines below a `Match` line, give that
-line, as in `after: Match User kiosk`. To turn off this special handling of sshd's file, indent your
-`line`, or set the param `match`.
+In sshd's configuration, the lines in a `Match` block apply only to some logins. The task therefore
+looks for the old line outside these blocks, and adds a new line above the first `Match`. To edit a
+block, give its heading, as in `after: Match User kiosk`, or indent your `line`. If you set the
+param `match`, the task looks for the old line in the whole file.
 
 ## Insert a block of several lines
 
@@ -61,9 +62,8 @@ a backslash. `\1` is the first group, even if a digit follows it. Groups work on
 `\1` in `line` is refused. Unlike in sed:
 
 - `&` is plain text, and `\g<0>` is the whole match.
-- A match can span lines, because `\s` and `[^…]` match a line break. If a match does span lines,
-  you get a warning. A pattern that contains `\n` or `(?s)` is meant to span lines, and gets no
-  warning.
+- A match can span lines, because `\s` and `[^…]` match a line break. The task fails if that would
+  replace text on a later line. To allow it, write `\n` or `(?s)` in the pattern.
 - A replacement is refused if every run would change the file again, as with `regex: a` and
   `replace: aa`.
 
@@ -73,8 +73,8 @@ The file is limited to 8 MiB, before and after the edit. For a file above 64 KiB
 only the part that changes.
 
 The file keeps its line endings and its encoding, which is UTF-8, or UTF-16 with a BOM. Bytes in any
-other encoding are left alone. A file whose lines end with CR alone can be edited only with
-`replace`.
+other encoding are left alone, and the task refuses to add non-ASCII text to such a file. A file
+whose lines end with CR alone can be edited only with `replace`.
 """
 
 from __future__ import annotations
@@ -101,7 +101,7 @@ from preflight.interfaces.module import (
     Requirements,
     TaskContext,
 )
-from preflight.interfaces.resources import Resource
+from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.base import Applied, Diff, StateModule
 from preflight.module_support.builtin import Builtin, NewPath
@@ -245,10 +245,13 @@ class TextFile:
     path: str
     file: PathState
     params: FileLineParams
+    is_skipped: bool = False  # the file has moved, and the playbook edits the new file too
 
     @cached_property
     def edited(self) -> Edited:
         """The result of the edit. Raises :class:`ModuleError`."""
+        if self.is_skipped:
+            return Edited(self.file.content or b"", [])
         if self.file.kind == "missing" and self.params.ensure == "absent":
             return Edited(b"", [])
         if self.file.kind == "missing" and self.params.create is False:
@@ -325,12 +328,11 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         self, params: FileLineParams, state: TextFile, diff: Diff, ctx: TaskContext
     ) -> Sequence[NamedWarning]:
         path, file = params.path, state.file
-        if moved := _MOVED.match(file.content or b""):
-            return [
-                Warn.FILE_HAS_MOVED.saying(
-                    f"{path} says that it has moved to {moved[1].decode()}: edit that file"
-                )
-            ]
+        if state.is_skipped:
+            return []
+        if new_path := _moved_to(file):
+            message = f"{path} says that it has moved to {new_path}: edit that file"
+            return [Warn.FILE_HAS_MOVED.saying(message)]
         warnings = Permissions().write_warnings(path, file, ctx) if diff.changes else []
         if _exposes_secret(params, file, ctx):
             fix = 'first add a file task with mode: "0600" and create_only: true'
@@ -353,7 +355,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
                 content=content.data,
                 private=file.private or content.is_private,
             )
-            other = TextFile(state.path, other_file, params)
+            other = TextFile(state.path, other_file, params, state.is_skipped)
             return self.check_result(params, other, self.diff(params, other), ctx)
 
         leaves = state.edited.content if diff.changes else file.content
@@ -407,7 +409,19 @@ async def text_file(
     if file.content is None and file.size and file.size <= MAX_BYTES:
         content = await ctx.get_file(file.real_path, limit_bytes=MAX_BYTES)
         file = msgspec.structs.replace(file, content=content)
-    return TextFile(path, file, params)
+    new_path = _moved_to(file)
+    is_skipped = bool(new_path) and any(
+        change.resource == path_resource(new_path)
+        for effects in ctx.run.planned_effects()
+        for change in effects.changes
+    )
+    return TextFile(path, file, params, is_skipped)
+
+
+def _moved_to(file: PathState) -> str:
+    """Return the file's new path if it holds only a notice that it has moved."""
+    moved = _MOVED.match(file.content or b"")
+    return moved[1].decode() if moved else ""
 
 
 def _exposes_secret(params: FileLineParams, file: PathState, ctx: TaskContext) -> bool:

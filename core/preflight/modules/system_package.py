@@ -27,7 +27,8 @@ and the package stays on hold.
 ## Review which packages will change
 
 The diff lists everything that the package manager would install, upgrade or remove, including
-dependencies. The task never removes a package that its diff did not list.
+dependencies. The task never removes a package that its diff did not list. If a removal would also
+take a manually installed package with it, the task fails until you list that package as `absent`.
 
 In a [review](../../guides/review.md), you approve the packages that you named, and every removal.
 You do not approve their dependencies, so the apply may install or upgrade dependencies that the
@@ -88,11 +89,12 @@ from preflight.module_support.params import (
 )
 from preflight.module_support.script_output import NO_TOOL, error_summary, expect, fields
 from preflight.modules.packages.files import header_of, identify
-from preflight.modules.packages.playbook import pinned_packages, wanted_packages
+from preflight.modules.packages.playbook import pinned_packages, unwanted_packages, wanted_packages
 from preflight.modules.packages.scripts import (
     ERROR_PREFIXES,
     Transaction,
     change_script,
+    dependents_script,
     has_version,
     plan_script,
     query_script,
@@ -182,6 +184,7 @@ class PackageState(msgspec.Struct, frozen=True, kw_only=True):
     recommended: list[str] = []  # what the plan leaves out
     pinned: list[str] = []  # by any task; only looked up for ``latest`` and ``upgrade``
     spared: dict[str, str] = {}  # the versions of other tasks' packages that autoremove would take
+    dependents: list[str] = []  # installed manually, not listed, and lost with a listed package
 
 
 class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
@@ -204,7 +207,8 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
         if providers := state.providers:
             params = _resolved(params, state)
             state = await _plan_for_playbook(params, await super().inspect(params, ctx), ctx)
-        return replace(state, providers=providers)
+        dependents = await _manual_dependents(params, state, ctx)
+        return replace(state, providers=providers, dependents=dependents)
 
     def title(self, params: SystemPackageParams) -> str:
         return ", ".join(package.name for package in params.entries) or "the system"
@@ -300,11 +304,13 @@ class SystemPackageModule(PosixModule[SystemPackageParams, PackageState]):
             if package.ensure == "latest" and package.name in state.pinned
         ]
         others = _side_effects(state.plan, requested)
-        names = ", ".join(change.path for change in others if change.after is None)
-        if names and not (params.autoremove or params.upgrade):
+        names = ", ".join(state.dependents or [each.path for each in others if each.after is None])
+        if state.dependents or (names and not (params.autoremove or params.upgrade)):
             warnings.append(
-                Warn.OTHER_PACKAGES_REMOVED.saying(
-                    f"this also removes {names}: list as absent what is meant to go"
+                NamedWarning(
+                    Warn.OTHER_PACKAGES_REMOVED,
+                    f"this also removes {names}: list as absent what is meant to go",
+                    is_advisory=not state.dependents,
                 )
             )
         return warnings
@@ -473,6 +479,25 @@ async def _plan_for_playbook(
     sparing = await _with_plan(params, replace(state, spared=spared), ctx)
     is_impossible = not sparing.plan and (transaction.install or transaction.remove)
     return planned if is_impossible else sparing
+
+
+async def _manual_dependents(
+    params: SystemPackageParams, state: PackageState, ctx: TaskContext
+) -> list[str]:
+    """Return the manually installed packages that the task's removals take with them, unasked."""
+    transaction = _transaction(params, state)
+    others = _side_effects(state.plan, _requested(params, state))
+    lost = {change.path for change in others if change.after is None}
+    if not (lost and transaction.remove) or ctx.builtin_inputs is not None:
+        return []
+    if not (lost := lost - unwanted_packages(ctx)):
+        return []
+    removal = replace(transaction, install={}, upgrade=[], newest=False, file="")
+    result = await ctx.exec(dependents_script(removal))
+    expect(result, "cannot list the manually installed packages", prefer=ERROR_PREFIXES)
+    # What the removals alone would leave in place is replaced by a package that the task installs.
+    lost &= {change.path for change in _listed("plan", result)}
+    return sorted(lost.intersection(re.findall(r"(?m)^manual=(.*)", result.text)))
 
 
 async def _with_plan(

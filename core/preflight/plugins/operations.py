@@ -31,6 +31,7 @@ from preflight.interfaces.target import DEFAULT_KEEP_BYTES, KILLED_CHILDREN, NO_
 from preflight.parsing.text_file import UNEXPANDED
 from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
+from preflight.plugins.dry_run_writes import guard_write
 from preflight.plugins.extensions import (
     BYTES,
     CHUNKS,
@@ -81,10 +82,6 @@ from preflight.scripting.user_session import in_session
 from preflight.warnings import Warn
 
 T = TypeVar("T")
-
-_WROTE_IN_DRY_RUN = Warn.PLUGIN_WROTE_IN_CHECK.saying(
-    "the plugin's check wrote to the target: it should write only in apply"
-)
 
 _ENVELOPE_BYTES = 1024  # overhead of a response frame, including a 256-byte id
 _MAX_GROWTH = 16  # of a result over each of its two streams, by JSON escapes and base64
@@ -331,8 +328,8 @@ class OperationServer:
             raise RpcError(OP_FAILED, f"{request.method}: {problem}")
         if ctx.dry_run and request.method == "copy":
             raise RpcError(OP_FAILED, "copy: a dry run changes nothing: use compare")
-        if ctx.dry_run and operation.writes:  # such as a script to probe with
-            ctx.warn(_WROTE_IN_DRY_RUN)
+        if ctx.dry_run and operation.writes:
+            await guard_write(request.method, params.path, ctx)
         if operation.extension:
             self._activity.count(operation.extension)
         if isinstance(params, PutFileParams) and permissions_of(params):

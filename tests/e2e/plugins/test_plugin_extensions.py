@@ -211,11 +211,21 @@ def test_dry_run_never_copies(tmp_path):
 
 
 @pytest.mark.parametrize("call", ["put_file({}, b'')", "put_folder({}, '.', ['site.yml'])"])
-def test_check_may_upload_a_probe_with_a_warning(tmp_path, call):
+def test_dry_run_rejects_a_write(tmp_path, call):
     write(tmp_path, probe("handle." + call.format(f"'{tmp_path}/one'") + " or CheckResult(False)"))
     outcome = run(tmp_path, "check")
-    assert outcome.code == 0, outcome.out
-    assert "check wrote to the target" in events(outcome, "diagnostic")[0]["summary"]
+    assert outcome.code == 1, outcome.out
+    assert "plugin_wrote_in_check" in outcome.out
+    assert not (tmp_path / "one").exists()
+    assert run(tmp_path, "check", "--ignore-warning", "plugin_wrote_in_check").code == 0
+    assert (tmp_path / "one").exists()
+
+
+def test_check_may_upload_a_helper_into_the_temporary_folder(tmp_path):
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        write(tmp_path, probe(f"handle.put_file('{folder}/one', b'') or CheckResult(False)"))
+        outcome = run(tmp_path, "check")
+        assert (outcome.code, os.listdir(folder)) == (0, ["one"]), outcome.out
 
 
 @pytest.mark.tier("full")

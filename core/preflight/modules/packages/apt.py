@@ -102,6 +102,7 @@ upgrades() {
   simulate upgrade --with-new-pkgs --no-install-recommends || return 1
   sed -nE 's/^Inst ([^ ]+) (\[([^ ]+)\] )?\(([^ ]+).*/upgrade=\1|\3|\4/p' "$work/simulation"
 }
+manually_installed() { apt-mark showmanual; }
 notes() {
   sed -nE "s/^Note, selecting '(.+)' instead of '(.+)'$/provider=\2|\1/p" "$work/simulation"
   awk '/^[^ ]/ { is_listed = /^Recommended packages:/; next }

@@ -94,6 +94,9 @@ upgrades() {
     [ -z "$new" ] || echo "upgrade=$name|$(installed_version "$name")|$new"
   done
 }
+manually_installed() {
+  command dnf -q --disablerepo='*' repoquery --userinstalled --qf '%{name}\n'
+}
 is_planned() { grep -q -F -e "plan=$1|" "$work/plan"; }
 provider_of() {
   for other in $(command dnf -q --assumeno repoquery --qf '%{name}\n' --whatprovides "$1"); do

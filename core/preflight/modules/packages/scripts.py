@@ -13,6 +13,7 @@ Each script except the query starts with ``_preamble``, which lists the shared s
 - ``INSPECT`` defines three functions for ``_PLAN``, which must change no package, and fail with a
   non-zero status. ``refresh`` downloads the index. ``upgrades NAME...`` prints ``upgrade=`` lines,
   for all packages if it gets no name. ``preview PACKAGE...`` prints ``plan=`` lines.
+  It also defines ``manually_installed``, which prints one name on each line.
 - ``CHANGE`` runs in a subshell, whose exit status is the result. Before it commits a transaction,
   it must write the ``plan=`` lines to ``$work/plan``, and stop unless ``approve`` succeeds.
   ``change_script`` also gives it ``$needs_repair``, ``$refresh`` and ``$file_package`` (the name of
@@ -185,6 +186,14 @@ def plan_script(transaction: Transaction, *, header: str = "") -> str:
 def upgrades_script(transaction: Transaction) -> str:
     """Return the script that lists upgrades without refreshing the index."""
     return f"{_preamble(transaction)}{_BACKENDS[transaction.manager].INSPECT}upgrades $upgraded"
+
+
+def dependents_script(removal: Transaction) -> str:
+    """Return the script that plans a removal, and lists the manually installed packages."""
+    functions = _preamble(removal) + _BACKENDS[removal.manager].INSPECT
+    return f"""{functions}preview 2>/dev/null
+manually_installed >"$work/manual" && awk '{{ print "manual=" $0 }}' "$work/manual"
+"""
 
 
 def change_script(

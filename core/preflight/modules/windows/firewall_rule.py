@@ -69,8 +69,8 @@ class FirewallRuleParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
     """Addresses such as `192.0.2.7`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` or `any`. Windows also
     takes `LocalSubnet`, `DefaultGateway`, `DHCP`, `DNS` and `WINS`."""
     remote_ports: _Port | str | list[_Port | str] | None = None
-    """The ports of the remote side, written like `ports`. You get a warning if an outbound rule
-    sets `ports` without `remote_ports`."""
+    """The ports of the remote side, written like `ports`. An outbound rule that sets `ports`
+    must also set `remote_ports`, which may be `any`."""
     ensure: Literal["present", "absent"] = "present"
     """Whether the rule should exist."""
 
@@ -146,7 +146,7 @@ def bind_firewall_rule(args: Args) -> DesiredRule:
 
 def open_ports_warning(name: str) -> NamedWarning:
     """Return the warning for a rule that admits everyone to every port without saying so."""
-    problem = f"the rule {name} opens every port to everyone"
+    problem = f"the rule {name} would open every port to everyone"
     return Warn.FIREWALL_WIDE_OPEN.saying(f"{problem}: set ports, or write ports: any")
 
 

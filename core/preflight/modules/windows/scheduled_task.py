@@ -392,9 +392,8 @@ class _ScheduledTaskModule(ScriptedModule[DesiredTask, TaskState]):
             return []
         return [
             Warn.STORED_PASSWORD_LOST.saying(
-                f"changing {_title(params)} discards its stored password, so it runs only "
-                "while its "
-                "account is logged in: for a background job, set run_as: SYSTEM"
+                f"changing {_title(params)} discards its stored password, so it would run only "
+                "while its account is logged in: for a background job, set run_as: SYSTEM"
             )
         ]
 

@@ -162,22 +162,30 @@ class BoundInputs:
             if reviewed and reviewed != keyed_digest(key, digest):
                 raise difference([_source_part(name)], CHANGED)
 
-    def _has_same_config_names(self, expected: Fingerprint, key: bytes) -> bool:
-        # A review lists logins too if it was saved by 0.11.0, or where Git could not answer.
-        logins = {keyed_digest(key, name) for name in self._inputs.logins()}
-        return self.config_digests(key).keys() == expected.config.keys() - logins
-
     async def warn_of_unreviewed_config(self, expected: Fingerprint, ctx: TaskContext) -> None:
-        """Warn if the review lists other files of the config than count now."""
-        keys = b"", *self._context.review_keys
-        is_same = any(self._has_same_config_names(expected, key) for key in keys)
-        if not is_same and not await self._inputs.written_config():  # that has its own warning
+        """Report it if the files in a plugin's config are not those that the review has hashed."""
+        keys, plugin = (b"", *self._context.review_keys), self._inputs.spec.module
+        written = await self._inputs.written_config()
+        for name in sorted(written):
+            reviewed = {(key, expected.config.get(keyed_digest(key, name))) for key in keys}
+            if not any(digest for _, digest in reviewed):
+                continue  # it was saved during the review's check too, as a plugin's cache is
+            now = await hash_source(self._inputs.resolve(name), self.coverage)
+            if not any(digest == keyed_digest(key, now) for key, digest in reviewed):
+                problem = f"{name}, in the config of plugin {plugin}, differs from the review"
+                ctx.warn(Warn.PLUGIN_CONFIG_CHANGED.saying(f"{problem}: {CHECK_AGAIN}"))
+        if not any(self._has_same_config_names(expected, key, written) for key in keys):
             ctx.warn(
                 Warn.PLUGIN_CONFIG_CHANGED.saying(
-                    f"a file in the config of plugin {self._inputs.spec.module} was added, deleted "
+                    f"a file in the config of plugin {plugin} was added, deleted "
                     f"or saved after the review's check began: {CHECK_AGAIN}"
                 )
             )
+
+    def _has_same_config_names(self, expected: Fingerprint, key: bytes, written: set[str]) -> bool:
+        # A review lists logins too if it was saved by 0.11.0, or where Git could not answer.
+        exempt = {keyed_digest(key, name) for name in (*self._inputs.logins(), *written)}
+        return self.config_digests(key).keys() - exempt == expected.config.keys() - exempt
 
     async def _hash_plugin(self, warn: Callable[[NamedWarning], None]) -> None:
         module = self._inputs.module

@@ -88,7 +88,6 @@ class EnforcingReview(TaskReview):
             raise difference(self._findings.changed_names(), UNSEEN, self._findings.effects)
         if self._expected is not None:
             self._compare_inputs(self._expected)
-            await self._bound.warn_of_unreviewed_config(self._expected, ctx)
         await self._compare_findings(self._rehearsed, ctx)
         for name in self._bound.sources:
             if await self._has_changed(name):
@@ -99,6 +98,10 @@ class EnforcingReview(TaskReview):
             self._target.applied.add(self._key, self._findings.effects)
         else:
             self._target.applied.add(self._key, Effects((CHANGES_ANYTHING,)))
+
+    async def compare_plugin_config(self, ctx: TaskContext) -> None:
+        if self._expected is not None and self._is_applying:
+            await self._bound.warn_of_unreviewed_config(self._expected, ctx)
 
     async def authorize_change(self, check: CheckResult, ctx: TaskContext) -> None:
         if self._inputs.module.is_command:

@@ -34,6 +34,9 @@ class TaskReview(ReviewGate):
     async def authorize(self, ctx: TaskContext) -> None:
         """Raise unless the change that the check found was approved."""
 
+    async def compare_plugin_config(self, ctx: TaskContext) -> None:
+        """Warn if a file in a plugin's config differs from the review, just before the change."""
+
     async def confirm(self) -> None:
         """Raise if a source changed during the apply of a plugin, which opens its files itself."""
 

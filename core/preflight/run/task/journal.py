@@ -83,7 +83,12 @@ class TaskJournal:
         report.sources_changed = await inputs.source_watch.any_changed(chain(*files.values()))
 
     async def warn_of_written_config(self, ctx: TaskContext) -> None:
-        """Warn once of each file in a plugin's config that was saved during the run."""
+        """Warn once of each file in a plugin's config that was saved during the run.
+
+        The plugin itself may have saved it, so this fails a task only if the project asks for that.
+        A reviewed apply compares the content instead.
+        """
+        level = ctx.run.warning_gate.policy.levels.get(Warn.PLUGIN_CONFIG_CHANGED)
         for name in sorted(await self._inputs.written_config() - self._written_config):
             self._written_config.add(name)
             ctx.warn(
@@ -91,7 +96,7 @@ class TaskJournal:
                     Warn.PLUGIN_CONFIG_CHANGED,
                     f"{name}, in the config of plugin {self._inputs.spec.module}, was saved during "
                     "the run: start again, or use ignore_warnings if the plugin writes there",
-                    is_advisory=True,
+                    is_advisory=level != "error" or self._context.review is not None,
                 )
             )
 

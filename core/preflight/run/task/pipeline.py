@@ -98,6 +98,8 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         return self.reporter.finish()
 
     async def _guard_plugin_config(self) -> None:
+        await self.review.compare_plugin_config(self.ctx)
+        self._fail_for_warnings()
         await self.journal.warn_of_written_config(self.ctx)
         self._fail_for_warnings()
 

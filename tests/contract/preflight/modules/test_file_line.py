@@ -157,18 +157,43 @@ async def test_diff_of_a_large_file_shows_the_changed_part(bench, config):
         (b"a=1\na=2\n", {"like": "a=*", "line": "a=2"}, "line 1 matches too"),
         (b"a=1\na=2\n", {"like": "a=*", "line": "a=2", "match": "last"}, None),
         (b"#a=1\na=2\n", {"regex": "^#?a=", "line": "a=2"}, None),
-        (b"Match User b\n  A no\n", {"line": "Port 1"}, "line 3 applies only within a Match"),
-        (b"Match User b\n  A no\nMatch all\n", {"line": "Port 1"}, None),
-        (b"a=\nb=1\n", {"regex": r"^a=\s*\S*", "replace": "a=2"}, "continues past line 1"),
+        (b"a=1\n\nb=1\n", {"regex": r"^a=.*\s*", "replace": ""}, None),
+        (b"a=1\n\nb=1\n", {"regex": r"^a=1\s*", "replace": "a=2"}, "continues past line 1"),
+        (b"[s]\nb=1\na=1\n", {"regex": r"(\[s\][^\[]*)a=1", "replace": r"\1a=2"}, None),
+        (b"a=1\nList x\n", {"like": "a=*", "line": "a=2", "after": "List *"}, "is not where"),
+        (b"Set a\nb=1\nSet c\n", {"like": "b=*", "line": "b=2", "after": "Set c"}, "is not where"),
         (b"a=\nb=1\n", {"regex": r"^a=\n.*", "replace": "a=2"}, None),
-        (b"a=1\n", {"regex": "^(a)=1", "replace": "$1=2"}, "$1 is written as text"),
-        (b"gr\xf6\xdfe=1\n", {"like": "größe=*", "line": "größe=2"}, "is not UTF-8"),
+        (b"a=$1\n", {"regex": r"^(a)=\S+", "replace": "b=$1"}, "$1 is plain text"),
+        (b"a=1\n", {"regex": "^(a)=", "line": "a=$1"}, "$1 is plain text"),
+        (b"gr\xf6\xdfe=1\n", {"like": "größe=*", "ensure": "absent"}, "is not UTF-8"),
+        ("größe=1\n".encode() + b"\xff\n", {"like": "größe=*", "line": "größe=2"}, "is not UTF-8"),
     ],
 )
 async def test_warns_about_a_doubtful_edit(bench, config, content, args, warning):
     config.write_bytes(content)
     await bench.check("file_line", path=str(config), **args)
     assert [warning in text for _, text in bench.lines] == ([True] if warning else [])
+    assert bench.ctx.run.warning_gate.remaining_error(bench.target.name) is None
+
+
+@pytest.mark.parametrize(
+    ("before", "args", "after"),
+    [
+        ("P 1\nMatch User b\n  B no\n", {}, "P 1\nA no\nMatch User b\n  B no\n"),
+        ("Match user b\nA no\n", {}, "A no\nMatch user b\nA no\n"),
+        ("Match User b\n  A yes\n", {"like": "A *"}, "A no\nMatch User b\n  A yes\n"),
+        ("Match User b\n", {"match": "last"}, "A no\nMatch User b\n"),
+        ("Match User b\nMatch all\nA yes\n", {"like": "A *"}, "Match User b\nMatch all\nA no\n"),
+        ("Match User b\n", {"after": "Match User b"}, "Match User b\nA no\n"),
+        ("Match User b\n", {"line": "  A no"}, "Match User b\n  A no\n"),
+    ],
+)
+async def test_setting_of_sshd_is_global_unless_the_task_names_a_block(
+    bench, config, before, args, after
+):
+    config.write_text(before)
+    await bench.converge("file_line", path=str(config), **{"line": "A no", **args})
+    assert config.read_text() == after
 
 
 @pytest.mark.parametrize("place", [{"after": "[b]"}, {"after": "[c]"}, {"before": "y=*"}])

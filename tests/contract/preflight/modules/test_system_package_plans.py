@@ -26,6 +26,11 @@ def absent(name):
     return {"name": name, "ensure": "absent"}
 
 
+def refusal(bench):
+    error = bench.ctx.run.warning_gate.remaining_error(bench.target.name)
+    return error.message if error else ""
+
+
 def installed(archive):
     return {name: state for name, state in archive.states().items() if state.startswith("ii")}
 
@@ -47,7 +52,33 @@ async def test_dependencies_and_dependents(bench, archive):
     archive.publish(APP, "1.0", Depends="pflib")
     assert await apply_as_shown(bench, archive, packages=[APP]) == [APP]
     assert await apply_as_shown(bench, archive, packages=[absent("pflib")]) == ["pflib", APP]
-    assert any(f"this also removes {APP}:" in line for _, line in bench.lines)
+    assert f"this also removes {APP}:" in refusal(bench)
+
+
+@pytest.mark.tier("full", "dnf")
+async def test_only_a_manually_installed_dependent_is_refused(bench, archive):
+    archive.publish("pfbase", "1.0")
+    archive.publish("pflib", "1.0", Depends="pfbase")
+    archive.publish("pfapp", "1.0", Depends="pflib")
+    await bench.apply("system_package", packages=["pfapp"])
+    await bench.check("system_package", packages=[absent("pfbase")], autoremove=True)
+    assert "this also removes pfapp:" in refusal(bench)
+    await bench.check("system_package", packages=[absent("pfbase"), absent("pfapp")])
+    assert not refusal(bench)
+    bench.change_context(builtin_inputs=())
+    await bench.check("system_package", packages=[absent("pfbase")])
+    assert not refusal(bench)
+
+
+@pytest.mark.parametrize("archive", [DebArchive], indirect=True)
+async def test_replacement_is_not_refused(bench, archive):
+    archive.publish("pfold", "1.0")
+    archive.publish("pfother", "1.0")
+    archive.publish("pfnew", "1.0", Conflicts="pfold")
+    await bench.apply("system_package", packages=["pfold", "pfother"])
+    await bench.check("system_package", packages=["pfnew", absent("pfother")])
+    assert any("this also removes pfold:" in line for _, line in bench.lines)
+    assert not refusal(bench)
 
 
 @pytest.mark.tier("full", "dnf")
