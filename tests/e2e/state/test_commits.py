@@ -486,6 +486,7 @@ def test_a_bundle_does_not_undo_a_newer_commit(team):
     output = laptop.run(*apply, code=1)
     assert f"{newer[:7]} (branch" in output
     assert "--ignore-warning newer_commit" in output
+    assert "this checkout" not in output
     assert laptop.pages() == ["two", "two"]
     laptop.run(*apply, "--ignore-warning", "newer_commit")
     assert laptop.pages() == ["one", "two"]

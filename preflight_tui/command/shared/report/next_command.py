@@ -188,6 +188,8 @@ def _check_all(run: _Run) -> Step | None:
 
 
 def _update_and_check(run: _Run) -> Step | None:
+    if run.is_bundle:  # it has no checkout, and the error says what to do
+        return None
     save = flag("--save", run.review_file)
     return run.again("check", *save, label="Next, after updating this checkout")
 
