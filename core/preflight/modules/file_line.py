@@ -124,6 +124,7 @@ from preflight.module_support.params import (
     quote_path,
     refuse_windows_path,
 )
+from preflight.module_support.paths.exposure import has_secret
 from preflight.module_support.paths.inspection import (
     ANY,
     MAX_SHOWN_BYTES,
@@ -133,6 +134,7 @@ from preflight.module_support.paths.inspection import (
     parse_path,
     path_script,
     read_path,
+    unless_prepared,
 )
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
@@ -335,12 +337,10 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             return [Warn.FILE_HAS_MOVED.saying(message)]
         warnings = Permissions().write_warnings(path, file, ctx) if diff.changes else []
         if _exposes_secret(params, file, ctx):
+            problem = f"{path} is to hold a secret, but its mode lets every account read it"
             fix = 'first add a file task with mode: "0600" and create_only: true'
-            warnings.append(
-                Warn.READABLE_SECRET.saying(
-                    f"{path} gets a secret, but its mode lets every account read it: {fix}"
-                )
-            )
+            warning = Warn.READABLE_SECRET.saying(f"{problem}: {fix}", is_advisory=not diff.changes)
+            warnings += unless_prepared(warning, path, ctx)
         return warnings
 
     def forecast(
@@ -425,16 +425,11 @@ def _moved_to(file: PathState) -> str:
 
 
 def _exposes_secret(params: FileLineParams, file: PathState, ctx: TaskContext) -> bool:
-    """Return whether a secret goes into a public file. Validation covers ``create: true``."""
-    if not ctx.used_secrets or params.ensure == "absent" or params.create:
+    """Return whether a secret goes into a public file. A secret that is only matched does not."""
+    if params.ensure == "absent" or file.private or file.in_private_folder or is_windows(ctx):
         return False
-    may_get_mode = any(  # the file, or a folder above it
-        path[: len(touch.resource)] == touch.resource
-        for touch in ctx.unapplied
-        if touch.path.startswith("/") or touch.resource in file.resources
-        for path in file.resources
-    )
-    return not (file.private or file.in_private_folder or may_get_mode or is_windows(ctx))
+    text = f"{params.line or ''}\n{params.block or ''}\n{params.replace or ''}"
+    return has_secret(text.encode(errors="replace"), ctx)
 
 
 def _excerpts(old: bytes, new: bytes) -> tuple[bytes, bytes]:
