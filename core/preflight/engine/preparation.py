@@ -27,8 +27,7 @@ from typing import TYPE_CHECKING, TypeVar
 import msgspec
 
 from preflight.advice import Advice
-from preflight.engine.certain_mistakes import confirmed
-from preflight.engine.project_warnings import project_warnings
+from preflight.engine.project_warnings import confirmed, project_warnings
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
 from preflight.events import RolloutPlan

@@ -1,13 +1,25 @@
-"""Complete a project's warnings with those that depend on ``ssh_config``."""
+"""Complete a project's warnings with what depends on the playbook, the flags and ``ssh_config``.
+
+The inventory is read without a playbook, so its warnings about doubtful values are only advisory.
+:func:`confirmed` makes them errors if a task reads the misread value, if a selected host would be
+reached with another login, or if ``-t`` has the ambiguous name.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
+from typing import TYPE_CHECKING
 
 from preflight.errors import TargetUnreachable
+from preflight.plan.planner import TargetPlan
+from preflight.project.inventory.ansible_connection import field_of
 from preflight.project.inventory.hosts import Host, HostEntry
-from preflight.project.inventory.loader import Project
-from preflight.warnings import NamedWarning
+from preflight.project.inventory.loader import Project, parse_selection, split_selectors
+from preflight.validation.misread_values import hosts_that_read
+from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.engine.preparation import Prepared
 
 
 def project_warnings(
@@ -16,12 +28,50 @@ def project_warnings(
     """Return the project's own warnings, and one for each column that only seems to set a login."""
     by_column: dict[str, NamedWarning] = {}
     for cell in project.login_cells:
-        if cell.column not in by_column and not ssh_config_may_set(cell.field, cell.host):
+        if cell.column not in by_column and not _ssh_config_may_set(cell.field, cell.host):
             by_column[cell.column] = cell.warning
     return [*project.warnings, *(by_column[name] for name in by_column if not is_read(name))]
 
 
-def ssh_config_may_set(field: str, host: HostEntry | Host) -> bool:
+def confirmed(prepared: Prepared, warnings: Iterable[NamedWarning]) -> Iterator[NamedWarning]:
+    """Yield ``warnings``, of which the certain mistakes are no longer advisory."""
+    for warning in warnings:
+        subject = warning.subject
+        hosts: list[str] = []
+        if warning.name is Warn.MISREAD_VALUE and subject.variable:
+            hosts = hosts_that_read(subject, prepared.playbook, prepared.plans, prepared.templates)
+        elif warning.name is Warn.ANSIBLE_SETTING_LOST and subject.variable:
+            name = subject.variable[0]
+            hosts = [plan.host.name for plan in prepared.plans if _loses_login(plan, name)]
+        elif warning.name is Warn.HOST_NAMED_LIKE_GROUP and _is_selector(prepared, subject.value):
+            # The mistake is in the flag, so it stops a one-off command too.
+            warning = Warn.HOST_NAMED_LIKE_GROUP.saying(f"the host {warning.text}")
+        yield warning.concerning(hosts).with_advisory(False) if hosts else warning
+
+
+def _loses_login(plan: TargetPlan, variable: str) -> bool:
+    """Return whether a variable is all that gives a host its address, its port or its user."""
+    host, value = plan.host, plan.vars.get(variable)
+    field = field_of(variable.lower(), host.transport)
+    if value in (None, ""):
+        return False
+    is_lost = {
+        "address": host.address == host.name and value != host.name,
+        "port": not host.port and str(value) != str(host.effective_port),
+        "username": not host.username,
+    }
+    return is_lost.get(field, False) and not _ssh_config_may_set(field, host)
+
+
+def _is_selector(prepared: Prepared, name: object) -> bool:
+    request = prepared.request
+    if request.retry is not None:  # it continues on the machines of the earlier run
+        return False
+    selectors = split_selectors(request.targets)
+    return name in selectors or name in parse_selection(prepared.project, selectors).excluded
+
+
+def _ssh_config_may_set(field: str, host: HostEntry | Host) -> bool:
     """Return whether the user's ``ssh_config`` gives a host its address, port or user name."""
     if host.transport != "ssh" or not host.ssh_config:
         return False

@@ -63,5 +63,5 @@ def become_advice(name: str, value: object, playbook: Playbook, plans: Sequence[
     if name.endswith("_user") and value != "root":
         is_set = any(become.get("user") for become in own)
         return "" if is_set else "set become with that user in the playbook"
-    is_set = playbook.has_become or own or is_off(value)
-    return "" if is_set else "set become in the playbook"
+    is_set = playbook.has_become or playbook.declines_become or own or is_off(value)
+    return "" if is_set else "set become in the playbook, to true or to false"

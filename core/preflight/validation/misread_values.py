@@ -1,7 +1,7 @@
 """Find values that YAML reads differently than their author meant.
 
 These are ``#ff0000``, which is a comment, and text in curly quotes. In a task, such a value is an
-error. In a variable, it becomes one only if a task reads it: see ``engine/certain_mistakes.py``.
+error. In a variable, it becomes one only if a task reads it: see ``engine/project_warnings.py``.
 """
 
 from __future__ import annotations

@@ -115,7 +115,7 @@ def test_mistake_in_the_variables_does_not_stop_an_investigation(lobby_mistake, 
 def test_watch_reports_the_mistake_and_checks_the_other_host(lobby_mistake):
     site = lobby_mistake / "site.yml"
     site.write_text(f"targets: all\n{site.read_text()}")
-    outcome = preflight(lobby_mistake, "watch", "--once")
+    outcome = preflight(lobby_mistake, "watch")
     text = " ".join((outcome.out + outcome.err).split())
     assert "set 'vars_file_ignored: warn' under warnings in preflight.yml" in text
     assert "--ignore-warning" not in text

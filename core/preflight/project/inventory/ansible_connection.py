@@ -240,7 +240,7 @@ def field_of(name: str, transport: str) -> str:
 
 
 def lost_setting(variable: str, text: str) -> NamedWarning:
-    """Return the warning about a login variable. ``certain_mistakes.py`` may make it an error."""
+    """Return the warning about a login variable. ``project_warnings.py`` may make it an error."""
     return Warn.ANSIBLE_SETTING_LOST.saying(text, is_advisory=True).concerning(None, [variable])
 
 

@@ -166,6 +166,7 @@ class _Loader:
             default_sources=self._role_files.default_sources,
             role_warnings=self._role_files.warnings,
             has_become=has_become,
+            declines_become=any(each is False for each in self._become),
         )
 
     def _health_check(self, task: TaskSpec) -> TaskSpec:

@@ -498,6 +498,7 @@ class Playbook(msgspec.Struct, frozen=True, kw_only=True):
     default_sources: list[Source] = []  # the role_sources that hold defaults
     role_warnings: list[NamedWarning] = []
     has_become: bool | None = None
+    declines_become: bool = False  # one of its files says ``become: false``
 
     def warning(self, warning: NamedWarning, key: str) -> NamedWarning:
         """Return ``warning`` located at a ``key`` of this playbook, such as ``vars``."""
