@@ -7,30 +7,6 @@ vars:
     - 09:30-18:30 # or by day: tue-fri 09:30-18:30; sat,sun 10:00-20:00
     - 2027-12-24 to 2027-12-26 closed
 
-# These warnings are almost always a mistake, so they stop a run: see `preflight help warnings`.
-warnings:
-  app_edits_saved: error
-  broken_target_absent: error
-  constant_condition: error
-  folder_emptied: error
-  hidden_by_builtin: error
-  inline_template_tag: error
-  kiosk_content_empty: error
-  kiosk_owns_screen: error
-  lfs_pointer: error
-  lost_backslashes: error
-  media_unplayable: error
-  newer_commit: error
-  plugin_config_changed: error
-  private_source: error
-  rollout_stopped: error
-  secret_as_text: error
-  unquoted_secret: error
-  vars_file_ignored: error
-  # For these two, a run leaves a colleague's Git-ignored files alone, and does the rest.
-  older_version: error
-  others_files_deleted: error
-
 inventory:
   vars_dir: . # read group_vars/ and host_vars/
   groups:

@@ -51,7 +51,7 @@ async def test_a_warning_that_is_an_error_is_a_problem(console: Opener, target, 
     scene.close("pc", status)
     scene.finish("failed", 1, **{status: 1})
     async with console(scene.lines, live=False, size=(80, 24), keys=("6",)) as ui:
-        loose = "A warning that is set to error fails this run: see below."
+        loose = "A warning that is an error fails this run: see below."
         await ui.sees(loose if status == "ok" else "✗ pc  The playbook failed", "disk full")
         assert "No problems" not in ui.text
         assert "Problems (0)" not in ui.text

@@ -282,7 +282,7 @@ def add_warning_flag(parser: ArgumentParser) -> None:
         action="extend",
         default=[],
         metavar="NAMES",
-        help="ignore these warnings, even if the project makes them errors; repeatable",
+        help="ignore these warnings, even if they are errors; repeatable",
         group=Group.OUTPUT,
         position=3,
         lifts_safeguard=True,

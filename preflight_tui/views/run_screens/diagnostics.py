@@ -6,7 +6,7 @@ from preflight_tui.views.store import Store
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import plain
 
-FAILS_ON_WARNING = "A warning that is set to error fails this run"
+FAILS_ON_WARNING = "A warning that is an error fails this run"
 _MAX_ERRORS = 5  # the record has all of them
 
 

@@ -235,7 +235,7 @@ def _ending(results: Results, end: RunFinished) -> str:
     if end.status == "cancelled" or results.cancelled_by in _CANCELS:
         return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}."
     if results.has_only_loose_errors:
-        return "Failed on a warning that is set to error."
+        return "Failed on a warning that is an error."
     if results.waves.plan is None:
         return ""
     outcomes = results.outcomes()
