@@ -15,7 +15,7 @@ def halted_site(folder, *, has_record=False, old_page="home"):
     site = Site(folder)
     site.targets(*"abc")
     config = json.loads(site.read("preflight.yml"))
-    site.write("preflight.yml", json.dumps({**config, "warnings": {"rollout_stopped": "error"}}))
+    site.write("preflight.yml", json.dumps(config))
     for name in "abc":
         site.write(name, "volume=4")
         site.write(f"{name}.page", old_page)

@@ -24,6 +24,7 @@ COMMITS = {
     "0.13.0": "4a449d3",
     "0.14.0": "e7470c2",
     "0.15.0": "a2cfbba",
+    "0.16.0": "90f352d",
 }
 PREVIOUS = [*COMMITS][-1]
 _MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"

@@ -6,6 +6,8 @@ import pytest
 from PIL import Image
 
 from preflight.builtin_actions import BUILTIN_FOLDERS
+from preflight.history.target_history import summarize_runs
+from preflight.records.run_folders import list_runs
 from tests.support.debian13 import TIMEOUT_S, Debian13, write_inventory
 from tests.support.kiosk_site import Site
 from tests.support.readme import run
@@ -21,7 +23,7 @@ def write_playbook(folder, **inputs):
     (folder / "site.yml").write_text(json.dumps({"become": True, "tasks": tasks}))
 
 
-@pytest.fixture(params=["0.11.0", "0.12.0", "0.13.0", "0.14.0", "0.15.0"])
+@pytest.fixture(params=["0.11.0", "0.12.0", "0.13.0", "0.14.0", "0.15.0", "0.16.0"])
 def old_kiosk(request, tmp_path, tmp_path_factory):
     with Debian13(tmp_path / "first") as machine, Site(machine, 8080) as site:
         machine.stand_in_for_systemd()
@@ -115,3 +117,27 @@ def test_list_of_folders_from_0_15_is_upgraded_in_place(tmp_path, tmp_path_facto
         assert machine.run(list_files) == files_with_inodes
         machine.run("preflight-app health")
         run(tmp_path, "preflight check site.yml --exit-code")
+
+
+def test_earlier_version_that_0_16_recorded_is_still_listed(tmp_path, tmp_path_factory):
+    (tmp_path / "films").mkdir()
+    Image.new("RGB", (64, 36), "green").save(tmp_path / "films/a.png")
+    write_playbook(tmp_path, media_folder="films", slideshow=True)
+
+    with Debian13(tmp_path / "first") as machine:
+        machine.stand_in_for_systemd()
+        write_inventory(tmp_path, first=machine)
+        config_file = tmp_path / "preflight.yml"
+        config = json.loads(config_file.read_text()) | {"warnings": {"media_unplayable": "error"}}
+        config_file.write_text(json.dumps(config))
+        old = Release("0.16.0", tmp_path_factory.mktemp("release"))
+        outcome = old.preflight(tmp_path, "apply", "site.yml")
+        assert outcome.code == 0, outcome
+        (tmp_path / "films/a.png").write_text("x")
+        Image.new("RGB", (64, 36), "red").save(tmp_path / "films/b.png")
+        outcome = old.preflight(tmp_path, "apply", "site.yml")
+        assert outcome.code == 1, outcome
+
+    history = summarize_runs(tmp_path, list_runs(tmp_path))["first"]
+    evidence = history.read_ledger().evidence.values()
+    assert [entry.has_earlier_version for entry in evidence if entry.rejected] == [{"a.png": True}]

@@ -32,6 +32,8 @@ SHOWS = "grep -rqs {}-exhibit /etc/preflight /var/lib/preflight-kiosk/site"
         ("0.14.0", "site_folder"),
         ("0.15.0", "url"),
         ("0.15.0", "site_folder"),
+        ("0.16.0", "url"),
+        ("0.16.0", "site_folder"),
     ],
 )
 def test_upgrade_releases_no_held_page(tmp_path, tmp_path_factory, version, content, ending):

@@ -416,6 +416,7 @@ def test_the_console_repeats_the_whole_apply_of_a_halted_retry(site):
 
 @pytest.mark.parametrize("flags", [(), ("--save", "r.json"), ("--processes", "2")])
 def test_every_checkouts_check_warns_of_an_open_halt_and_offers_waves(site, flags):
+    site.edit("preflight.yml", '{"inv', '{"warnings": {"rollout_stopped": "warn"}, "inv')
     site.playbook(SHOW, health=HEALTH, vars={"style": "bad"})
     site.apply("--waves", "1,rest", code=1)
     for _ in ("with the record", "without"):

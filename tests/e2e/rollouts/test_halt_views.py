@@ -180,6 +180,6 @@ def test_with_the_broken_machine_off_a_later_page_does_not_hide_the_held_change(
         closed.bind(("127.0.0.1", 0))
         off = f'"a", "transport": "ssh", "address": "127.0.0.1", "port": {closed.getsockname()[1]}'
         site.edit("preflight.yml", '"a", "transport": "local"', off)
-        output = site.apply(*FLAGS, code=1)
+        output = site.apply(*FLAGS, "--ignore-warning", "broken_target_absent", code=1)
     assert "a failed after the change 'Page', 'Player', and cannot" in output
     assert HELD in output

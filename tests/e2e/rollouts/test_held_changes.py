@@ -16,7 +16,7 @@ HEALTH = [sh("test -e mended || ! grep -qs bad {{ at }}")]
 class Screens(Site):
     def inventory(self, names="abc", *, is_strict=True):
         hosts = [{"name": name, "transport": "local", "vars": {"at": name}} for name in names]
-        warnings = {"rollout_stopped": "error"} if is_strict else {}
+        warnings = {} if is_strict else {"rollout_stopped": "warn"}
         self.write(
             "preflight.yml", json.dumps({"inventory": {"hosts": hosts}, "warnings": warnings})
         )

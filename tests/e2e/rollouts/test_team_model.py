@@ -32,6 +32,7 @@ from preflight.warnings import Warn
 from preflight_tui.command.main import run
 from tests.support.site import sh
 
+LENIENT = {"rollout_stopped": "warn", "broken_target_absent": "warn"}
 NAMES = "abc"
 checkouts = st.sampled_from(["laptop", "ci"])  # the CI job's is fresh each time
 harms = st.sampled_from(["darkens", "silences"])
@@ -46,7 +47,7 @@ class Team(RuleBasedStateMachine):
         monkeypatch.setattr(LocalTarget, "venue", self, raising=False)
         self.wanted = self.last_good = "version 0"
         self.versions, self.offer, self.repaired = 0, None, set()
-        self.page, self.has_waves, self.levels = "", True, {"newer_commit": "error"}
+        self.page, self.has_waves, self.levels = "", True, LENIENT
         self.switched_off = set()
         for name in NAMES:
             (self.folder / name).write_text(self.wanted)
@@ -227,10 +228,10 @@ def test_a_fresh_clone_is_told_of_a_halt_as_the_first_checkout_is(new_team, seed
             r"^Next: preflight (.*)", team.try_out("ci", "check", "site.yml")[0], re.M
         ):
             assert answers(*shlex.split(offer))[1] == 1, "the advice breaks no second machine"
-    team.levels = {"rollout_stopped": "error"}
+    team.levels = {"broken_target_absent": "warn"}
     assert team.try_out("ci", "apply", "site.yml")[1].count(team.wanted) == 1
 
-    team.levels, team.switched_off = {}, set()
+    team.levels, team.switched_off = LENIENT, set()
     team.repaired.add((broken, team.wanted))
     team.edit("mends")
     team.apply("ci")
@@ -338,7 +339,7 @@ def test_a_revert_reaches_the_machines_that_had_passed(new_team, harm):
     assert team.having("version 0") == [*NAMES]
 
 
-STRICT = {"rollout_stopped": "error", "broken_target_absent": "error"}  # as init writes them
+STRICT = {}  # the default levels
 
 
 def apply_with(team, *flags, by="ci"):
@@ -485,11 +486,11 @@ def waiting(new_team):
     return team
 
 
-def test_the_wait_is_only_a_warning_in_an_older_project(waiting):
+def test_the_wait_can_be_made_a_warning(waiting):
     _, output = apply_with(waiting)
-    assert "broken_target_absent, set to error" in output
+    assert "--ignore-warning broken_target_absent" in output
     assert waiting.having(waiting.wanted) == []
-    waiting.levels = {"rollout_stopped": "error"}
+    waiting.levels = {"broken_target_absent": "warn"}
     code, output = apply_with(waiting, "-t", "b,c")
     assert (code, waiting.having(waiting.wanted)) == (0, ["b", "c"])
     assert output.index("-t '!a'") < output.index("broken_target_absent") < output.index("wave 1")

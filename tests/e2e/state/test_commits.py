@@ -135,7 +135,7 @@ def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
         "To roll back on purpose: preflight apply site.yml --ignore-warning newer_commit" in output
     )
     laptop.commit("three")
-    laptop.apply("-t", "b")
+    laptop.apply("-t", "b", "--ignore-warning", "newer_commit")
     assert "Next, after updating this checkout" in office.apply(code=1)
 
 

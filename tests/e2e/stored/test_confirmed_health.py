@@ -41,7 +41,7 @@ def refresh(project, target="a"):
 @pytest.mark.tier("full")
 @pytest.mark.tier("ci", version="0.13.0")
 @pytest.mark.parametrize("version", COMMITS)
-def test_a_history_without_records_serves_both_releases(project, tmp_path_factory, version):
+def test_a_history_without_records_is_taken_over(project, tmp_path_factory, version):
     old = Release(version, tmp_path_factory.mktemp("old"))
     old.preflight(project, "check", "site.yml", "-t", "all")
     refresh(project)
@@ -53,11 +53,11 @@ def test_a_history_without_records_serves_both_releases(project, tmp_path_factor
         assert [entry.differs for entry in evidence] == [True]
     (project / "down").touch()
     refresh(project)
-    assert "unhealthy" in old.preflight(project, "status").out
+    assert verdict(project).verdict == "unhealthy"
 
 
-@pytest.mark.tier("full", "0.14.0")
-@pytest.mark.parametrize("version", ["0.14.0", "0.15.0"])
+@pytest.mark.tier("full", "0.14.0", "0.15.0")
+@pytest.mark.parametrize("version", ["0.14.0", "0.15.0", "0.16.0"])
 def test_confirmation_of_an_earlier_release_is_read(project, tmp_path_factory, version):
     old = Release(version, tmp_path_factory.mktemp("old"))
     for run_id in ("first", "second"):

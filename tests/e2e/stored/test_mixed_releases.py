@@ -1,4 +1,4 @@
-"""The real releases since 0.7.0 take turns with today's code on the same targets.
+"""The real releases since 0.7.0 use the same targets before today's code does.
 
 Each has a checkout of its own, so they learn of each other only through the targets' notes.
 """
@@ -7,17 +7,15 @@ import json
 import re
 import shutil
 import subprocess
-import sys
 import time
 import zipfile
 from functools import cache, partial
-from itertools import permutations
 from pathlib import Path
 
 import pytest
 
 from preflight.watch.history import read_history
-from tests.support.command import environment, preflight
+from tests.support.command import preflight
 from tests.support.folders import read_tree, write_tree
 from tests.support.releases import COMMITS, Release
 from tests.support.site import Site, sh
@@ -30,9 +28,6 @@ VERSIONS = (*COMMITS, TODAY)
 SINCE_0_10 = VERSIONS[VERSIONS.index("0.10.0") :]
 PLUGIN = Path(__file__).with_name("roles_0c8820c") / "project/plugins"
 LAST_COPY = {"old.mp4": b"no checkout has this film"}
-
-ORDERS = [order for order in permutations(VERSIONS, 3) if TODAY in order]
-in_every_order = pytest.mark.parametrize("order", ORDERS, ids="-".join)
 
 
 class Computer(Site):
@@ -47,6 +42,9 @@ class Computer(Site):
         outcome = self._command(self.folder, *args)
         assert outcome.code == code, f"{self.version}: {outcome.out}{outcome.err}"
         return outcome.out + outcome.err
+
+    def upgrade(self):
+        self.version, self._command = TODAY, preflight
 
     def with_films(self, player, *films, ignore="*.mp4"):
         subprocess.run(["git", "init", "-q", "--template=", self.folder], check=True)
@@ -96,34 +94,31 @@ def films_on(player):
     return {film.stem for film in player.glob("*.mp4")}
 
 
-@in_every_order
-def test_each_laptop_deletes_only_its_own_film(computer, player, order):
+@pytest.mark.parametrize("version", COMMITS)
+def test_each_laptop_deletes_only_its_own_film(computer, player, version):
     write_tree(player, LAST_COPY)
-    laptops = [computer(each).with_films(player, f"{each}.mp4") for each in order]
-    for laptop in laptops:
-        laptop.apply()
-    expected = {"old", *order}
-    assert films_on(player) == expected
-    for laptop in laptops:
-        (laptop.folder / f"films/{laptop.version}.mp4").unlink()
-        laptop.apply()
-        expected.remove(laptop.version)
-        assert films_on(player) == expected
+    old = computer(version).with_films(player, "first.mp4")
+    old.apply()
+    colleague = computer(TODAY).with_films(player, "second.mp4")
+    colleague.apply()
+    assert films_on(player) == {"old", "first", "second"}
+    old.upgrade()
+    (old.folder / "films/first.mp4").unlink()
+    old.apply()
+    assert films_on(player) == {"old", "second"}
+    (colleague.folder / "films/second.mp4").unlink()
+    colleague.apply()
+    assert films_on(player) == {"old"}
 
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_stick_deletes_no_film_after_an_apply_of_today(computer, player, version):
+    """A USB drive may carry an old engine, and a note that it misreads would cost videos."""
     write_tree(player, LAST_COPY)
     bundle = computer(version, "office").with_films(player, "stick.mp4").stage()
-    stick, today = computer(version, "stick"), computer(TODAY).with_films(player, "today.mp4")
-    today.apply()
-    stick.apply_bundle(bundle)
+    computer(TODAY).with_films(player, "today.mp4").apply()
+    computer(version, "stick").apply_bundle(bundle)
     assert films_on(player) == {"old", "today", "stick"}
-    for each in COMMITS:
-        computer(each).with_films(player, f"{each}.mp4").apply()
-        assert "tasks 1 ok" in today.apply()
-        stick.apply_bundle(bundle)
-    assert films_on(player) == {"old", "stick", *VERSIONS}
 
 
 @pytest.mark.parametrize("version", VERSIONS)
@@ -131,35 +126,34 @@ def test_film_of_a_wholly_ignored_folder_keeps_its_owner(computer, player, versi
     owner = computer(version, "owner").with_films(player, "own.mp4", ignore="/films/")
     owner.apply()
     computer(TODAY).with_films(player, "today.mp4").apply()
-    colleague = computer(version, "colleague").with_films(player, "other.mp4", ignore="/films/")
-    colleague.set_error("others_files_deleted")
-    colleague.apply()
+    computer(TODAY, "colleague").with_films(player, "other.mp4", ignore="/films/").apply()
     assert films_on(player) == {"own", "today", "other"}
-    owner.set_error("others_files_deleted")
+    owner.upgrade()
     (owner.folder / "films/own.mp4").unlink()
     owner.apply()
     assert films_on(player) == {"today", "other"}
 
 
-@in_every_order
-def test_due_restart_runs_once(computer, player, order):
-    first, second, third = laptops = [computer(each) for each in order]
+@pytest.mark.parametrize("version", COMMITS)
+def test_due_restart_runs_once(computer, player, version):
+    old, colleague = laptops = computer(version), computer(TODAY)
     for laptop in laptops:
         laptop.playbook(
             {"name": "Volume", "file": {"dest": f"{player}/volume", "content": "5"}},
             {"name": "Gate", "read_only": True, **sh(f"test -e {player}/mended")},
             {"name": "Restart", "on_change": ["Volume"], **sh(f"echo once >>{player}/restarts")},
         )
-    first.apply(code=1)
+    old.apply(code=1)
+    old.upgrade()
     (player / "mended").touch()
-    for laptop in second, third, first:
+    for laptop in colleague, old:
         laptop.apply()
         assert (player / "restarts").read_text() == "once\n"
 
 
-@in_every_order
-def test_halt_spares_the_other_machines_until_the_fix(computer, player, order):
-    first, second, third = laptops = [computer(each) for each in order]
+@pytest.mark.parametrize("version", COMMITS)
+def test_halt_spares_the_other_machines_until_the_fix(computer, player, version):
+    old, colleague = laptops = computer(version), computer(TODAY)
     setting = f"{player}/{{{{ target.name }}}}"
     for laptop in laptops:
         laptop.targets("a", "b", "c")
@@ -169,14 +163,15 @@ def test_halt_spares_the_other_machines_until_the_fix(computer, player, order):
             rollout={"waves": 1},
             health=[{"name": "Look", **sh(f"! grep -qs bad {setting}")}],
         )
-    first.apply("-t", "b,c", code=1)
-    second.apply(code=1)
+    old.apply("-t", "b,c", code=1)
+    colleague.apply(code=1)
     assert read_tree(player) == {"b": b"bad"}
     for laptop in laptops:
         laptop.edit("site.yml", '"bad"', '"good"')
-    assert "wave 1 starts: b\n" in third.apply()
+    assert "wave 1 starts: b\n" in colleague.apply()
     assert read_tree(player) == dict.fromkeys("abc", b"good")
-    first.apply()
+    old.upgrade()
+    old.apply()
 
 
 def stage_slides(office, playbook, dest):
@@ -199,39 +194,6 @@ def test_old_bundle_with_a_plugin_installs_what_it_did(computer, player, version
     bundle = stage_slides(computer(version), playbook, player)
     computer(TODAY, "stick").apply_bundle(bundle)
     assert read_tree(player) == {"slide": b"slide", "intro": b"intro"}
-    assert "tasks 2 ok" in computer(version, "stick").apply_bundle(bundle)
-
-
-def test_new_bundle_with_a_plugin_serves_every_release(computer, player):
-    bundle = stage_slides(computer(TODAY), "site.yml", player)
-    for version in VERSIONS:
-        write_tree(player, {"slide": b"", "intro": b""})
-        computer(version, "stick").apply_bundle(bundle)
-        assert read_tree(player) == {"slide": b"slide", "intro": b"intro"}
-
-
-def test_new_bundle_that_0_7_would_misread_is_refused_by_it(computer, player):
-    bundle = stage_slides(computer(TODAY), "plays/site.yml", player)
-    assert "format" in computer("0.7.0", "stick").apply_bundle(bundle, code=2)
-    assert read_tree(player) == {}
-    computer("0.8.0", "stick").apply_bundle(bundle)
-    assert read_tree(player) == {"slide": b"slide", "intro": b"intro"}
-    assert "tasks 2 ok" in computer(TODAY, "stick").apply_bundle(bundle)
-
-
-def test_the_note_of_a_killed_rollout_is_read_by_0_9(computer, player):
-    killed, old, colleague = computer(TODAY), computer("0.9.0"), computer(TODAY, "ci")
-    setting = {"id": "setting", "file": {"dest": f"{player}/setting", "content": "new"}}
-    script = f"if [ -e pid ]; then kill -9 $(cat pid); else touch {player}/restarted; fi"
-    for each in (killed, old, colleague):
-        restart = {"name": "Restart", "on_change": "setting", **sh(script)}
-        each.playbook(setting, restart, health=[sh("true")], rollout={"waves": 1, "soak": "1ms"})
-    apply = 'echo $$ >pid; exec "$0" -m preflight_tui apply site.yml --no-ui'
-    command, folder = ["sh", "-c", apply, sys.executable], killed.folder
-    done = subprocess.run(command, cwd=folder, env=environment(folder), check=False)
-    assert done.returncode == -9
-    assert "Restart" in old.run("check", "site.yml", "--exit-code", code=4), "only the note has it"
-    assert "begins there" in colleague.apply()
 
 
 FINDER_FILES = {".DS_Store": b"1", "._page": b"\x00\x05\x16\x07"}
@@ -255,9 +217,8 @@ def test_review_with_finder_files_applies_as_shown(computer, player, version):
     assert read_tree(player) == {"page": b"bad"} | (FINDER_FILES if version == "0.10.0" else {})
 
 
-@pytest.mark.parametrize(("stages", "applies"), list(permutations(["0.10.0", TODAY])))
-def test_bundle_applies_without_finder_files(computer, player, stages, applies):
-    computer(applies).apply_bundle(with_page(computer(stages), player).stage())
+def test_bundle_applies_without_finder_files(computer, player):
+    computer(TODAY).apply_bundle(with_page(computer("0.10.0"), player).stage())
     assert read_tree(player) == {"page": b"bad"}
 
 
@@ -277,7 +238,6 @@ def test_finder_files_release_no_held_change(computer, player, tmp_path, version
     (tmp_path / "home").mkdir(exist_ok=True)
     if version == TODAY:
         laptop.write("page/.DS_Store", "looked at")
-    laptop.set_error("rollout_stopped")
     laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")  # a rollout may give a held change
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err
@@ -342,7 +302,7 @@ def test_only_a_declared_config_file_is_bundled(computer, player):
     bundle = with_config_file(computer(TODAY), player).stage()
     with zipfile.ZipFile(bundle) as archive:
         assert {"ca.pem", "token"} & {Path(name).name for name in archive.namelist()} == {"ca.pem"}
-    computer("0.10.0").apply_bundle(bundle)
+    computer(TODAY, "stick").apply_bundle(bundle)
     assert read_tree(player) == {"here": b"bad"}
 
 
@@ -354,7 +314,6 @@ def test_change_with_a_config_file_is_held(computer, player, version):
     laptop.targets("a", "b")
     laptop.apply(code=1)
     shutil.rmtree(laptop.folder / ".preflight")
-    laptop.set_error("rollout_stopped")
     laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err
@@ -403,7 +362,6 @@ def test_change_with_a_login_is_held(computer, player, version, ignore):
     laptop.targets("a", "b")
     laptop.apply(code=1)
     shutil.rmtree(laptop.folder / ".preflight")
-    laptop.set_error("rollout_stopped")
     laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
     if version != "0.11.0":  # whose digest includes the login
         laptop.write("token", "renewed")
@@ -575,7 +533,6 @@ def test_writes_of_a_plugin_release_no_held_change(computer, player, method):
     laptop.apply(code=1)
     shutil.rmtree(laptop.folder / ".preflight")
     laptop.write("cache/seen", "as in another checkout")
-    laptop.set_error("rollout_stopped")
     laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err

@@ -1,10 +1,10 @@
-"""The records and notes of two unfinished applies of 0.7.0 to 0.15.0 still guide the next one.
+"""The records and notes of two unfinished applies of 0.7.0 to 0.16.0 still guide the next one.
 
 Each commit wrote its ``records`` (its ``.preflight``) and ``notes`` in a copy of PROJECT. Only
 the paths and the name of the controller were replaced. Never regenerate them.
 
 - The run ``failed`` of ``restart.yml`` changed a, and failed before its handler. In 0.14.0, it
-  had ``--if-busy wait``. In 0.15.0, it was a plain apply, which writes a claim too.
+  had ``--if-busy wait``. Since 0.15.0, it was a plain apply, which writes a claim too.
 - The rollout ``halted`` of ``site.yml`` had ``-t b,c``. It broke b, and left c untouched.
 """
 
@@ -95,7 +95,6 @@ def test_fix_goes_to_the_broken_target_first(site, stored, part):
 
 def test_plain_apply_is_refused_the_held_change_but_not_its_fix(site, stored):
     restore(site, stored, "notes")
-    site.write("preflight.yml", site.read("preflight.yml") + "warnings: {rollout_stopped: error}\n")
     site.edit("site.yml", "rollout:", "# rollout:")
     site.apply("-t", "b,c", code=1)
     assert site.read("c") is None
@@ -111,7 +110,9 @@ def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site
         closed.bind(("127.0.0.1", 0))
         off = f"b, transport: ssh, address: 127.0.0.1, port: {closed.getsockname()[1]}"
         site.edit("preflight.yml", "b, transport: local", off)
-        assert "b failed after the change 'Write'" in site.apply(code=1)
+        assert "an earlier rollout broke b, so the others wait" in site.apply(code=1)
+        output = site.apply("--ignore-warning", "broken_target_absent", code=1)
+        assert "b failed after the change 'Write'" in output
     assert (site.read("a"), site.read("c")) == (None, None)
 
 
@@ -129,7 +130,7 @@ async def test_checks_that_0_12_asked_for_stay_asked_until_an_edit(site):
     assert not await is_asked()
 
 
-@pytest.mark.parametrize("version", ["0.14.0", "0.15.0"])
+@pytest.mark.parametrize("version", ["0.14.0", "0.15.0", "0.16.0"])
 def test_claim_stands_for_a_run_that_has_no_events_yet(site, monkeypatch, version):
     restore(site, Path(__file__).with_name(f"rollout_{COMMITS[version]}"), "records")
     monkeypatch.chdir(site.folder / ".preflight/runs/failed")  # a socket's path must be short

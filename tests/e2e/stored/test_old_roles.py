@@ -1,4 +1,4 @@
-"""What releases 0.7.0 to 0.15.0 stored for a playbook with two roles and a plugin still holds.
+"""What releases 0.7.0 to 0.16.0 stored for a playbook with two roles and a plugin still holds.
 
 Each commit wrote these files in a copy of PROJECT, as root and with KEY. Never regenerate
 them, and do not edit the project.
