@@ -274,6 +274,19 @@ It is a function that returns how much of the written data the target has yet to
 """
 
 
+@runtime_checkable
+class MayDiscardChanges(Protocol):
+    """A target on which an overlay or a write filter may undo changes at the next boot."""
+
+    async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
+        """Return the ``paths`` at which a change would certainly be lost.
+
+        This costs a round trip only if the login found such a protection. The machine is then asked
+        again, because the run may have turned the protection off and restarted it.
+        """
+        ...
+
+
 class ConnectRefusedError(TargetError):
     """A connection to a service was refused for certain, and did not merely time out."""
 

@@ -32,6 +32,7 @@ from preflight.interfaces.module import (
 from preflight.interfaces.resources import COMMAND, Resource
 from preflight.run.inputs.task_items import TaskItems
 from preflight.run.task.check_batching import MAX_BATCH, CheckTogether, PreparedCheck
+from preflight.run.task.lost_changes import written_paths
 
 _WINDOW_CHARS = 8 * 1024 * 1024
 _WINDOW_ITEMS = 1000
@@ -84,6 +85,7 @@ class ItemScheduler:
         self._checked: dict[int, CheckedItem] = {}
         self._kept_states = 0
         self.started: set[int] = set()  # the items whose apply may have begun
+        self.written_paths: list[str] = []  # by the items that need a change
         self.outdates_shells = False  # whether one of them does; see Effects
 
     async def check(self, report: OnItemResult) -> None:
@@ -191,6 +193,8 @@ class ItemScheduler:
         if not predecessors and not result.needs_change:
             return result
         self._order.add(result.index, effects)
+        if result.needs_change:
+            self.written_paths += written_paths(declared)
         # Any earlier command of a loop may have made this item's path as well.
         is_command = any(kind == COMMAND for kind, *_ in resources)
         tests_path = any(touch.verb == "tests" for touch in declared.touches)

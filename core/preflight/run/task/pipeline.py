@@ -36,6 +36,7 @@ from preflight.run.task.item_reporter import ItemReporter
 from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources
+from preflight.run.task.lost_changes import warn_of_lost_change
 
 
 class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
@@ -64,6 +65,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
         self.reporter.start()
         await self.scheduler.check(self._checked)
+        await warn_of_lost_change(self.scheduler.written_paths, self.ctx)
         self._fail_for_warnings()
         await self.review.conclude(self.ctx)
         self.reporter.end_phase()

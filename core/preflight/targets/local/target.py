@@ -44,6 +44,7 @@ from preflight.targets.posix.files import (
     temporary_name,
     write_variables,
 )
+from preflight.targets.posix.overlay import paths_on_overlay
 from preflight.targets.posix.sudo import SudoAuthLock, effective_become
 from preflight.targets.posix.work_shell import ShellPool
 from preflight.targets.transfer import Download, Upload, describe_os_error
@@ -107,6 +108,10 @@ class LocalTarget:
             for pool in pools.values():
                 for shell in pool.shells:
                     stack.push_async_callback(shell.close)
+
+    async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
+        """See :class:`MayDiscardChanges`."""
+        return await paths_on_overlay(self, paths) if self._probe.overlay_root else []
 
     async def facts(self) -> dict[str, object]:
         """Return the facts, gathering them on first use."""

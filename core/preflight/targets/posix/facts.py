@@ -12,12 +12,14 @@ from preflight.interfaces.target import Account
 from preflight.notes.changes import file_prefix
 from preflight.scripting.posix import compact
 from preflight.targets.network import network_fact
+from preflight.targets.posix import overlay
 from preflight.targets.posix.kill import LEADER_MARK, MARK
 from preflight.warnings import NamedWarning, Warn
 
 # Starting programs dominates the cost, and on a recent Linux the probe starts none. It prints once,
 # so that the reply is one packet.
-PROBE = compact(r"""
+PROBE = compact(
+    r"""
 LC_ALL=C; export LC_ALL
 report= uid= sysctl=/proc/sys/kernel
 add() { report="$report$1=$2
@@ -44,11 +46,9 @@ read -r value </etc/machine-id && add machine_id "$value"
 read -r value </proc/1/stat && add init_stat "$value"
 { read -r _ && read -r value _; } </proc/net/route &&  # the default route comes first
   read -r value <"/sys/class/net/$value/address" && add mac "$value"
-# A container's root is an overlay too, but keeps its changes, as does overlayroot on a disk.
-[ -d /media/root-rw ] && grep -q '^[^ ]* /media/root-rw tmpfs ' /proc/mounts && add overlay_root yes
-read -r value </proc/cmdline && case " $value " in
-  *" boot=overlay "* | *" systemd.volatile=overlay "*) add overlay_root yes ;;
-esac
+"""
+    + overlay.DETECT
+    + r"""
 case ${XDG_STATE_HOME-} in /*) d=$XDG_STATE_HOME ;; *) d=${HOME-}/.local/state ;; esac
 for f in "$d/preflight-tui/notes/${note_prefix-}"*.json; do
   [ -f "$f" ] && read -r value <"$f" && add change_note "$value"
@@ -65,7 +65,8 @@ for f in /etc/os-release /usr/lib/os-release; do
   fi
 done
 exit 0
-""")
+"""
+)
 
 FACTS = r"""
 (

@@ -33,6 +33,7 @@ from preflight.targets.connect_steps import begin_step
 from preflight.targets.posix.archive import part_commands
 from preflight.targets.posix.facts import FACTS, Probe, parse_facts, parse_probe, probe_for
 from preflight.targets.posix.files import check_stream_exit
+from preflight.targets.posix.overlay import paths_on_overlay
 from preflight.targets.posix.shell import MAX_SCRIPT_BYTES
 from preflight.targets.posix.sudo import SudoAuthLock, effective_become, sudo_missing
 from preflight.targets.posix.work_shell import ShellPool
@@ -149,6 +150,10 @@ class PosixSession:
     def outdate_sudo_shells(self) -> None:
         """See :class:`KeepsSudoShells`."""
         self._sudo.generation += 1
+
+    async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
+        """See :class:`MayDiscardChanges`."""
+        return await paths_on_overlay(self, paths) if self._probe.overlay_root else []
 
     async def facts(self) -> dict[str, object]:
         return parse_facts(self.info, (await self.exec(FACTS)).text)

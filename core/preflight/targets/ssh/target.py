@@ -19,6 +19,7 @@ from preflight.interfaces.target import (
     ChainingTarget,
     FolderTarget,
     Machine,
+    MayDiscardChanges,
     NextChecks,
     Notice,
     OnKill,
@@ -130,6 +131,12 @@ class SshTarget:
     exec = _delegate(Machine.exec)
     put_file = _delegate(Machine.put_file)
     get_file = _delegate(Machine.get_file)
+
+    async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
+        """See :class:`MayDiscardChanges`."""
+        if isinstance(self._session, MayDiscardChanges):
+            return await self._session.discarded_paths(paths)
+        return []
 
     async def facts(self) -> dict[str, object]:
         """Return the facts, gathering them on first use."""

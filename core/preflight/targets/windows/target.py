@@ -12,6 +12,7 @@ from typing import TypeVar
 
 from preflight.errors import PreflightError, Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
+from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
     Account,
@@ -60,6 +61,7 @@ class WindowsTarget:
         self.account = Account()
         self._open_link = open_link
         self._notices = list(notices)
+        self._may_discard_changes = False
         self._facts: dict[str, object] | None = None
         self._sessions: dict[Become | None, Session] = {}
         self._rejected: dict[Become, TargetError] = {}
@@ -84,8 +86,14 @@ class WindowsTarget:
             note=str(hello.get("note", "")).strip(),
         )
         if hello.get("has_write_filter"):
-            self._notices += await write_filter_warnings(self, self.name)
+            warnings = await write_filter_warnings(self, self.name)
+            self._notices += warnings
+            self._may_discard_changes = bool(warnings)
         return self
+
+    async def discarded_paths(self, paths: Sequence[str]) -> list[str]:
+        """See :class:`MayDiscardChanges`."""
+        return await filtered_paths(self, paths) if self._may_discard_changes else []
 
     async def __aexit__(
         self, kind: type[BaseException] | None, exc: BaseException | None, tb: TracebackType | None
@@ -343,3 +351,20 @@ async def write_filter_warnings(target: ScriptTarget, name: str) -> list[NamedWa
         "except in its exclusions: run `uwfmgr filter disable` and restart first"
     )
     return [NamedWarning(Warn.CHANGES_NOT_KEPT, message, is_advisory=True)]
+
+
+async def filtered_paths(target: ScriptTarget, paths: Sequence[str]) -> list[str]:
+    """Return the paths that the Unified Write Filter protects, or none if that cannot be read."""
+    try:
+        found = await target.call(scripts.load("write-filter"), {"exclusions": True})
+    except TargetError:
+        return []
+    volumes = {path_resource(name) for name in str(found["volumes"]).split(", ") if name}
+    kept = [path_resource(path) for path in str(found["kept"]).splitlines()]
+
+    def is_filtered(path: Resource) -> bool:
+        # A folder that contains an exclusion may change only there.
+        is_kept = any(path[: len(each)] == each[: len(path)] for each in kept)
+        return path[:2] in volumes and not is_kept
+
+    return [path for path in paths if is_filtered(path_resource(path))]

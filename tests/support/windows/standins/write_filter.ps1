@@ -1,4 +1,4 @@
-# The Unified Write Filter. State "write_filter": {enabled, protected, denied}.
+# The Unified Write Filter. State "write_filter": {enabled, protected, denied, excluded}.
 # Source: Microsoft's WMI provider reference for UWF_Volume.
 
 $StandInCimClasses.UWF_Filter = {
@@ -7,4 +7,10 @@ $StandInCimClasses.UWF_Filter = {
 }
 $StandInCimClasses.UWF_Volume = {
     @{ CurrentSession = $true; DriveLetter = 'C:'; Protected = [bool](Get-StandInState write_filter).protected }
+}
+
+function Invoke-CimMethod($InputObject, [string]$MethodName) {
+    if ($MethodName -ne 'GetExclusions') { throw "no stand-in for $MethodName" }
+    $files = foreach ($name in (Get-StandInState write_filter).excluded) { @{ FileName = $name } }
+    @{ ReturnValue = 0; ExcludedFiles = $files }
 }
