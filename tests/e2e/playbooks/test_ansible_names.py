@@ -220,10 +220,10 @@ def test_error_in_a_run_says_what_to_write(site):
     assert "a change in every run" in " ".join(site.apply(code=1).split())
 
 
-def test_misspelt_group_draws_a_warning(site):
+def test_misspelt_group_is_refused(site):
     inventory(site, {"name": "pc", "transport": "local"}, groups={"lobby": {}})
     site.playbook({**SAY, "when": "'lobbby' in group_names or 'ungrouped' in group_names"})
-    output = site.run("validate", "site.yml")
+    output = site.run("validate", "site.yml", code=2)
     assert "no group 'lobbby'" in output
     assert "ungrouped" not in output
 

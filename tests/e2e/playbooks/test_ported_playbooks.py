@@ -54,7 +54,7 @@ def site_with(folder, tasks):
 
 
 def test_each_habit_draws_one_warning(tmp_path):
-    output = site_with(tmp_path, SUSPECT).run("validate", "site.yml").splitlines()
+    output = site_with(tmp_path, SUSPECT).run("validate", "site.yml", code=2).splitlines()
     numbers = {}
     for number, expected in enumerate(SUSPECT.values(), HEAD.count("\n") + 1):
         numbers.setdefault(expected, []).append(number)
@@ -78,7 +78,7 @@ def test_yes_and_no_equal_booleans(tmp_path):
 def test_condition_in_a_loop_item_is_not_evaluated(tmp_path):
     site = Site(tmp_path)
     site.playbook({"assert": {"that": "{{ item }}"}, "for_each": ["n == 2"]})
-    assert "is a string, which is not evaluated" in site.apply()
+    assert "is a string, which is not evaluated" in site.apply(code=1)
 
 
 def test_map_in_an_expression_of_preflight_1(tmp_path):
@@ -112,8 +112,8 @@ def test_misread_names_draw_a_warning(tmp_path):
     )
     tasks = "".join(f'- {{{SAY}, when: "{when}"}}\n' for when in (*suspect, *fine))
     site.write("site.yml", f"tasks:\n{tasks}")
-    output = site.run("validate", "site.yml")
-    assert f"{len(suspect)} warnings" in output
+    output = site.run("validate", "site.yml", code=2)
+    assert output.count("site.yml:") == len(suspect)
     for number, expected in enumerate(suspect.values(), 2):
         (line,) = (line for line in output.splitlines() if f"site.yml:{number}:" in line)
         assert expected in line
@@ -151,11 +151,12 @@ def test_unread_group_vars_draw_a_warning(tmp_path):
         ("{}", "targets: two\ntasks: [{debug: {var: page}}]", False),
     ],
 )
-def test_imports_that_share_a_variable_draw_a_warning(tmp_path, own, later, warns):
+def test_imports_that_share_a_variable_are_refused(tmp_path, own, later, warns):
     site = Site(tmp_path)
     hosts = "[{name: one, transport: local}, {name: two, transport: local}]"
     site.write("preflight.yml", f"inventory: {{hosts: {hosts}}}")
     site.write("a.yml", "targets: one\nvars: {page: a}\ntasks: [{debug: {msg: '{{ page }}'}}]")
     site.write("b.yml", f"vars: {{page: b}}\n{later}")
     site.write("site.yml", f"import: [a.yml, b.yml]\nvars: {own}")
-    assert ("vars.page: the value in b.yml wins" in site.run("validate", "site.yml")) == warns
+    output = site.run("validate", "site.yml", code=2 if warns else 0)
+    assert ("vars.page: the value in b.yml wins" in output) == warns

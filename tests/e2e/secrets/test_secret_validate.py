@@ -137,9 +137,9 @@ def test_recipient_count_mismatch_is_reported(tmp_path: Path, armor: bool) -> No
 @pytest.mark.parametrize(
     ("written", "code", "hint"),
     [
-        ("password=secret:db", 0, "the whole value: write {{ secret('db') }}"),
-        ("secret: db", 0, "the whole value: write {{ secret('db') }}"),
-        ("Secret:db", 0, "the whole value: write {{ secret('db') }}"),
+        ("password=secret:db", 2, "the whole value: write {{ secret('db') }}"),
+        ("secret: db", 2, "the whole value: write {{ secret('db') }}"),
+        ("Secret:db", 2, "the whole value: write {{ secret('db') }}"),
         ("{{ secret.db }}", 2, "write secret('db') for that secret"),
         ("{{ secrets.db }}", 2, "write {{ secret('db') }} for a secret"),
         ("{{ secret(db) }}", 2, "secret(db) is not a secret name: put the name in quotes"),

@@ -61,16 +61,17 @@ def test_bad_cell_is_named(site, old, new):
 
 
 @pytest.mark.tier("ci")
-def test_hours_from_a_door_sign_get_a_warning(site):
+def test_hours_from_a_door_sign_are_refused(site):
     site.edit("screens.csv", "9am-5pm", "9:00-5:00")
     expected = "on cafe, 'Mon-Fri 9:00-5:00' .* hours in screens.csv like 09:00-17:00 or 9am-5pm"
-    assert re.search(expected, validate(site))
+    assert re.search(expected, validate(site, code=2))
+    site.edit("screens.csv", "9:00-5:00", "9:00-05:00")
+    assert validate(site) == ""
 
 
 @pytest.mark.tier("ci")
 @pytest.mark.parametrize("days", ["mon-fri", "2027-05-15"])
 def test_period_without_days_after_days_is_never_an_error(site, days):
-    site.edit("preflight.yml", "warnings:", "warnings:\n  kiosk_hours_ambiguous: error")
     hours = ["7am-8am", f"{days} 9am-12pm", "1pm-5pm", "daily 6pm-7pm", "24/7"]
     site.playbook(kiosk(url=MENU, screen_hours=hours))
     assert ", '13:00-17:00' names no days, so it applies to every day" in validate(site)
@@ -181,6 +182,26 @@ def test_only_a_task_beside_the_kiosk_counts(site, name, inputs):
     assert f"on cafe, leave this task out, and set {next(iter(inputs))}" in validate(site, code=2)
     site.playbook(kiosk() | {"when": "target.name != 'cafe'"}, rival)
     validate(site)
+
+
+@pytest.mark.parametrize(
+    ("name", "task"),
+    [
+        ("kiosk_content_empty", kiosk(url="")),
+        ("kiosk_url_is_file", kiosk(url="site/index.html")),
+        ("kiosk_hours_ambiguous", kiosk(screen_hours="9:00-5:00")),
+        ("kiosk_owns_screen", {"uses": "preflight/linux-screen"}),
+    ],
+)
+def test_mistake_fails_its_machine_before_the_first_task(site, name, task):
+    site.write("screens.csv", "name,transport\nbad,local\ngood,local\n")
+    site.write("site/index.html", "")
+    # Should the guard fail, the first task keeps the others from reaching this computer.
+    stop = {"assert": {"that": "target.name == 'good'"}}
+    on_bad = [each | {"when": "target.name == 'bad'"} for each in (kiosk(), task)]
+    site.playbook(MARK, stop, *on_bad[name != "kiosk_owns_screen" :])
+    assert f"--ignore-warning {name}" in site.apply(code=1)
+    assert (site.read("bad.done"), site.read("good.done")) == (None, "")
 
 
 @pytest.mark.tier("ci", inputs={"url": ""}, flags=())

@@ -16,12 +16,12 @@ PLACEHOLDER = {"name": "here", "transport": "local", "placeholder": True}
 
 @pytest.fixture
 def validate(tmp_path):
-    """Return the warnings. Even a project that makes them errors is not refused."""
+    """Return the warnings. Even a project that makes missing_source an error is not refused."""
     (tmp_path / "site").mkdir()
     (tmp_path / "site/index.html").touch()
 
     def validate(*tasks, host=LOBBY, targets=()):
-        levels = {"missing_source": "error", "kiosk_url_is_file": "error"}
+        levels = {"missing_source": "error", "kiosk_url_is_file": "warn"}
         config = {"inventory": {"hosts": [host]}, "warnings": levels}
         (tmp_path / "preflight.yml").write_text(yaml.safe_dump(config))
         (tmp_path / "site.yml").write_text(yaml.safe_dump({"become": True, "tasks": tasks}))

@@ -25,7 +25,7 @@ def test_warns_about_impossible_fact_comparison(tmp_path: Path, when: str, expec
     (tmp_path / "play.yml").write_text(f'tasks:\n  - {{when: "{when}", shell: {{cmd: "true"}}}}\n')
     for command in ("validate", "check"):
         result = preflight(tmp_path, command, "play.yml")
-        assert result.code == 0
+        assert result.code == (2 if expected and "it is one of" not in expected else 0)
         assert expected in result.out + result.err
         assert ("is never" in result.out + result.err) is bool(expected)
 
@@ -46,12 +46,9 @@ def test_warns_about_lost_backslashes(tmp_path: Path) -> None:
         '  - powershell: {script: "dir \\\\\\\\nas01\\\\a\\t# \\\\nas\\n"}\n'
     )
     result = preflight(tmp_path, "validate", "play.yml")
-    assert result.code == 0
-    assert [line.split(": ")[1] for line in result.err.splitlines()] == [
-        "play.yml",
-        "play.yml:3",
-        "play.yml:5",
-    ]
+    assert result.code == 2
+    places = [line.partition(": ")[0] for line in result.err.splitlines()]
+    assert sorted(places) == ["play.yml:3", "play.yml:5", "warning"]  # no task reads vars.a
     assert "write \\\\ for a backslash in double quotes, or use single quotes" in result.err
 
 

@@ -151,7 +151,7 @@ def test_settings_for_hidden_variable_apply() -> None:
     assert WarningPolicy({"hidden_variable": "ignore"}).is_ignored(HIDDEN)
     assert WarningPolicy({"hidden_variable": "ignore", HIDDEN: "error"}).is_error(HIDDEN)
     assert WarningPolicy({HIDDEN: "error"}).ignoring(["hidden_variable"]).is_ignored(HIDDEN)
-    assert not WarningPolicy({HIDDEN: "error"}).is_error("hidden_variable")
+    assert not WarningPolicy({HIDDEN: "ignore"}).is_ignored("hidden_variable")
 
 
 @pytest.mark.parametrize(
