@@ -1,11 +1,14 @@
 """The script of the ``preflight/git-sync`` action, with real git."""
 
+import hashlib
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 
+from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningError
 from tests.support.folders import read_tree, write_tree
 from tests.support.lfs import pointer_to
@@ -81,6 +84,31 @@ async def test_refuses_before_it_switches(bench, tmp_path, guard):
     bench.change_context(ignored_warnings=[guard])
     await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
     assert (dest / "film").read_bytes() == pointer_to(b"new")
+
+
+@pytest.mark.tier("full")
+@pytest.mark.skipif(not shutil.which("git-lfs"), reason="needs git-lfs")
+async def test_lfs_files_are_fetched_before_the_switch(bench, tmp_path):
+    source, dest = tmp_path / "source", tmp_path / "show"
+    git(tmp_path, "init", "-q", "-b", "main", source)
+    for files in (
+        {"film": b"old"},
+        {"film": pointer_to(b"new"), ".gitattributes": b"film filter=lfs"},
+    ):
+        git(write_tree(source, files), "add", ".")
+        git(source, "commit", "-qm", "film")
+        if not dest.exists():
+            git(tmp_path, "clone", "-q", source, dest)
+    inputs = {**DEFAULTS, "REPO": source.as_uri(), "DEST": str(dest), "LFS": "true"}
+    env = {f"SYNC_{name}": value for name, value in inputs.items()}
+    env |= {"GIT_CONFIG_NOSYSTEM": "1", "HOME": str(tmp_path)}
+    with pytest.raises(ModuleError):
+        await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
+    assert (dest / "film").read_bytes() == b"old"
+    oid = hashlib.sha256(b"new").hexdigest()
+    write_tree(source, {f".git/lfs/objects/{oid[:2]}/{oid[2:4]}/{oid}": b"new"})
+    await bench.apply("powershell", file=SYNC, args=["sync"], env=env)
+    assert (dest / "film").read_bytes() == b"new"
 
 
 @pytest.mark.tier("full")

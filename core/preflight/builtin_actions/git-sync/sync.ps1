@@ -15,7 +15,6 @@ function Invoke-Git {
 # Object to a change. This throws, unless the user allows the warning.
 function Deny-Change([string]$Name, [string]$Text) {
     if (-split $env:PREFLIGHT_GUARDS -notcontains $Name) {
-        [Console]::Error.WriteLine("preflight-warning: ${Name}: $Text")
         return
     }
     [Console]::Error.WriteLine("preflight-refusal: ${Name}: $Text")
@@ -118,11 +117,11 @@ function Request-LfsFile([string]$Commit) {
     }
     # Git for Windows usually has the filter, which fetches the files during the checkout.
     $filter = "$(& $env:SYNC_GIT -C $dest config --get filter.lfs.smudge)"
-    if (-not $env:SYNC_LFS -and (-not $filter -or $filter -match '--skip')) {
+    if (-not $env:SYNC_LFS -and (-not $filter -or $filter -match '--skip' -or $env:GIT_LFS_SKIP_SMUDGE)) {
         Deny-Change lfs_pointer "$dest would get placeholders instead of its Git LFS files: set lfs: true, or false if that is intended"
     }
     # Git LFS reads the server's address from the checkout, so a new address works only after the switch.
-    elseif ($env:SYNC_FETCH -eq 'true' -and (Find-Commit HEAD) -and -not (Invoke-Git diff-tree --name-only HEAD $Commit .lfsconfig)) {
+    elseif ($env:SYNC_FETCH -eq 'true' -and (Find-Commit HEAD) -and -not (Invoke-Git diff-tree --name-only HEAD $Commit '--' .lfsconfig)) {
         Invoke-Git lfs fetch $remote $Commit
     }
 }
@@ -196,6 +195,9 @@ function Save-LocalChange([string]$Commit) {
     }
     if ([IO.Directory]::Exists($copy)) {
         $text += "; copies are in $copy"
+    }
+    if ($missed) {
+        $text += "; failed to copy: $($missed -join ', ')"
     }
     [Console]::Error.WriteLine("preflight-warning: local_changes_discarded: $text")
 }

@@ -14,7 +14,7 @@ fail() { echo "$1" >&2; exit 2; }
 warn() { printf 'preflight-warning: %s: %s\n' "$1" "$2" >&2; }
 # Object to a change. This fails, unless the user allows the warning $1.
 refuse() {
-  case " $PREFLIGHT_GUARDS " in *" $1 "*) ;; *) warn "$@"; return 0 ;; esac
+  case " $PREFLIGHT_GUARDS " in *" $1 "*) ;; *) return 0 ;; esac
   printf 'preflight-refusal: %s: %s\n' "$1" "$2" >&2
   return 2
 }
@@ -130,7 +130,7 @@ set_aside() (
     refuse local_changes_discarded "cannot save the local changes to $(printf %.300s "$missed") in $store: check the free space and permissions" ||
     { rm -rf -- "$copy" 2>/dev/null; exit 2; }
   [ -d "$copy" ] || copy=
-  warn local_changes_discarded "discarding local changes in $SYNC_DEST: $names${copy:+; copies are in $copy}"
+  warn local_changes_discarded "discarding local changes in $SYNC_DEST: $names${copy:+; copies are in $copy}${missed:+; failed to copy: $(printf %.300s "$missed")}"
 )
 
 differs() { echo "$SYNC_DEST: $1"; exit 1; }
