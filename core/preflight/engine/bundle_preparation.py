@@ -28,12 +28,14 @@ from preflight.plugins.discovery import DiscoveredPlugin, Discovery, PluginSearc
 from preflight.plugins.exec_errors import is_python
 from preflight.project.checkout import Checkout
 from preflight.project.inventory.loader import select
+from preflight.project.playbook.literal_tags import tag_problems, with_ignored_tags
 from preflight.project.playbook.model import Playbook
 from preflight.request import Request
 from preflight.secrets.identities import is_key
 from preflight.secrets.prompts import VARIABLE_PREFIX, Ask, no_prompt
 from preflight.secrets.usage import used_names
 from preflight.secrets.vault import Vault, pop_identity_variable
+from preflight.validation.builtin_names import without_own_keys
 
 _IDENTITY_FILE = "identity.txt"
 
@@ -72,11 +74,13 @@ def source_params(modules: Iterable[str], plugins: Collection[str]) -> dict[str,
 
 
 def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive: bool) -> Prepared:
-    bundle = replace(bundle, playbook=_stop_at_reboots(bundle.playbook))
+    policy = bundle.project.warning_policy.ignoring(request.ignored_warnings)
+    bundle = replace(bundle, playbook=with_ignored_tags(_stop_at_reboots(bundle.playbook), policy))
     discovery = _bundled_plugins(bundle)
     hosts = select(bundle.project, request.targets)
     playbook = overriding_roles(bundle.playbook, request)
     plans, problems = plan_request(request, playbook, bundle.project, hosts, discovery)
+    problems += without_own_keys(list(tag_problems(playbook)), playbook, bundle.project, plans)
     if problems:
         raise ConfigError(problems)
     if bundle.manifest.made_by == MADE_BY_0_7:

@@ -48,6 +48,7 @@ from preflight.project.inventory.loader import (
     parse_selection,
     split_selectors,
 )
+from preflight.project.playbook.literal_tags import tag_problems, with_ignored_tags
 from preflight.project.playbook.loader import read_playbook
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.plugin_sources import is_command_line
@@ -69,12 +70,13 @@ from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
+from preflight.templating.template import UnknownKey
 from preflight.validation.action_inputs import BadInputs, bad_inputs, mistake_warnings
 from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
 from preflight.validation.ansible_vault import encrypted_variables
-from preflight.validation.builtin_names import hidden_by_builtins
+from preflight.validation.builtin_names import reserved_names, without_own_keys
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
 from preflight.validation.false_words import false_words
@@ -295,7 +297,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += joined_overrides(
             self.playbook, self.project, self.plans, self.templates, self.request.overrides
         )
-        warnings += hidden_by_builtins(self.playbook, self.project, self.plans, self.templates)
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += unknown_groups(self.playbook, self.project, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
@@ -397,7 +398,9 @@ def try_prepare(
     problems += project_problems
     if playbook is None:
         return None, problems
-    playbook = overriding_roles(playbook, request)
+    policy = project_or_empty.warning_policy.ignoring(request.ignored_warnings)
+    playbook = with_ignored_tags(overriding_roles(playbook, request), policy)
+    problems += tag_problems(playbook)
     request = _without_tag_all(request, playbook)
 
     refs = _plugins_to_fetch(playbook, discovery)
@@ -416,9 +419,12 @@ def try_prepare(
         targets = PlaybookTargets(playbook, project)
         hosts = _attempt(problems, lambda: targets.select(request.targets)) or []
     selection = request
-    if problems:  # a tag, or the only health check, may be in a task that failed to load
+    # A tag, or the only health check, may be in a task that failed to load.
+    if any(not isinstance(each.message, UnknownKey) for each in problems):
         selection = msgspec.structs.replace(request, tags=(), skip_tags=(), health="also")
     plans, plan_problems = plan_request(selection, playbook, project_or_empty, hosts, discovery)
+    problems = without_own_keys(problems, playbook, project_or_empty, plans)
+    problems += reserved_names(playbook, project_or_empty, plans, _overrides(request))
     problems += [*plan_problems, *pin_problems(playbook, discovery)]
     if project is None:
         return None, problems

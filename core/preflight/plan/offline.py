@@ -24,7 +24,7 @@ from preflight.templating.template import evaluate_condition, render, render_tex
 UNKNOWN = "{{ ? }}"
 """Stands for a value that only a run knows. To ``has_template`` it is still a template."""
 
-_READS_THE_TARGET = "{{ target.name }}"  # replaces a variable that differs between targets
+_READS_THE_TARGET = "{{ target['?'] }}"  # replaces a variable that differs between targets
 _ANSIBLE_FACTS = {  # those that follow from facts.os.family
     "linux": {"system": "Linux"},
     "darwin": {"system": "Darwin", "os_family": "Darwin"},

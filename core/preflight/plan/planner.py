@@ -34,6 +34,7 @@ from preflight.project.watch import Hours
 from preflight.templating.ansible_names import mentioned_facts
 from preflight.templating.inventory import Inventory
 from preflight.templating.scope import TargetNames
+from preflight.templating.tags import is_template
 
 _FACTS = re.compile(r"\b(facts|env)\b")
 
@@ -193,7 +194,7 @@ def plan(
         scope = merge_vars(project, host, variables, valid, role_defaults)
 
         # A host's variables may be templates that read facts too.
-        templates = [text for text in map(joiner.of, scope.values()) if "{{" in text]
+        templates = [text for text in map(joiner.of, scope.values()) if is_template(text)]
         needs_facts = common.needs_facts or any(map(_mentions_facts, templates))
         texts = (ansible_texts[id(tasks)], *templates)
         wanted = frozenset(fact for text in texts for fact in mentioned_facts(text, scope))
@@ -232,7 +233,7 @@ def _texts_with_ansible_names(
     tasks = _evaluated(plan.all_tasks, plan.skipped_by_tag)
     tasks += _file_owners(tasks, plan.all_tasks, builtins)
     texts, conditions = _texts_and_conditions(tasks, plugin_configs)
-    templates = (text for text in texts if "{{" in text)
+    templates = (text for text in texts if is_template(text))
     return "\n".join(text for text in (*templates, *conditions) if "ansible_" in text)
 
 
@@ -269,7 +270,7 @@ def _file_depends_on_facts(task: TaskSpec) -> bool:
 
 def _uses_facts(text: str) -> bool:
     """Return whether a template mentions ``facts`` or ``env``."""
-    return "{{" in text and _mentions_facts(text)
+    return is_template(text) and _mentions_facts(text)
 
 
 @lru_cache(maxsize=4096)

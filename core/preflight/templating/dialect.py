@@ -6,6 +6,7 @@ Jinja's sandbox only blocks private attributes. Here, nothing is reachable unles
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
+from copy import deepcopy
 from functools import wraps
 from typing import cast
 
@@ -39,7 +40,9 @@ from preflight.templating.limits import (
     metered,
 )
 from preflight.templating.list_filters import listed
+from preflight.templating.own_names import own_or_builtin, shared_read
 from preflight.templating.results import Result
+from preflight.templating.tags import TAG_END, TAG_START
 from preflight.templating.values import (
     Missing,
     as_map,
@@ -92,13 +95,14 @@ class Dialect(ImmutableSandboxedEnvironment):
     """The environment for playbook values or, with ``blocks``, for template files.
 
     With ``like_ansible``, it is that for a role's template files and the variables that they read.
+    With ``inline``, the blocks are those of a value, which ``tags.py`` has marked.
     """
 
     intercepted_binops = frozenset(("+", "*", "**", "%", "//", "/"))
 
-    def __init__(self, *, blocks: bool, like_ansible: bool = False) -> None:
+    def __init__(self, *, blocks: bool, like_ansible: bool = False, inline: bool = False) -> None:
         # Values only recognize {{ }}, so that a shell's ${#name} and awk's {% stay literal.
-        delimiters = {} if blocks else _DISABLED_DELIMITERS
+        delimiters = {} if blocks and not inline else _PRIVATE_DELIMITERS
         super().__init__(
             undefined=Missing,
             finalize=ansible.finalize if like_ansible else as_text,
@@ -110,6 +114,7 @@ class Dialect(ImmutableSandboxedEnvironment):
             **delimiters,
         )
         self.has_blocks = blocks
+        self.is_inline = inline
         self.like_ansible = like_ansible
         self.globals.clear()
         self.globals.update(cast("dict[str, type[range]]", {"range": _range}))
@@ -119,7 +124,9 @@ class Dialect(ImmutableSandboxedEnvironment):
         filters.update(allowed, **FILTERS, bool=truth, string=as_text, _str=str)
         filters.update(_truth=truth, _counted=counted, _metered=metered, _bounded=bounded)
         filters.update(CALL_FILTERS, _or_else=or_else, _listed=listed, _chomped=_chomped)
-        filters.update(ACTION_FILTERS, _piece=_piece, **INVENTORY_FILTERS)
+        filters.update(
+            ACTION_FILTERS, _piece=_piece, _own_or_builtin=own_or_builtin, **INVENTORY_FILTERS
+        )
         tests = cast("dict[str, object]", self.tests)
         tests.update(TESTS, _compare=compare)
         if like_ansible:
@@ -211,9 +218,9 @@ class Dialect(ImmutableSandboxedEnvironment):
         return metered(context, bounded(result))
 
 
-_DISABLED_DELIMITERS = {
-    "block_start_string": "\ue000%",
-    "block_end_string": "%\ue000",
+_PRIVATE_DELIMITERS = {
+    "block_start_string": TAG_START,
+    "block_end_string": TAG_END,
     "comment_start_string": "\ue000#",
     "comment_end_string": "#\ue000",
 }
@@ -319,6 +326,11 @@ def _check_bits(bits: int) -> None:
         raise TemplateError("the number is too large")
 
 
+def _copied(node: nodes.Expr) -> nodes.Expr:
+    """Return a copy of a node that can be rewritten separately."""
+    return deepcopy(node, {id(node.environment): node.environment})
+
+
 def _ends_in_literal(node: nodes.Expr) -> bool:
     while isinstance(node, nodes.Or):
         node = node.right
@@ -336,6 +348,7 @@ class Rewriter(NodeTransformer):
     def __init__(self, dialect: Dialect) -> None:
         self._dialect = dialect
         self._conditions: dict[int, nodes.Node] = {}  # by identity, since equal nodes can recur
+        self._keys: dict[int, list[nodes.Expr]] = {}  # what is looked up in each shared name
 
     def mark_condition(self, node: nodes.Node) -> None:
         """Note that only the truth of a node matters, before it is rewritten."""
@@ -352,6 +365,13 @@ class Rewriter(NodeTransformer):
             name, operands = lookup
             groups, *others = (cast("nodes.Expr", self.visit(operand)) for operand in operands)
             return self._filter(groups, name, *others)
+        if read := shared_read(node):
+            name, key = read
+            # The outermost node comes first, and knows best: env.get('A') looks up A, and not get.
+            self._keys.setdefault(id(name), [] if key is None else [_copied(key)])
+            if node is name:
+                keys = [cast("nodes.Expr", self.visit(each)) for each in self._keys.pop(id(name))]
+                return self._filter(name, "_own_or_builtin", nodes.Const(name.name), *keys)
         new = cast("nodes.Expr", super().visit(node, *args, **kwargs))
         is_copy = isinstance(node, nodes.Filter) and node.name == "list" and node.node is not None
         if (is_copy or isinstance(node, nodes.List | nodes.Dict)) and self._dialect.has_blocks:

@@ -22,7 +22,7 @@ _HINTS = (
     (" matches ", "write A is search(B) for a regular expression"),
     ("char '&'", "write 'and' for &&"),
     ("got '|'", "write 'or' for ||"),
-    ("{%", "blocks only work in a content_template file"),
+    ("{%", "a block cannot be inside {{ }} or in a condition"),
     ("?", "write CONDITION ? A : B, or A if CONDITION else B"),
 )
 # Placeholders of other tools: {{.Name}}, {{json .}}, {{#if a}}, {{ $labels.job }}, {{}}, or an

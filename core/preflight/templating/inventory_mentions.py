@@ -20,7 +20,8 @@ from preflight.errors import PreflightError
 from preflight.parsing.nested import texts_in
 from preflight.templating.inventory import GROUPS, HOSTVARS
 from preflight.templating.parser import ROOTS, parse, parse_file, single_expression
-from preflight.templating.scope import WITH_TAGS, Scope
+from preflight.templating.scope import SHARED_NAMES, WITH_TAGS, Scope
+from preflight.templating.tags import is_template
 
 
 class _Shape(Enum):
@@ -116,7 +117,8 @@ def _tree(
     try:
         if file or text.startswith(WITH_TAGS):
             return parse_file(text, names)[0]
-        return parse(text, condition=condition, names=names) if condition or "{{" in text else None
+        has_code = condition or is_template(text)
+        return parse(text, condition=condition, names=names) if has_code else None
     except PreflightError:  # reported by validation
         return None
 
@@ -141,6 +143,8 @@ class _Search:
                 for name in (*self._scope.vars, *self._scope.inputs.given):
                     self._found.use_whole(self._found.shape_of_variable(name, self._scope))
             case nodes.Name(name=name):
+                if name in SHARED_NAMES:  # it may be a variable too
+                    self._found.use_whole(self._found.shape_of_variable(name, self._scope))
                 if name in self._local:
                     return self._local[name]
                 return self._found.shape_of_variable(name, self._scope)

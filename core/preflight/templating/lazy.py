@@ -7,7 +7,7 @@ from typing import cast
 
 from jinja2 import UndefinedError
 
-from preflight.errors import PreflightError
+from preflight.errors import PreflightError, Reason
 from preflight.parsing.ansible_vault import ENCRYPTED, encrypted_message
 from preflight.parsing.number_keys import numbered
 from preflight.templating.inputs import Inputs
@@ -17,6 +17,10 @@ from preflight.templating.values import Missing, as_text
 _MAX_DEPTH = 50  # nested variable references; each level uses about ten stack frames
 
 RenderText = Callable[[str], object]
+
+
+class CircularReferenceError(PreflightError):
+    """A variable needs its own value."""
 
 
 class VarResolver:
@@ -40,7 +44,8 @@ class VarResolver:
             return Missing(path=path, cause=encrypted_message(path))
         if path in self._stack:
             cycle = [*self._stack[self._stack.index(path) :], path]
-            raise template_error(f"circular variable reference: {' -> '.join(cycle)}")
+            message = f"circular variable reference: {' -> '.join(cycle)}"
+            raise CircularReferenceError(Reason.TEMPLATE_ERROR, message)
         if len(self._stack) >= _MAX_DEPTH:
             raise template_error(f"{path}: variables are nested more than {_MAX_DEPTH} levels deep")
         self._stack.append(path)

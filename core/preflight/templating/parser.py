@@ -1,6 +1,6 @@
 """Parse templates and reject unsupported constructs, such as includes and recursive loops.
 
-A *value* is a template in YAML, which has only ``{{ }}``. A template *file* may also have blocks.
+A *value* is a template in YAML, whose blocks ``tags.py`` finds. A *file* has all of Jinja's syntax.
 ``names`` are the loop variables in scope. A *bare* name is a variable written without ``vars.``;
 in the tree of a value, it is rewritten to ``vars.name``.
 
@@ -36,13 +36,17 @@ from preflight.templating.filters import UNSUPPORTED
 from preflight.templating.list_filters import needs_seed
 from preflight.templating.references import unknown_facts
 from preflight.templating.scope import HEADER, template_error
+from preflight.templating.tags import has_tags, with_marked_tags
 
 VALUES = Dialect(blocks=False)
 FILES = Dialect(blocks=True)
 ROLE_VALUES = Dialect(blocks=False, like_ansible=True)
 ROLE_FILES = Dialect(blocks=True, like_ansible=True)
+INLINE = Dialect(blocks=True, inline=True)
+ROLE_INLINE = Dialect(blocks=True, like_ansible=True, inline=True)
 ROOTS = ("vars", "facts", "env", "target")
 _FUNCTIONS = ("range", "secret")
+_ONLY_CALLED = (*_FUNCTIONS, "self")  # anywhere but in a call, these are variables
 _LOOP_NAMES = ("item", "index")
 # Bare names that are not variables: Jinja keywords, functions, and names that _check_names rejects.
 _RESERVED = frozenset(
@@ -75,8 +79,15 @@ _OPTIONS = (
 _OPTION = re.compile(r"""\s*(\w+)\s*:\s*(\w+|'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*")\s*(?:,|$)""")
 
 
-def parse(text: str, *, condition: bool, names: tuple[str, ...] = ()) -> nodes.Template:
-    """Parse a value or a condition. Raises :class:`PreflightError` if it is invalid."""
+def parse(
+    text: str, *, condition: bool, names: tuple[str, ...] = (), with_blocks: Dialect = INLINE
+) -> nodes.Template:
+    """Parse a value or a condition. Raises :class:`PreflightError` if it is invalid.
+
+    The tree of a value that has tags belongs to the dialect ``with_blocks``.
+    """
+    if not condition and has_tags(text):
+        return _parse(with_blocks, text, names)
     source = text.strip() if condition else text
     if condition and source.lower() in _BOOLEAN_WORDS:
         source = repr(source)
@@ -99,7 +110,9 @@ def parse_file(
     return tree, frozenset(_bare_vars(find_undeclared_variables(tree), names))
 
 
-def check_template_file(text: str, names: tuple[str, ...]) -> tuple[int, str]:
+def check_template_file(
+    text: str, names: tuple[str, ...], own: frozenset[str] = frozenset()
+) -> tuple[int, str]:
     """Return the line and message of a template file's first error, or ``(0, "")``.
 
     An unknown fact is an error too, at the first line that has its name, or else at line 0.
@@ -110,7 +123,8 @@ def check_template_file(text: str, names: tuple[str, ...]) -> tuple[int, str]:
         return exc.lineno, explain(exc, text, in_file=True)
     except RecursionError:
         return 1, "is nested too deeply"
-    if fact := next(unknown_facts(tree), None):
+    unknown = (fact for fact in unknown_facts(tree) if fact.name.partition(".")[0] not in own)
+    if fact := next(unknown, None):
         before, found, _ = text.partition(fact.name)
         return before.count("\n") + 1 if found else 0, fact.message
     return 0, ""
@@ -120,7 +134,7 @@ def _parse(dialect: Dialect, source: str, names: tuple[str, ...] = ()) -> nodes.
     plain = _parse_lookups(source, names) if dialect is VALUES else None
     if plain is not None:
         return plain
-    in_file = dialect.has_blocks
+    in_file = dialect.has_blocks and not dialect.is_inline
     try:
         return _parse_with_fallback(dialect, source, names)
     except TemplateSyntaxError as exc:
@@ -131,6 +145,8 @@ def _parse(dialect: Dialect, source: str, names: tuple[str, ...] = ()) -> nodes.
 
 
 def _parse_with_fallback(dialect: Dialect, source: str, names: tuple[str, ...]) -> nodes.Template:
+    if dialect.is_inline:
+        return _parse_checked(dialect, with_marked_tags(source), source, names)
     if dialect.has_blocks and source.startswith(HEADER):
         options, body = split_header(source)
         try:
@@ -174,6 +190,11 @@ def _parse_checked(
         ReadCalls().visit(tree).set_environment(dialect)
     if dialect is FILES:
         _end_yaml_once(tree)
+    if any(name in source for name in _ONLY_CALLED):
+        callees = (call.node for call in tree.find_all(nodes.Call))
+        called = {callee.name for callee in callees if isinstance(callee, nodes.Name)}
+        _qualify(tree, set(_ONLY_CALLED).difference(names, called & _assigned(tree)))
+        tree.set_environment(dialect)
     if "nil" in source:
         _ReadNil().visit(tree).set_environment(dialect)
     try:
@@ -182,7 +203,31 @@ def _parse_checked(
         raise TemplateSyntaxError(exc.message or "", 1) from exc
     _check_names(_bare_vars(used, names), original, names)
     _check_calls(dialect, tree, names)
-    return cast("nodes.Template", _QualifyVars(names).visit(tree)) if dialect is VALUES else tree
+    if dialect is VALUES or dialect.is_inline:
+        _qualify(tree, set(_bare_vars(used, names)))
+        tree.set_environment(dialect)
+    return tree
+
+
+def _assigned(tree: nodes.Template) -> set[str]:
+    """Return the names to which a block gives a value."""
+    names = {node.name for node in tree.find_all(nodes.Name) if node.ctx != "load"}
+    names.update(macro.name for macro in tree.find_all(nodes.Macro))
+    return names | {"loop"} if tree.find(nodes.For) else names
+
+
+def _qualify(tree: nodes.Template, variables: set[str]) -> None:
+    """Read the bare ``variables`` from ``vars``. One that a block assigns begins with its value."""
+    assigned = _assigned(tree) & variables
+    _QualifyVars(variables - assigned).visit(tree)
+    for name in sorted(assigned):
+        # The default only tells validation that the variable is optional.
+        value = nodes.Filter(_variable(name, 1), "d", [_variable(name, 1)], [], None, None)
+        tree.body.insert(0, nodes.Assign(nodes.Name(name, "store"), value).set_lineno(1))
+
+
+def _variable(name: str, line: int) -> nodes.Expr:
+    return nodes.Getattr(nodes.Name("vars", "load", lineno=line), name, "load", lineno=line)
 
 
 def _end_yaml_once(tree: nodes.Template) -> None:
@@ -245,7 +290,7 @@ def _parse_lookups(source: str, names: tuple[str, ...]) -> nodes.Template | None
 
 
 def names_in(tree: nodes.Template) -> frozenset[str]:
-    """Return the names in a value's tree. Values have no blocks, so none is assigned locally.
+    """Return the names in a value's tree, including any that its blocks assign.
 
     Jinja's ``find_undeclared_variables`` compiles the tree, which would dominate validation time.
     """
@@ -276,17 +321,22 @@ def _or_null(node: nodes.Expr) -> nodes.Expr:
 
 
 class _QualifyVars(NodeTransformer):
-    """Rewrites bare variable names to ``vars.name``."""
+    """Rewrites the given names to ``vars.name``, except where they are called."""
 
-    def __init__(self, names: tuple[str, ...]) -> None:
-        self._names = names
+    def __init__(self, variables: set[str]) -> None:
+        self._variables = variables
 
     def visit_Name(self, node: nodes.Name) -> nodes.Node:
-        """Qualify the name unless it is built in or a loop variable."""
-        if not _bare_vars([node.name], self._names):
-            return node
-        root = nodes.Name("vars", "load", lineno=node.lineno, environment=VALUES)
-        return nodes.Getattr(root, node.name, "load", lineno=node.lineno, environment=VALUES)
+        """Qualify the name if it is one of the variables."""
+        return _variable(node.name, node.lineno) if node.name in self._variables else node
+
+    def visit_Call(self, node: nodes.Call) -> nodes.Node:
+        """Leave the name of a function as it is."""
+        function = node.node
+        self.generic_visit(node)
+        if isinstance(function, nodes.Name):
+            node.node = function
+        return node
 
 
 def _bare_vars(used: Iterable[str], names: tuple[str, ...]) -> list[str]:
@@ -304,8 +354,6 @@ def _check_names(bare: Iterable[str], source: str, names: tuple[str, ...]) -> No
                 "it only exists in a task with for_each, and not in the task's name or in vars; "
                 f"for a variable of that name, write vars.{name}"
             )
-        elif name == "self":  # reserved by Jinja
-            hint = "write vars.self for the variable"
         elif f"-{name}" not in source:  # the search below is slow in a large file
             continue
         elif dashed := re.search(rf"([\w.]+)\.([\w-]+-{name}\b[\w-]*)", source):
@@ -316,13 +364,6 @@ def _check_names(bare: Iterable[str], source: str, names: tuple[str, ...]) -> No
 
 
 def _check_calls(dialect: Dialect, tree: nodes.Template, names: tuple[str, ...]) -> None:
-    for lookup in tree.find_all(nodes.Getattr):
-        if isinstance(lookup.node, nodes.Name) and lookup.node.name == "secret":
-            raise TemplateSyntaxError(
-                f"write secret('{lookup.attr}') for that secret, "
-                f"or vars.secret.{lookup.attr} for a variable named secret",
-                lookup.lineno,
-            )
     known = (*names, *(macro.name for macro in tree.find_all(nodes.Macro)))
     for call in tree.find_all(nodes.Call):
         if isinstance(call.node, nodes.Name) and _bare_vars([call.node.name], known):

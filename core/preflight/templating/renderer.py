@@ -28,9 +28,12 @@ from preflight.templating.lazy import (
 )
 from preflight.templating.like_ansible import concat, with_final_newlines
 from preflight.templating.limits import BUDGET, Budget, bounded, check_length
+from preflight.templating.own_names import OWN_VARIABLES
 from preflight.templating.parser import (
     FILES,
+    INLINE,
     ROLE_FILES,
+    ROLE_INLINE,
     ROLE_VALUES,
     VALUES,
     names_in,
@@ -50,6 +53,7 @@ from preflight.templating.scope import (
     has_template,
     template_error,
 )
+from preflight.templating.tags import is_template, with_literal_tags
 from preflight.templating.values import (
     Missing,
     plain,
@@ -78,6 +82,8 @@ class Renderer:
 
     def __init__(self, scope: Scope, *, like_ansible: bool = False) -> None:
         self._like_ansible = like_ansible
+        self._keeps_tags = scope.keeps_tags
+        self._only_builtins = scope.only_builtins
         self._own_vars: Names = self._vars(scope)
         self._visible_vars: Names = self._with_shared(scope)
         self.names: dict[str, object] = {
@@ -87,6 +93,7 @@ class Renderer:
             "target": LazyMap(scope.target, "target"),
             "secret": _secret_function(scope.secret),
             **item_names(scope.item),
+            OWN_VARIABLES: self._variables_before,
             REFERENCE: scope.secret,
             ON_DERIVED: scope.on_derived,
             USES_SECRET: partial(_uses_secret, scope),
@@ -126,6 +133,11 @@ class Renderer:
         """Release the names, which refer back to this renderer, without the garbage collector."""
         self.names.clear()
         self._own_vars = self._visible_vars = {}
+
+    def _variables_before(self, name: str, value: object) -> Names:
+        """Return the variables that win over a name's ``value``, if that is the built-in one."""
+        is_builtin = value is self.names.get(name) and name not in self._loop_names
+        return cast("Names", self.names["vars"]) if is_builtin and not self._only_builtins else {}
 
     def _vars(self, scope: Scope) -> Names:
         if scope.outer is None:
@@ -189,10 +201,12 @@ class Renderer:
         # Variables are shared by all loop items, so they cannot use loop variables.
         if text.startswith(REFERENCE):
             return _compile_secret(text, ())(self.names)
-        if "{{" not in text:
+        if not is_template(text):
             return text
         if text.startswith(WITH_TAGS):
             return self._with_tags(text.removeprefix(WITH_TAGS) if self._like_ansible else text)
+        if self._keeps_tags:
+            text = with_literal_tags(text)
         with wrap_errors(text):
             if self._like_ansible:
                 return with_final_newlines(_compile_role_value(text)(self.names), text)
@@ -233,7 +247,7 @@ def compile_value(value: object, loop_names: tuple[str, ...]) -> Evaluator:
 
 
 def _uses_loop_vars(value: object, loop_names: tuple[str, ...]) -> bool:
-    templates = (text for text in texts_in(value) if "{{" in text)
+    templates = (text for text in texts_in(value) if is_template(text))
     return any(compile_text(text, loop_names).uses_loop_vars for text in templates)
 
 
@@ -256,20 +270,23 @@ def compile_text(
     tree = parse(text, condition=condition, names=loop_names)
     uses_loop_vars = not names_in(tree).isdisjoint(loop_names)
     with wrap_errors(text):
-        rewriter = Rewriter(VALUES)
+        dialect = INLINE if tree.environment is INLINE else VALUES
+        rewriter = Rewriter(dialect)
         if condition:
             rewriter.mark_condition(tree)
         rewriter.visit(tree)
         finish = _unchecked if condition else _checked  # conditions accept unset env variables
-        return Compiled(_compile_tree(tree, finish, VALUES), uses_loop_vars)
+        return Compiled(_compile_tree(tree, finish, dialect), uses_loop_vars)
 
 
 @lru_cache(maxsize=4096)
 def _compile_role_value(text: str) -> Evaluator:
     """Compile a variable for a role's template file, without its final newline."""
-    tree = parse(text.replace("\r\n", "\n").removesuffix("\n"), condition=False)
-    Rewriter(ROLE_VALUES).visit(tree.set_environment(ROLE_VALUES))
-    return _compile_tree(tree, _checked, ROLE_VALUES)
+    source = text.replace("\r\n", "\n").removesuffix("\n")
+    tree = parse(source, condition=False, with_blocks=ROLE_INLINE)
+    dialect = ROLE_INLINE if tree.environment is ROLE_INLINE else ROLE_VALUES
+    Rewriter(dialect).visit(tree.set_environment(dialect))
+    return _compile_tree(tree, _checked, dialect)
 
 
 @lru_cache(maxsize=32_768)
@@ -289,7 +306,7 @@ def _compile_string(text: str, loop_names: tuple[str, ...]) -> Evaluator:
 def _compile_secret(text: str, loop_names: tuple[str, ...]) -> Evaluator:
     """Compile ``secret:NAME``. The text stays literal if it cannot name a secret."""
     evaluate: Evaluator = (
-        compile_text(text, loop_names).evaluate if "{{" in text else lambda _: text
+        compile_text(text, loop_names).evaluate if is_template(text) else lambda _: text
     )
 
     def decrypt(names: Names) -> object:

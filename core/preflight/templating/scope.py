@@ -12,6 +12,7 @@ from preflight.errors import PreflightError, Reason
 from preflight.parsing.nested import as_dict, as_list
 from preflight.templating.inputs import Inputs
 from preflight.templating.inventory import Inventory
+from preflight.templating.tags import is_template
 
 HEADER = "#jinja2:"
 """The prefix of a first line that sets syntax options for a template file."""
@@ -21,6 +22,9 @@ REFERENCE = "secret:"
 
 WITH_TAGS = "{##}{{ '' }}"
 """The prefix of a role's variable that has the syntax of a template file. It renders as nothing."""
+
+SHARED_NAMES = ("env", "facts", "target")
+"""The built-in maps whose names a variable may have too: see ``own_names.py``."""
 
 SECRET_NAME = re.compile(r"[\w.-]+")
 """Always treated as a secret's name. Other text is a name only if that secret exists."""
@@ -63,6 +67,8 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
     ``shared`` names in ``vars``, which only other roles define.
     ``on_derived`` receives the input and output of filters that could disguise a secret.
     ``add_secret`` masks a value that a plugin has obtained, and what such filters make of it.
+    With ``keeps_tags``, the block tags in variables stay text. With ``only_builtins``, no variable
+    wins over a built-in name.
     """
 
     vars: dict[str, object] = {}
@@ -81,6 +87,8 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
     role: RoleNames | None = None
     in_roles: bool = False
     shared: frozenset[str] = frozenset()
+    keeps_tags: bool = False
+    only_builtins: bool = False
 
     @property
     def root(self) -> Scope:
@@ -101,9 +109,9 @@ class Scope(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def has_template(value: object) -> bool:
-    """Return whether ``value`` contains a placeholder or a secret reference at any depth."""
+    """Return whether ``value`` contains a placeholder, a tag or a secret reference at any depth."""
     if isinstance(value, str):
-        return "{{" in value or value.startswith(REFERENCE)
+        return is_template(value) or value.startswith(REFERENCE)
     return any(map(has_template, as_dict(value).values() or as_list(value)))
 
 

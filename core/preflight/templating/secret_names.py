@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable
 
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import REFERENCE, SECRET_NAME
+from preflight.templating.tags import is_template
 
 # A group matches only if the whole argument is one plain string.
 _CALL = lazy_pattern(r"""\bsecret[\s)]*\((?:\s*(?:"([^"\\]+)"|'([^'\\]+)')\s*\))?""")
@@ -21,7 +22,7 @@ def secret_names(texts: Iterable[str], known: Collection[str] = ()) -> set[str]:
     for text in texts:
         if text.startswith(REFERENCE):
             name = text.removeprefix(REFERENCE)
-            is_computed |= "{{" in name
+            is_computed |= is_template(name)
             if name in known or SECRET_NAME.fullmatch(name):
                 names.add(name)
         for double_quoted, single_quoted in _CALL.findall(text):

@@ -97,6 +97,8 @@ def _undefined_error(
     path: str, candidates: Iterable[str], cause: str, advice: str, *_: object
 ) -> UndefinedError:
     hint = did_you_mean(path.rpartition(".")[2], candidates) or advice
+    if path.startswith("vars.secret."):
+        hint = f": write secret('{path.split('.')[2]}') for that secret"
     if not hint and path.startswith("vars."):
         hint = hint_for(path.split(".")[1:])
     if not hint and path.startswith("env."):
@@ -240,8 +242,7 @@ class _PlainConverter:
         if hasattr(value, "__iter__"):
             return [self.convert(item) for item in cast("Iterable[object]", value)]
         raise TemplateError(
-            f"the result is a {type(value).__name__}, not a value: add () to call it, "
-            "or put vars. in front if you mean a variable named range or secret"
+            f"the result is a {type(value).__name__}, not a value: add () to call it"
         )
 
 

@@ -20,6 +20,7 @@ from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions
 from preflight.project.playbook.used_vars import Text
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import REFERENCE
+from preflight.templating.tags import is_template
 from preflight.validation.selected import about_variable
 from preflight.warnings import NamedWarning, Warn
 
@@ -31,7 +32,6 @@ _LOST_BACKSLASH = lazy_pattern(
 )
 _OWN_FACT = re.compile(r"\bfacts\.own\.(\w+)(?!\w|\s*\|\s*d(?:efault)?\b|\s+is\s)")
 _ONE_BRACE = re.compile(r"(?<![{$%])\{\s*((?:vars|facts|target)\.[\w.]+)\s*\}")
-_BLOCK_TAG = lazy_pattern(r"\{%[-+]?\s*(if|for|set|include|raw|macro)\b.*?%\}", re.DOTALL)
 _COMPARED = re.compile(r"\bfacts\.os\.(\w+)\s*[!=]=\s*(['\"])(.+?)\2")
 _FACT_VALUES = {
     "family": ("windows", "linux", "darwin", "unknown"),
@@ -66,7 +66,6 @@ def lint_playbook(
         yield from map(step.warning, dict.fromkeys(_expression_warnings(step, modules)))
         yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
         module = step.module if isinstance(step, TaskSpec) else ""
-        yield from map(step.warning, inline_tags(_argument_texts(step), module))
         if secrets and module not in _MESSAGE_MODULES:
             yield from map(step.warning, _literal_secrets(_argument_texts(step), secrets))
     for name, value in playbook.vars.items():
@@ -88,18 +87,6 @@ def _module_warnings(task: TaskSpec, playbook: Playbook) -> Iterator[NamedWarnin
     if builtin and builtin.lint_with_reads:
         reads = [other for other in playbook.tasks if other.key in task.reads]
         yield from builtin.lint_with_reads(task, reads)
-
-
-def inline_tags(texts: Iterable[str], module: str) -> Iterator[NamedWarning]:
-    """Warn about the first block tag in the params of a task. One within ``{{ }}`` is quoted."""
-    tags = (_BLOCK_TAG.search(_TEMPLATE.sub("", text)) for text in texts if "{%" in text)
-    if tag := next(filter(None, tags), None):
-        fix = "write an expression, such as {{ 'a' if condition else 'b' }}"
-        if module in BUILTINS and (templates := BUILTINS[module].templates):
-            fix = f"move the text to a file, and name that in {templates[0]}"
-        yield Warn.INLINE_TEMPLATE_TAG.saying(
-            f"{{% {tag[1]} %}} is written out as text, as inline content has no blocks: {fix}"
-        )
 
 
 def condition_params(task: TaskSpec) -> tuple[str, ...]:
@@ -127,7 +114,7 @@ def _expression_warnings(
     for condition in conditions:
         yield from always_true(condition, names, results)
     texts = [Text(condition, names, condition=True) for condition in conditions]
-    texts += (Text(text, names) for text in _argument_texts(step) if "{{" in text)
+    texts += (Text(text, names) for text in _argument_texts(step) if is_template(text))
     for text in texts:
         yield from unknown_fields(text, results)
 

@@ -12,6 +12,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import read_template
 from preflight.templating.template import check_template_file, has_template, required_vars
+from preflight.validation.builtin_names import shared_names
 from preflight.validation.named_sources import source_items
 
 _PARAM = "content_template"
@@ -28,6 +29,7 @@ class TemplateFile(NamedTuple):
     names: tuple[str, ...]
     needs: frozenset[tuple[str, ...]]
     only_warns: bool
+    shared_names: frozenset[str] = frozenset()
 
     def problem(self, message: str, line: int) -> Problem:
         """Return a problem located at ``line`` of this file."""
@@ -54,7 +56,8 @@ def template_files(playbook: Playbook, plans: Sequence[TargetPlan]) -> TemplateF
         for key in running & named.keys():
             items = source_items(named[key], [_PARAM], renderer)
             files[key] = _read([(item.task, not item.is_certain) for item in items], playbook)
-    return files
+    own = shared_names(playbook, plans) if files else frozenset[str]()
+    return {key: [each._replace(shared_names=own) for each in files[key]] for key in files}
 
 
 def _read(readers: Sequence[tuple[TaskSpec, bool]], playbook: Playbook) -> list[TemplateFile]:
@@ -77,6 +80,6 @@ def selected_files(files: TemplateFiles, *, only_warns: bool) -> TemplateFiles:
 def template_problems(files: TemplateFiles) -> Iterator[Problem]:
     """Report syntax errors and unknown facts in template files."""
     for file in (file for group in files.values() for file in group):
-        line, message = check_template_file(file.text, file.names)
+        line, message = check_template_file(file.text, file.names, file.shared_names)
         if message:
             yield file.problem(message, line)

@@ -56,7 +56,6 @@ class Warn(StrEnum):
     # Playbooks and templates
     CONFLICTING_TASKS = "conflicting_tasks", Default.WARN
     CONSTANT_CONDITION = "constant_condition", Default.ERROR
-    HIDDEN_BY_BUILTIN = "hidden_by_builtin", Default.ERROR
     HIDDEN_VARIABLE = "hidden_variable", Default.ERROR
     INVALID_PARAM = "invalid_param", Default.WARN
     JOINED_OVERRIDES = "joined_overrides", Default.ERROR
@@ -122,7 +121,6 @@ class Warn(StrEnum):
     FOLDER_NOT_SEARCHABLE = "folder_not_searchable", Default.ERROR
     GROUP_WRITTEN_AS_TEXT = "group_written_as_text", Default.ERROR
     IGNORED_FILES_KEPT = "ignored_files_kept", Default.WARN
-    INLINE_TEMPLATE_TAG = "inline_template_tag", Default.ERROR
     LFS_POINTER = "lfs_pointer", Default.GUARD
     LINE_IN_MATCH_BLOCK = "line_in_match_block", Default.WARN
     LINK_INTO_MEMORY = "link_into_memory", Default.ERROR
@@ -233,15 +231,14 @@ class Warn(StrEnum):
 RETIRED = frozenset(
     {
         "changed_variable",
+        "hidden_by_builtin",
+        "inline_template_tag",  # ignoring it keeps the tags as text: see literal_tags.py
         "never_tag",
         "script_error_ignored",
         "shebang_ignored",
     }
 )
 """The names of warnings that no longer exist. A project may still list them, without effect."""
-
-FORMER_NAMES: dict[str, str] = {Warn.HIDDEN_BY_BUILTIN: Warn.HIDDEN_VARIABLE}
-"""The name that a warning shared in an earlier release. Settings for that name still apply."""
 
 
 class Subject(NamedTuple):

@@ -10,7 +10,7 @@ import msgspec
 
 from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem, sort_problems
-from preflight.warnings.names import FORMER_NAMES, Default, NamedWarning, Warn, named_text
+from preflight.warnings.names import Default, NamedWarning, Warn, named_text
 
 Level: TypeAlias = Literal["ignore", "warn", "error"]
 
@@ -31,11 +31,7 @@ class WarningPolicy(msgspec.Struct, frozen=True):
     def ignoring(self, names: Iterable[str]) -> WarningPolicy:
         """Return this policy for a command whose ``--ignore-warning`` has given ``names``."""
         by_run = self.ignored_by_run.union(names)
-        levels: dict[str, Level] = {
-            name: level
-            for name, level in self.levels.items()
-            if FORMER_NAMES.get(name) not in by_run
-        }
+        levels = dict(self.levels)
         levels.update(dict.fromkeys(by_run, "ignore"))
         return msgspec.structs.replace(self, levels=levels, ignored_by_run=by_run, has_flag=True)
 
@@ -47,8 +43,7 @@ class WarningPolicy(msgspec.Struct, frozen=True):
         return may_refuse and self._level(name) == "error"
 
     def _level(self, name: str) -> Level | None:
-        chosen = self.levels.get(name) or self.levels.get(FORMER_NAMES.get(name, name))
-        return chosen or _DEFAULT_LEVELS.get(name)
+        return self.levels.get(name) or _DEFAULT_LEVELS.get(name)
 
     def visible(self, warnings: Iterable[NamedWarning]) -> list[NamedWarning]:
         """Return the warnings that are not ignored, by line, and once for all their tasks."""

@@ -15,6 +15,7 @@ from preflight.parsing.ansible_vault import ENCRYPTED
 from preflight.parsing.nested import KeyPath
 from preflight.parsing.number_keys import NumberKey
 from preflight.parsing.source import PLAIN, Builder, Source, scalar
+from preflight.templating.tags import as_literal
 from preflight.warnings import NamedWarning, Warn
 
 VAULT_HEADER = "$ANSIBLE_VAULT;"
@@ -43,7 +44,7 @@ class AnsibleBuilder(VaultBuilder):
         """Return the value of a scalar, which may have one of Ansible's tags."""
         text: str = node.value
         if node.tag == "!unsafe":
-            return text.replace("{{", "{{ '{{' }}")
+            return as_literal(text)
         if node.tag != PLAIN:
             return super().value_of(node, path)
         tag = _resolve(yaml.ScalarNode, text, (True, False))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import sys
 from collections.abc import Callable, Sequence, Set
@@ -12,6 +13,7 @@ from preflight.parsing.nested import texts_in
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.task_keys import POWERSHELL_COMMAND_ID, SH_COMMAND_ID
 from preflight.system.patterns import lazy_pattern
+from preflight.templating.tags import as_literal, from_literal
 
 PASSWORD_VARIABLE = "become_password"
 """The variable, of a host or from ``--secret-var``, with the password for sudo."""
@@ -21,7 +23,6 @@ BECOME = {"enabled": True, "password": f"{{{{ vars.{PASSWORD_VARIABLE} | default
 NOT_KEPT = b"# This command contained a secret, and was not kept.\n"
 """What replaces the playbook of such a command, once its run has loaded it."""
 
-_ESCAPED_BRACES = "{{ '{{' }}"
 _IS_WINDOWS = "facts.os.family == 'windows'"
 _NO_USER_ON_WINDOWS = "--become-user is not for Windows: use a task with become: {user, password}"
 _MAX_NAME_CHARS = 60
@@ -52,17 +53,17 @@ def ad_hoc_playbook(
     posix: dict[str, object] = {
         "name": name,
         "id": SH_COMMAND_ID,
-        "shell": {"cmd": "sh", "args": ["-c", _literal(sh)]},
+        "shell": {"cmd": "sh", "args": ["-c", as_literal(sh)]},
     }
     if become:
         posix["become"] = BECOME
     windows: dict[str, object] = {
         "name": name,
         "id": POWERSHELL_COMMAND_ID,
-        "powershell": {"script": _literal(powershell)},
+        "powershell": {"script": as_literal(powershell)},
     }
     if user:
-        posix["become"] = {**BECOME, "user": _literal(user)}
+        posix["become"] = {**BECOME, "user": as_literal(user)}
         del windows["powershell"]
         windows["assert"] = {"that": False, "fail_msg": _NO_USER_ON_WINDOWS}
     tasks: list[object] = [windows if is_windows == {True} else posix]
@@ -81,26 +82,21 @@ def script_of(playbook: bytes) -> str:
         script = task["shell"]["args"][1] if "shell" in task else task["powershell"]["script"]
     except (yaml.YAMLError, LookupError, TypeError):
         return ""
-    return str(script).replace(_ESCAPED_BRACES, "{{")
+    return from_literal(str(script))
 
 
 def has_secret(playbook: Playbook, mask: Callable[[str], str]) -> bool:
     """Return whether what the user typed for a one-off command has anything to mask."""
     texts = texts_in([playbook.plugins, *(task.params for task in playbook.tasks)])
-    typed = (text.replace(_ESCAPED_BRACES, "{{") for text in texts)
+    typed = map(from_literal, texts)
     return any(mask(text) != text for text in typed)
 
 
 def _name(command: str) -> str:
-    """Shorten a command. It ends before ``{{``, since masking would miss an escaped secret."""
+    """Shorten a command. It ends before a template, since masking would miss an escaped secret."""
     text = command.strip().replace("\n", " ")
-    limit = text.index("{{") + 1 if "{{" in text else _MAX_NAME_CHARS
+    limit = start.end() if (start := re.search(r"\{(?=[{%])", text)) else _MAX_NAME_CHARS
     return truncate(text, min(limit, _MAX_NAME_CHARS))
-
-
-def _literal(text: str) -> str:
-    """Escape template syntax."""
-    return text.replace("{{", _ESCAPED_BRACES)
 
 
 def _powershell_call(command: Sequence[str]) -> str:

@@ -17,6 +17,8 @@ from preflight.project.playbook.model import Action, Role, TaskSpec
 from preflight.project.playbook.other_roles import OtherRoles
 from preflight.project.playbook.steps import Step
 from preflight.templating.inputs import Inputs
+from preflight.templating.tags import is_template
+from preflight.templating.template import UnknownKey
 
 MAX_TASKS = 100_000  # nested actions can multiply exponentially
 _Become = dict[str, object] | None
@@ -31,7 +33,9 @@ class Expansion:
         self._steps = steps
         self._actions = actions
         self._other_roles = OtherRoles(steps, actions)
-        self._invalid = {(problem.file, *problem.pointer.split("/")[1:3]) for problem in problems}
+        # A task with an unknown key stays, since a variable may turn out to have that key.
+        certain = (each for each in problems if not isinstance(each.message, UnknownKey))
+        self._invalid = {(problem.file, *problem.pointer.split("/")[1:3]) for problem in certain}
         self.omitted_results: set[str] = set()
         self._tasks: list[TaskSpec] = []
         self._spans: dict[str, tuple[int, int]] = {}
@@ -144,7 +148,7 @@ def _inherit_become(become: object, arguments: dict[str, object]) -> _Become:
         return cast("_Become", become)
     inherited = cast("dict[str, object]", become).copy()
     for name, value in inherited.items():
-        if "{{" in str(value):
+        if is_template(str(value)):
             arguments[f"become.{name}"] = value
             inherited[name] = f"{{{{ vars['become.{name}'] }}}}"
     return inherited

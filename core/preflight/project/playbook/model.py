@@ -30,7 +30,6 @@ from preflight.system import packed
 from preflight.system.paths import resolve_path
 from preflight.templating.inputs import Inputs
 from preflight.warnings import NamedWarning, Warn
-from preflight.warnings.names import FORMER_NAMES
 
 HEALTH_PREFIX = "health:"
 """Starts the key of a health check. No other key has a colon."""
@@ -219,6 +218,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
     read_only: bool = False
     check_ahead: bool | msgspec.UnsetType = msgspec.UNSET  # see run/task/own_guards.py
     always: bool = False
+    keeps_tags: Literal[True] | msgspec.UnsetType = msgspec.UNSET  # see literal_tags.py
     config_files: list[str] | msgspec.UnsetType = msgspec.UNSET  # unset keeps it out of a bundle
     hosts_file: str | msgspec.UnsetType = msgspec.UNSET
     action: Action | None = None
@@ -323,8 +323,7 @@ class TaskSpec(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def _task_warning(task: TaskSpec | Action, warning: NamedWarning) -> NamedWarning:
-    names = (warning.name, FORMER_NAMES.get(warning.name))
-    is_waived = any(name in task.ignored_warnings for name in names)
+    is_waived = warning.name in task.ignored_warnings
     about_task = NamedWarning(warning.name, warning.text, tasks=[task.name], is_waived=is_waived)
     about_task.is_advisory = warning.is_advisory
     return about_task.at(task.problem(""))

@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 import msgspec
 
+from preflight.project.actions.remote import is_remote
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.project.playbook.roles import roles_around, visible_in
 from preflight.templating.results import Result
@@ -29,7 +30,8 @@ class Scopes:
     def of(self, task: TaskSpec | Action) -> Scope:
         """Return the scope of a task, or the calling scope of an action."""
         if isinstance(task, TaskSpec):
-            return self._with_results(task, task.action)
+            scope = self._with_results(task, task.action)
+            return _keeping_tags(scope) if task.keeps_tags else scope
         return self._root if task.outer is None else self.within(task.outer)
 
     def within(self, action: Action) -> Scope:
@@ -39,6 +41,8 @@ class Scopes:
             inner = msgspec.structs.replace(
                 outer, inputs=action.inputs, outer=outer, in_roles=action.in_roles is True
             )
+            if action.ref.startswith("preflight/") or is_remote(action.ref):
+                inner = msgspec.structs.replace(inner, only_builtins=True)
             if action.role:
                 variables, from_roles, shared = visible_in(action, self._root.vars)
                 names = {name for role in roles_around(action) for name in role.names}
@@ -82,3 +86,8 @@ class Scopes:
         }
         outer = self._with_results(task, action.outer) if action else None
         return msgspec.structs.replace(scope, results=results, outer=outer)
+
+
+def _keeping_tags(scope: Scope) -> Scope:
+    outer = scope.outer and _keeping_tags(scope.outer)
+    return msgspec.structs.replace(scope, keeps_tags=True, outer=outer)

@@ -34,6 +34,7 @@ from preflight.project.playbook.model import Builtins, TaskSpec, is_builtin_acti
 from preflight.project.playbook.raw import TASK_KEYS, BecomeFields, Conditions, RawTask, split_names
 from preflight.project.schema import Violation, convert, violations
 from preflight.project.settings import parse_duration
+from preflight.templating.tags import is_template
 from preflight.templating.template import check_template
 
 _TEMPLATE = "content_template"  # in Preflight 1.0, the template text rather than a file name
@@ -97,7 +98,7 @@ class StepReader:
     def reject_templates(self, path: KeyPath, value: object) -> None:
         """Reject templates in a value that is never rendered."""
         for text_path, text in texts_with_paths(path, value):
-            if "{{" in text:
+            if is_template(text):
                 self.add_error(text_path, "templates are not allowed here: use a literal value")
 
     def become(self, path: KeyPath, value: object) -> object:
@@ -312,7 +313,7 @@ class StepReader:
     def _inline_template(self, params: dict[str, object]) -> dict[str, object]:
         """Rename ``content_template`` to ``content`` if it holds template text, not a path."""
         text = as_str(params.get(_TEMPLATE))
-        literals = re.split(r"\{\{.*?\}\}", text)
+        literals = re.split(r"\{\{.*?\}\}|\{%.*?%\}", text)
         is_inline = "\n" in text or (len(literals) > 1 and "secret(" in text)
         if not is_inline and len(literals) > 1 and _NOT_A_PATH.search("".join(literals)):
             # The text does not look like a path, but a file that matches it still wins.

@@ -27,6 +27,7 @@ from preflight.project.playbook.model import (
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
 from preflight.project.playbook.task_texts import read_template
 from preflight.project.variables import merge_into
+from preflight.templating.scope import SHARED_NAMES, has_template
 from preflight.templating.template import mentioned_vars
 
 _Chain = tuple[str, ...]
@@ -59,9 +60,17 @@ def used_vars(variables: Mapping[str, object], texts: Iterable[Text]) -> dict[st
         prefix, value = _longest_prefix(variables, chain)
         if chain and not prefix:
             continue  # undefined: the template has a default or a guard
+        if _is_builtin_key(chain, prefix, value):
+            continue
         _set_path(used, prefix, value)
         pending += [nested for text in texts_in(value) for nested in _chains(Text(text))]
     return used
+
+
+def _is_builtin_key(chain: _Chain, prefix: _Chain, value: object) -> bool:
+    """Return whether a chain such as ``env.HOME`` passes over the user's variable ``env``."""
+    is_lacking = len(prefix) == 1 < len(chain) and chain[0] in SHARED_NAMES
+    return is_lacking and not (isinstance(value, str) and has_template(value))
 
 
 def reading_vars(texts: Iterable[Text]) -> list[Text]:

@@ -52,12 +52,14 @@ from preflight.run.state.digests import Digests, significant_fields
 from preflight.sources.digests import NAMES_AND_CONTENT
 from preflight.templating import ansible_names
 from preflight.templating.inventory import INVENTORY_WORD
+from preflight.templating.scope import has_template
 from preflight.templating.secret_names import secret_names
 
 # Labels, and the keys that differ with the playbook that imports the task.
 _EXEMPT = frozenset(
     {"key", "name", "id", "file", "line", "tags", "known", "depends_on", "on_change", "reads"}
     | {"role", "hosts_file"}  # the variables and sources that they lead to have their own parts
+    | {"keeps_tags"}  # it shows in the rendered values
     | {"check_ahead"}  # it only saves round trips
 )
 _MAX_ITEMS = 1000  # of a loop, whose claims are recorded
@@ -178,9 +180,7 @@ class BasisDigests:
         if spec.key not in self._definitions:
             fields = [significant_fields(spec, _EXEMPT), bool(spec.on_change), config]
             texts = [*texts_of(replace(spec, name="")), *map(Text, texts_in(config))]
-            dynamic = [
-                text for text in texts if text.condition or re.search(r"\{\{|^secret:", text.text)
-            ]
+            dynamic = [text for text in texts if text.condition or has_template(text.text)]
             self._definitions[spec.key] = self._digests.of_value(fields), dynamic
         return self._definitions[spec.key]
 

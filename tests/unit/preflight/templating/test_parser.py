@@ -46,12 +46,12 @@ def test_bare_variable_uses_the_fast_path(word: str, monkeypatch: pytest.MonkeyP
     assert parse(f"{{{{ {word} }}}}/x", condition=False, names=("item",)) == jinja_tree
 
 
-@pytest.mark.parametrize("word", ["true", "None", "range", "secret"])
+@pytest.mark.parametrize("word", ["true", "None"])
 def test_keywords_are_not_variables(word: str) -> None:
     assert parse(f"{{{{ {word} }}}}", condition=False) == VALUES.parse(f"{{{{ {word} }}}}")
 
 
-@pytest.mark.parametrize("word", ["item", "self"])
+@pytest.mark.parametrize("word", ["item", "index"])
 def test_reserved_names_are_rejected(word: str) -> None:
     with pytest.raises(PreflightError, match=word):
         parse(f"{{{{ {word} }}}}", condition=False)

@@ -322,7 +322,6 @@ def test_static_check_finds_syntax_errors_and_unknown_names() -> None:
     assert check_template("no braces && at all") == ""
     assert check_template("{{ vars.anything }}") == ""
     assert "index is not available" in check_template("{{ index }}")
-    assert "self is not available" in check_template("{{ self }}")  # reserved by Jinja
     assert "one expression" in check_template("{{ vars.a }} x", condition=True)
     assert "write vars.a['my-own-x'] " in check_template("{{ vars.a.my-own-x }}")
 
