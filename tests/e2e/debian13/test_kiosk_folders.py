@@ -17,6 +17,7 @@ from tests.support.waiting import wait_until
 pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
 
 SITE = "http://127.0.0.1:28417"
+ANY_MEDIA = "--ignore-warning media_unplayable"
 COPIES = "/var/lib/preflight-kiosk"
 LOGS = "/home/kiosk/.local/state/preflight"
 PAGE = '<body><script type="module" src="/assets/%s.js"></script>'
@@ -162,8 +163,8 @@ def test_media_loop_by_name_with_nothing_in_between(tmp_path, machine):
     for name, data in unplayable.items():
         (tmp_path / "films" / name).write_bytes(data)
     args = ["--image-display-duration=3"]
-    apply(tmp_path, media_folder="films", args=args, health=[health_of("player")])
-    run(tmp_path, "preflight check site.yml --exit-code")
+    apply(tmp_path, media_folder="films", args=args, health=[health_of("player")], flags=ANY_MEDIA)
+    run(tmp_path, f"preflight check site.yml --exit-code {ANY_MEDIA}")
     wait_for_colour(machine, "#f00")
     seen = ["#f00"]
 
@@ -225,7 +226,8 @@ def test_film_that_stands_still_is_unhealthy(tmp_path, machine):
 def test_player_with_nothing_to_play_is_unhealthy(tmp_path, machine, name, cause):
     (tmp_path / "films").mkdir()
     (tmp_path / "films" / name).write_text("broken")
-    output = apply(tmp_path, media_folder="films", health=[health_of("player")], code=1)
+    health = [health_of("player")]
+    output = apply(tmp_path, media_folder="films", health=health, flags=ANY_MEDIA, code=1)
     assert cause in output.partition("last output")[2]
 
 
