@@ -4,19 +4,22 @@ import json
 
 import pytest
 
+from preflight.errors import ConfigError
+from preflight.warnings import Warn, WarningPolicy
 from tests.support.command import preflight
 
-_TAG = "inline_template_tag"
+_TAG = "lost_backslashes"
+_GUARD = "folder_emptied"  # an error that can stop a bundle or a review too
 _HOSTS = "inventory: {hosts: [{name: pc1, transport: local}, {name: pc2, transport: local}]}\n"
 
 
-def _project(folder, tasks, warnings="{}", more=""):
+def _project(folder, tasks, warnings=f"{{{_TAG}: warn}}", more=""):
     (folder / "preflight.yml").write_text(f"{_HOSTS}warnings: {warnings}\n{more}")
     (folder / "site.yml").write_text("tasks:\n" + "".join(f"  - {task}\n" for task in tasks))
 
 
 def _page(folder, name="page", more=""):
-    file = f"{{dest: {folder / name}, content: '{{% if a %}}b{{% endif %}}'}}"
+    file = rf'{{dest: {folder / name}, content: "C:\temp"}}'
     return f"{{name: {name}, file: {file}{more}}}"
 
 
@@ -116,7 +119,7 @@ def test_error_in_an_apply_fails_its_own_task_and_keeps_the_handler_due(tmp_path
 def test_error_in_the_last_task_halts_a_rollout_and_shows_everywhere(tmp_path):
     _project(tmp_path, [_script(tmp_path, warns_in="apply")], "{from_script: error}")
     out = preflight(tmp_path, "apply", "site.yml", "--waves", "pc1,rest", "-q").out
-    assert "dim lamp [from_script, set to error]" in out
+    assert "dim lamp. To allow this, pass --ignore-warning from_script [from_script]" in out
     assert "targets 1 failed, 1 not started" in out
     assert 'failures="1"' in preflight(tmp_path, "replay", "--output", "junit").out
 
@@ -165,54 +168,54 @@ def test_review_keeps_the_flag_of_its_check(tmp_path):
 
 
 def test_reviewed_apply_obeys_an_error_that_was_set_after_the_check(tmp_path):
-    tasks = [_script(tmp_path, warns_in="check")]
-    _project(tmp_path, tasks)
+    tasks = [_script(tmp_path, warns_in="check", text=f"{_GUARD}: dim lamp")]
+    _project(tmp_path, tasks, f"{{{_GUARD}: warn}}")
     assert preflight(tmp_path, "check", "site.yml", "--save", "review.json").code == 0
-    _project(tmp_path, tasks, "{from_script: error}")
+    _project(tmp_path, tasks, f"{{{_GUARD}: error}}")
     outcome = preflight(tmp_path, "apply", "--reviewed", "review.json")
-    assert (outcome.code != 0, "set to error" in outcome.out) == (True, True), outcome
+    assert (outcome.code != 0, "warning_as_error" in outcome.out) == (True, True), outcome
     assert not (tmp_path / "made").exists()
 
 
 def test_bundle_keeps_the_decisions_of_its_project_and_tasks(tmp_path):
     page = _page(tmp_path, more=f", ignore_warnings: {_TAG}")
-    levels = f"{{from_script: error, {_TAG}: error}}"
-    _project(tmp_path, [page, _script(tmp_path, warns_in="check")], levels)
+    script = _script(tmp_path, warns_in="check", text=f"{_GUARD}: dim lamp")
+    _project(tmp_path, [page, script], f"{{{_GUARD}: warn}}")
     staged = preflight(tmp_path, "stage", "site.yml", "-t", "pc1")
     assert staged.code == 0, staged
     (bundle,) = tmp_path.rglob("*pc1*.zip")
     (tmp_path / "preflight.yml").write_text("")
     outcome = preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "pc1")
-    assert (outcome.code, "warning_as_error" in outcome.out) == (1, True), outcome
-    assert ((tmp_path / "page").exists(), (tmp_path / "made").exists()) == (True, False)
+    assert (outcome.code, f"[{_GUARD}]" in outcome.out, _TAG in outcome.out) == (0, True, False)
+    assert ((tmp_path / "page").exists(), (tmp_path / "made").exists()) == (True, True)
 
 
 def test_misspelt_name_gets_a_suggestion(tmp_path):
-    expected = f"unknown warning 'inline_templat_tag'; did you mean '{_TAG}'?"
-    _project(tmp_path, [_page(tmp_path)], "{inline_templat_tag: error}")
+    expected = f"unknown warning 'lost_backslashs'; did you mean '{_TAG}'?"
+    _project(tmp_path, [_page(tmp_path)], "{lost_backslashs: error}")
     assert expected in preflight(tmp_path, "validate", "site.yml").err
-    _project(tmp_path, [_page(tmp_path, more=", ignore_warnings: [inline_templat_tag]")])
+    _project(tmp_path, [_page(tmp_path, more=", ignore_warnings: [lost_backslashs]")])
     assert expected in preflight(tmp_path, "validate", "site.yml").err
-    flags = ["--ignore-warning", "inline_templat_tag"]
+    flags = ["--ignore-warning", "lost_backslashs"]
     assert expected in preflight(tmp_path, "check", "site.yml", *flags).err
 
 
 def test_help_explains_a_warning(tmp_path):
-    assert "content_template" in preflight(tmp_path, "help", _TAG).out
-    assert "content_template" in preflight(tmp_path, "help", _TAG.replace("_", "-")).out
+    assert "single quotes" in preflight(tmp_path, "help", _TAG).out
+    assert "single quotes" in preflight(tmp_path, "help", _TAG.replace("_", "-")).out
 
 
 def test_empty_tags_warn_and_can_stop_the_run(tmp_path):
     _project(tmp_path, [_script(tmp_path, warns_in="apply")])
     assert "[empty_tags]" in preflight(tmp_path, "check", "site.yml", "--tags", "").out
-    _project(tmp_path, [_script(tmp_path, warns_in="apply")], "{empty_tags: error}")
     assert preflight(tmp_path, "apply", "site.yml", "--tags", "").code == 2
 
 
 def test_warning_that_only_validate_shows_stops_a_run_as_an_error(tmp_path):
     task = "{shell: {cmd: echo, env: {password: hunter22}}%s}"
     _project(tmp_path, [task % ""], "{plaintext_password: error}")
-    assert "[plaintext_password, set to error]" in preflight(tmp_path, "apply", "site.yml").err
+    refused = preflight(tmp_path, "apply", "site.yml")
+    assert (refused.code, "[plaintext_password]" in refused.err) == (2, True), refused
     ignoring = task % ", ignore_warnings: plaintext_password"
     _project(tmp_path, [ignoring], "{plaintext_password: error}")
     assert preflight(tmp_path, "apply", "site.yml").code == 0
@@ -227,6 +230,12 @@ def test_error_about_a_target_fails_it_before_its_first_task(tmp_path, flags):
     assert (outcome.code, outcome.out.count("[custom_fact_failed, set to error]")) == (1, 2)
     assert "targets 2 failed; tasks 2 skipped" in outcome.out
     assert not (tmp_path / "made").exists()
+
+
+def test_command_without_the_flag_offers_the_setting():
+    warning = Warn.FETCH_INCOMPLETE.saying("a file is missing")
+    with pytest.raises(ConfigError, match="set 'fetch_incomplete: warn' under warnings"):
+        WarningPolicy({"fetch_incomplete": "error"}).sift([warning])
 
 
 def test_stage_refuses_what_would_stop_the_bundle(tmp_path):

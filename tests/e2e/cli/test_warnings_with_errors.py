@@ -2,13 +2,11 @@
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 
 from tests.support.command import preflight
 
-_MANUAL = Path(__file__).parents[3] / "docs/reference/warnings.md"
 _USES = "tasks:\n  - debug: {msg: '{{ volume }}'}\n  - debug: {msg: 'at {{ volume }}'}\n"
 
 
@@ -19,7 +17,9 @@ def _group_vars(folder):
 
 
 def test_undefined_name_appears_once_with_the_warning_that_explains_it(tmp_path):
-    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: pc, transport: local}]}")
+    (tmp_path / "preflight.yml").write_text(
+        "inventory: {hosts: [{name: pc, transport: local}]}\nwarnings: {vars_file_ignored: warn}"
+    )
     _group_vars(tmp_path)
     result = preflight(tmp_path, "check", "site.yml")
     error, warning = result.err.splitlines()
@@ -30,22 +30,21 @@ def test_undefined_name_appears_once_with_the_warning_that_explains_it(tmp_path)
 
 
 def test_validate_lists_warnings_beside_both_kinds_of_error(tmp_path):
-    (tmp_path / "preflight.yml").write_text("warnings: {never_tag: error}")
-    tasks = "  - {debug: {msg: '{% if a %}'}, tags: never}\n"
+    (tmp_path / "preflight.yml").write_text("{}")
+    tasks = '  - {file: {dest: a, content: "C:\\temp {vars.a}"}}\n'
     for playbook, errors in ((f"tasks:\n{tasks}", 1), (_USES + tasks, 2)):
         (tmp_path / "site.yml").write_text(playbook)
         report = json.loads(preflight(tmp_path, "validate", "site.yml", "--output", "json").out)
         assert len(report["errors"]) == errors
-        assert [warning["code"] for warning in report["warnings"]] == ["inline_template_tag"]
+        assert [warning["code"] for warning in report["warnings"]] == ["template_not_rendered"]
 
 
 @pytest.mark.tier("full")
-def test_new_project_reads_group_vars_and_has_the_errors_of_the_manual(tmp_path):
+def test_new_project_reads_group_vars_and_sets_no_levels(tmp_path):
     preflight(tmp_path, "init")
     _group_vars(tmp_path)
     assert preflight(tmp_path, "validate", "--strict", "site.yml").code == 0
-    block = re.search(r"warnings:\n(  .*\n)+", (tmp_path / "preflight.yml").read_text())[0]
-    assert f"```yaml\n{block}```" in _MANUAL.read_text()
+    assert "warnings:" not in (tmp_path / "preflight.yml").read_text()
 
 
 def test_new_project_empties_a_folder_only_on_purpose(tmp_path):

@@ -1,5 +1,6 @@
 """A warning that is an error refuses only the runs that include its task or its host."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -119,4 +120,6 @@ def test_watch_reports_the_mistake_and_checks_the_other_host(lobby_mistake):
     text = " ".join((outcome.out + outcome.err).split())
     assert "set 'vars_file_ignored: warn' under warnings in preflight.yml" in text
     assert "--ignore-warning" not in text
-    assert "pc2" in text and "good" in text, outcome
+    runs = lobby_mistake.glob(".preflight/**/events.ndjson")
+    events = [json.loads(line) for record in runs for line in record.read_text().splitlines()]
+    assert {event["target"] for event in events if event.get("name") == "good"} == {"pc2"}
