@@ -342,13 +342,6 @@ def _overrides(request: Request) -> list[str]:
     return [*request.overrides, *secret_overrides(request.secret_vars)]
 
 
-def _without_tag_all(request: Request, playbook: Playbook) -> Request:
-    """``--tags all`` selects every task, unless the playbook has a tag of that name."""
-    if "all" in request.tags and not any("all" in task.tags for task in playbook.tasks):
-        return msgspec.structs.replace(request, tags=())
-    return request
-
-
 def overriding_roles(playbook: Playbook, request: Request) -> Playbook:
     """Return the playbook with the request's ``-e`` applied to the variables of its roles."""
     return with_overrides(playbook, _overrides(request))
@@ -401,7 +394,6 @@ def try_prepare(
     policy = project_or_empty.warning_policy.ignoring(request.ignored_warnings)
     playbook = with_ignored_tags(overriding_roles(playbook, request), policy)
     problems += tag_problems(playbook)
-    request = _without_tag_all(request, playbook)
 
     refs = _plugins_to_fetch(playbook, discovery)
     if refs and fetch_plugin is not None:
@@ -516,7 +508,7 @@ def plan_request(
     request: Request, playbook: Playbook, project: Project, hosts: list[Host], discovery: Discovery
 ) -> tuple[list[TargetPlan], list[Problem]]:
     """Return one plan per host, and the problems, including unknown modules and tags."""
-    names, request = discovery.names, _without_tag_all(request, playbook)
+    names = discovery.names
 
     def module_kind(module: str) -> str | None:
         if is_builtin(module, names):
