@@ -2,7 +2,11 @@
 
 import json
 import os
+import tempfile
+from pathlib import Path
 from typing import NamedTuple
+
+import pytest
 
 from tests.support.probe_plugin import events, run
 from tests.support.secret_project import make_project
@@ -74,13 +78,31 @@ def lines_of(change):
     return [(change.get(side) or "").splitlines() for side in ("before", "after")]
 
 
-def test_same_jobs_have_the_same_outcome(tmp_path):
+def project_with_plugins(tmp_path):
     make_project(tmp_path, {"key": SECRET})
     (tmp_path / "plugins").mkdir()
     for name, code in (("editor", EDITOR), ("by_hand", BY_HAND)):
         plugin = tmp_path / f"plugins/preflight-plugin-{name}"
         plugin.write_text(f"#!/usr/bin/env python3\nfrom preflight_sdk import *{code}")
         plugin.chmod(0o755)
+
+
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize("way", ["editor", "by_hand"])
+def test_plugin_does_not_write_a_secret_to_a_public_file(tmp_path, way):
+    project_with_plugins(tmp_path)
+    with tempfile.TemporaryDirectory(dir="/tmp") as name:
+        folder = Path(name)
+        folder.chmod(0o755)
+        task = task_for(folder, way, "exposed")
+        (tmp_path / "site.yml").write_text(json.dumps({"tasks": [task]}))
+        outcome = run(tmp_path, "apply")
+        assert (outcome.code, "--ignore-warning readable_secret" in outcome.out) == (1, True)
+        assert not [*folder.iterdir()]
+
+
+def test_same_jobs_have_the_same_outcome(tmp_path):
+    project_with_plugins(tmp_path)
     cases = [
         (way, name)
         for name, job in JOBS.items()
@@ -100,14 +122,13 @@ def test_same_jobs_have_the_same_outcome(tmp_path):
                 assert (diffs[path]["after"] == "v=new\n") == JOBS[name].is_shown, path
                 assert lines_of(diffs[path]) == lines_of(diffs[f"{tmp_path}/file.{name}.0"]), path
         assert SECRET not in outcome.out
-        assert "editor.exposed.0 gets a secret" in outcome.out
 
     warnings = [*outcome.err.splitlines(), *map(str, events(outcome, "diagnostic"))]
     warned = "\n".join(text for text in warnings if "set mode: " in text)
     for way, name in cases:
         job, options = JOBS[name], dict(JOBS[name].options)
-        # file_line has no mode to advise.
-        assert (f"{way}.{name}" in warned) == (name == "exposed" and way != "file_line"), way
+        # The folder is private, which only the validation of a file task cannot know.
+        assert (f"{way}.{name}" in warned) == ((way, name) == ("file", "exposed")), way
         mode = int(options["mode"], 8) if "mode" in options else job.old_mode or 0o644
         for path in paths_of(tmp_path, way, name):
             assert path.read_text() == f"{job.head}v={SECRET if '{' in job.value else 'new'}\n"

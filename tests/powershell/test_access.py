@@ -89,10 +89,11 @@ async def test_only_access_ends_inheritance_and_removes_the_rest(bench, machine,
 async def test_warns_about_a_secret_that_every_account_can_read(bench, machine):
     async def warns(dest):
         ctx = bench.ctx
-        ctx = replace(ctx, used_secrets=["key"])
-        bench.output.clear()
+        ctx = replace(ctx, used_secrets=["key"], find_secret=lambda _: "1")
+        found = []
+        ctx = replace(ctx, on_warning=found.append)
         await BUILTINS["file"].module.check({"dest": dest, "content": "1"}, ctx)
-        return "every account can read" in str(bench.output)
+        return "every account can read" in str(found)
 
     machine.path(PATH).mkdir()
     assert await warns(rf"{PATH}\key")

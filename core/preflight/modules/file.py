@@ -153,7 +153,6 @@ from preflight.parsing.text_file import decode, encode_as, encoding_message, rea
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.redaction import is_private_mode, readable_secret_warning, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer
-from preflight.sources.private import private_among
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.content import (
@@ -690,6 +689,8 @@ async def _is_confidential(file: DesiredFile, ctx: TaskContext) -> bool:
     param = "src" if file.params.src else "content_template"
     if not (name := file.params.src or file.params.content_template):
         return True  # the source is on the target
+    from preflight.sources.private import private_among
+
     with source_file(param, name, ctx) as source:
         return bool(await run_in_thread(partial(private_among, [str(source)], ctx.transfers)))
 

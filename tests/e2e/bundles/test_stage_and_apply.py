@@ -509,8 +509,9 @@ def test_indirect_secrets_are_bundled_but_not_logins_or_those_of_other_targets(s
         assert set(json.loads(bundle.read("manifest.json"))["secrets"]) == {"a", "b", "lobby"}
 
 
-def test_plaintext_password_draws_a_warning(site):
-    staged, _ = stage_and_apply(site, [{"file": {"content": "{{ password }}", "dest": "a"}}])
+def test_allowed_plaintext_password_draws_a_warning(site):
+    tasks = [{"file": {"content": "{{ password }}", "dest": "a"}}]
+    staged, _ = stage_and_apply(site, tasks, "--allow-plaintext-secrets-in-bundle")
     assert "the value of 'password' in plain text" in staged.stderr
     assert "never-told" not in staged.stderr
 

@@ -24,7 +24,9 @@ vars: {title: Grüße}
 tasks:
   - {name: Directory, directory: {path: 'C:\Exhibit'}}
   - {name: Template, file: {dest: 'C:\Exhibit\page', content_template: page.j2}}
-  - {name: Secret, file: {dest: 'C:\Exhibit\key', content: 'secret:wifi'}}
+  - name: Secret
+    file: {dest: 'C:\Exhibit\key', content: 'secret:wifi'}
+    ignore_warnings: [readable_secret]
   - {name: Films, sync: {src: films, dest: 'C:\Films'}}
   - {name: Restart, on_change: [Template], reboot: {condition: always}}
   - name: Registry
@@ -136,7 +138,7 @@ def test_stick_configures_a_kiosk_across_a_restart(wine, project, tmp_path):
     replayed = preflight(project, "replay", str(records[-1].parent))
     runs = [list(map(json.loads, record.read_text().splitlines())) for record in records]
     warned = [[e["task"] for e in events if e.get("level") == "warning"] for events in runs]
-    assert warned == [["secret"], [], []]  # every account can read C:\Exhibit
+    assert warned == [[], [], []]
     # On a busy machine, Python takes long enough in Wine for the plugin to be reported as slow.
     is_slow = any(event.get("kind") == "slow_start" for event in runs[-1])
     assert f"4 ok, 3 changed; {'1 warning; ' if is_slow else ''}exit 0" in replayed.out

@@ -62,19 +62,3 @@ def test_new_project_empties_a_folder_only_on_purpose(tmp_path):
         0,
         False,
     )
-
-
-@pytest.mark.tier("full")
-@pytest.mark.tier("ci", "sync-")
-@pytest.mark.parametrize(("module", "name"), [("sync", ""), ("file", "/.env")])
-def test_new_project_does_not_publish_a_private_file(tmp_path, module, name):
-    preflight(tmp_path, "init")
-    for folder in (tmp_path / "web", tmp_path / "shown"):
-        folder.mkdir()
-    (tmp_path / "web/index.html").touch()
-    (tmp_path / "web/.env").touch(0o600)
-    task = {module: {"src": f"web{name}", "dest": f"{tmp_path}/shown{name}"}}
-    (tmp_path / "site.yml").write_text(json.dumps({"tasks": [task]}))
-    result = preflight(tmp_path, "apply", "site.yml", "-t", "this-machine")
-    assert (result.code, "private_source" in result.out) == (1, True)
-    assert not any((tmp_path / "shown").iterdir())

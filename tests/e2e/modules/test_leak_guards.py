@@ -7,9 +7,14 @@ import tempfile
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from preflight.interfaces.target import Account
+from preflight.module_support.paths.permissions import Permissions
+from preflight.modules.folders.access_guards import _owner_warnings
+from preflight.transfers.tree import Entry, Tree
 from tests.support.command import preflight
 
 pytestmark = pytest.mark.tier("ci")
@@ -108,6 +113,16 @@ def test_bundle_knows_which_sources_were_private(tmp_path, out, module, mode, is
     is_private = mode == 0o600 and not is_tracked
     assert is_refused(done, "private_source") == is_private, done
     assert (out / "copy").exists() != is_private
+
+
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_sync_refuses_to_lock_out_an_owner(is_shared):
+    entry = Entry(kind="file", mode=0o644, uid="1001")
+    dest = Tree(root="/a", entries={"b": entry}, mode=0o775 if is_shared else 0o755)
+    target = SimpleNamespace(account=Account(uid=1000))
+    ctx = SimpleNamespace(target=target, become=None, dry_run=False, unapplied=())
+    found = _owner_warnings(SimpleNamespace(path="/a"), dest, ["b"], Permissions(), ctx)
+    assert [warning.is_advisory for warning in found] == ([] if is_shared else [False])
 
 
 @pytest.fixture

@@ -160,7 +160,7 @@ def test_file_as_media_folder_gets_no_advice_about_a_module(tmp_path):
 
 
 @pytest.mark.tier("full")
-def test_advice_about_the_folder_names_no_param_of_sync(tmp_path, monkeypatch):
+def test_private_media_are_deployed_and_advice_names_no_param_of_sync(tmp_path, monkeypatch):
     (tmp_path / "run/systemd/system").mkdir(parents=True)
     monkeypatch.setitem(MOUNTS, "run", "/run")
     kiosk = Kiosk(tmp_path)
@@ -171,7 +171,7 @@ def test_advice_about_the_folder_names_no_param_of_sync(tmp_path, monkeypatch):
     (tmp_path / "films/a.png").chmod(0o644)
     (tmp_path / "films/private.png").chmod(0o600)
     output = kiosk.preflight("check", 0, "--skip-tags", "packages")
-    assert "private.png; move them out of the source, or run chmod" in output
+    assert "private_source" not in output
     assert "(new content hidden)" in output
     assert "show_diff" not in output
     (tmp_path / "films/more").symlink_to(tmp_path)

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import sys
 
 import pytest
 
@@ -95,6 +96,12 @@ END
     done = use(script, "Tr0ub&zebra9; horse7", tmp_path)
     assert done.code == 0, done
     assert (tmp_path / "got").read_text() == "Tr0ub&zebra9; horse7\n" * 6
+
+
+def test_script_in_another_language_is_not_judged_as_sh(tmp_path):
+    script = f"#!{sys.executable}\nopen('got', 'w').write(\"{{{{ pw }}}}\")"
+    assert use(script, "Tq7$wLm29", tmp_path).code == 0
+    assert (tmp_path / "got").read_text() == "Tq7$wLm29"
 
 
 @pytest.mark.parametrize(

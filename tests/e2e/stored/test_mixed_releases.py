@@ -384,29 +384,27 @@ def test_login_may_be_renewed_during_a_rollout(computer, player):
 
 
 @pytest.mark.tier("ci")
-def test_login_is_bundled_with_a_warning(computer, player):
+def test_login_is_bundled_only_on_request(computer, player):
     laptop = with_login(computer(TODAY), player)
     other = {"name": "Other", "module": "trust", "params": {"dest": f"{player}/other"}}
     laptop.edit("site.yml", '"tasks": [', f'"tasks": [{json.dumps(other)}, ')
-    output = laptop.run("stage", "site.yml")
-    assert output.count("[plugin_login_bundled]") == 1
-    assert "Git ignores token" in output
+    assert "Git ignores token" in laptop.run("stage", "site.yml", code=2)
+    assert not [*laptop.folder.glob("dist/bundles/*.zip")]
+    laptop.run("stage", "site.yml", "--ignore-warning", "plugin_login_bundled")
     (bundle,) = laptop.folder.glob("dist/bundles/*.zip")
     with zipfile.ZipFile(bundle) as archive:
         assert "token" in {Path(name).name for name in archive.namelist()}
-    bundle.unlink()
-    laptop.set_error("plugin_login_bundled")
-    laptop.run("stage", "site.yml", code=2)
-    assert not bundle.exists()
 
 
 @pytest.mark.tier("ci")
-def test_file_from_outside_is_named_but_not_refused(computer, player):
+@pytest.mark.parametrize(
+    ("name", "mode", "code"), [("cms.key", 0o644, 2), ("cms.txt", 0o600, 2), ("a.mp4", 0o644, 0)]
+)
+def test_file_from_outside_is_refused_if_it_looks_confidential(computer, player, name, mode, code):
     laptop = with_login(computer(TODAY), player)
-    (laptop.folder / "token").rename(laptop.folder.parent / "cms.key")
-    laptop.edit("site.yml", ': "token"', ': "../cms.key"')
-    laptop.set_error("plugin_login_bundled")
-    assert "does not have ../cms.key" in laptop.run("stage", "site.yml")
+    (laptop.folder / "token").rename(laptop.folder.parent / name).chmod(mode)
+    laptop.edit("site.yml", ': "token"', f': "../{name}"')
+    assert f"does not have ../{name}" in laptop.run("stage", "site.yml", code=code)
 
 
 def with_edit_after_the_first_wave(laptop, player):

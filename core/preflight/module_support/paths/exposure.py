@@ -10,7 +10,7 @@ from preflight.module_support.paths.inspection import parse_path, path_script
 def has_secret(data: bytes, ctx: TaskContext) -> bool:
     """Return whether content has one of the task's secrets, as it is or encoded.
 
-    A secret that only selects the content, or that is hashed, does not count.
+    A secret that only selects the content does not count.
     """
     if not ctx.used_secrets:
         return False

@@ -47,7 +47,6 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
-from preflight.modules.folders.access_guards import access_warnings
 from preflight.modules.folders.action_checks import judge_names
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
 from preflight.modules.folders.saving import BackupCleanup, plan_savings
@@ -226,8 +225,11 @@ async def inspect_folder(
     # This comes before an apply too, so that as an error it stops the change.
     saved = await plan_saving(found, found.plan, ctx)
     _warn_of_steps(found, ctx)
-    for warning in await access_warnings(goal, dest, found.plan, permissions, ctx):
-        ctx.warn(warning)
+    if found.plan.steps.moves:
+        from preflight.modules.folders.access_guards import access_warnings
+
+        for warning in await access_warnings(goal, dest, found.plan, permissions, ctx):
+            ctx.warn(warning)
     return found._replace(saved=saved)
 
 

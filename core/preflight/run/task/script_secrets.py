@@ -28,6 +28,7 @@ _QUOTED_TWICE = (
     f"remove the quotation marks, or {_ADVICE}"
 )
 _INNER_SHELL = r"\b(ssh|eval)\s|\b(su|runuser|\w*sh|powershell)\s(.*\s)?-\w*[cC]\w*\s"
+_OTHER_LANGUAGE = r"#!(?!.*(sh|powershell)\b)"
 _MIN_PART_CHARS = 4  # a shorter field of a secret may be in the script by chance
 
 
@@ -58,6 +59,8 @@ def _problem(template: str, scope: Scope, names: Collection[str], powershell: bo
             values.update(text for text in texts_in(result) if len(text) >= _MIN_PART_CHARS)
 
     script = str(render(template, replace(scope, on_derived=add_parts)))
+    if re.match(_OTHER_LANGUAGE, script):
+        return ""
     sketch = None
     with suppress(PreflightError):  # a filter such as from_json rejects the stand-in
         sketch = str(render(template, _with_stand_in(scope)))

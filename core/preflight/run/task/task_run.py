@@ -65,7 +65,6 @@ from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.plugin_loop import PluginLoopScheduler
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
-from preflight.run.task.script_secrets import guard_scripts
 from preflight.run.task.task_report import TaskReport
 from preflight.templating.results import Result
 from preflight.templating.scope import Scope
@@ -414,7 +413,10 @@ class TaskRun:
             retries=spec.retries,
             check_together=together if items.is_loop and can_batch(spec, self._context) else None,
         )
-        guard_scripts(self._inputs, ctx)
+        if self._inputs.module.scripts:
+            from preflight.run.task.script_secrets import guard_scripts
+
+            guard_scripts(self._inputs, ctx)
         return Pipeline(
             module=module,
             ctx=ctx,

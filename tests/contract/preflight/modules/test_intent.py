@@ -177,25 +177,25 @@ def public_folder():
 
 async def test_a_secret_line_warns_for_as_long_as_it_is_readable(bench, warnings, public_folder):
     path = public_folder / "conf/login"
-    bench.change_context(used_secrets=["db"])
+    bench.change_context(used_secrets=["db"], find_secret=lambda _: "y")
     public_folder.chmod(0o700)
     await bench.converge("file_line", path=str(path), line="x")
     await bench.converge("file_line", path=str(path), line="y")
     assert (path.read_text(), warnings) == ("x\ny\n", [])
     public_folder.chmod(0o755)
-    await bench.check("file_line", path=str(path), line="x")
-    assert ["gets a secret" in warning for warning in warnings] == [True]
+    await bench.check("file_line", path=str(path), line="y")
+    assert ["to hold a secret" in warning for warning in warnings] == [True]
 
 
 async def test_an_edit_that_puts_a_secret_into_a_public_file(bench, warnings, public_folder):
     path = f"{public_folder}/conf.d/login"
     await bench.converge("file", dest=path, mode="0600", create_only=True)
-    bench.change_context(used_secrets=["db"])
-    await bench.converge("file_line", path=path, line="x")
+    bench.change_context(used_secrets=["db"], find_secret=lambda _: "y")
+    await bench.converge("file_line", path=path, line="xy")
     assert not warnings
     Path(path).chmod(0o644)
     for each in (path, f"{path}2"):
-        await bench.check("file_line", path=each, line="y")
+        await bench.check("file_line", path=each, line="y", create=True)
     bench.change_context(unapplied=touches_of([Change.of(path, "mode", after="0600")]))
     await bench.check("file_line", path=path, line="y")
-    assert ["gets a secret" in warning for warning in warnings] == [True, True]
+    assert ["to hold a secret" in warning for warning in warnings] == [True, True]

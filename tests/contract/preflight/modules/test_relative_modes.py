@@ -104,7 +104,8 @@ async def test_private_source_warns_unless_the_mode_says_who_reads(bench, mode, 
     existing(bench, 0o600, "source")
     events = []
     bench.change_context(emit=events.append)
-    check = await bench.check("file", dest=str(bench.folder / "a"), src="source", mode=mode)
+    dest = "/tmp/preflight-never-written"  # the bench's folder is private
+    check = await bench.check("file", dest=dest, src="source", mode=mode)
     assert (Warn.PRIVATE_SOURCE.value in repr(events)) == warns
     assert (check.redacted[0].after == "old") == (mode == "a+r")
 
