@@ -1,7 +1,6 @@
 """A project whose rollout has broken the machine ``a``, and spared ``b`` and ``c``."""
 
 import getpass
-import json
 import shutil
 
 from tests.support.site import Site, sh
@@ -14,8 +13,6 @@ def halted_site(folder, *, has_record=False, old_page="home"):
     """Without the rollout's record, the project is like a colleague's checkout."""
     site = Site(folder)
     site.targets(*"abc")
-    config = json.loads(site.read("preflight.yml"))
-    site.write("preflight.yml", json.dumps(config))
     for name in "abc":
         site.write(name, "volume=4")
         site.write(f"{name}.page", old_page)

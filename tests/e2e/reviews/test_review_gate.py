@@ -64,7 +64,7 @@ def test_task_that_waited_for_another_run_replaces_nothing_unseen(site, loop):
     with RunningCommand(site.folder, ["apply", "other.yml"], events=True) as first:
         wait_until((site.folder / "locked").exists)
         with RunningCommand(
-            site.folder, ["apply", "--reviewed", "seen.json"], events=True
+            site.folder, ["apply", "--reviewed", "seen.json", "--if-busy", "go"], events=True
         ) as second:
             second.wait_for("task_started", phase="apply")
             site.write("go", "")

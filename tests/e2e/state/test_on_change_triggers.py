@@ -172,7 +172,7 @@ def test_concurrent_run_neither_repeats_nor_clears_a_trigger(site, killed, other
     site.write("all.yml", "import: [site.yml]")
     with RunningCommand(site.folder, ["apply", "site.yml"], events=True) as first:
         wait_until((site.folder / "paused").exists)
-        site.run("apply", other)
+        site.run("apply", other, "--if-busy", "go")
         assert site.read("log") is None
         if killed:
             first.process.kill()

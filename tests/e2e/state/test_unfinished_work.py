@@ -74,7 +74,7 @@ def test_concurrent_run_neither_repeats_a_running_command_nor_forgets_it(site):
     with RunningCommand(site.folder, ["apply", "site.yml"], events=True) as killed:
         killed.wait_for("task_output")
         site.write("film.works", "")
-        site.apply()
+        site.apply("--if-busy", "go")
         assert site.read("film") == "("
         assert site.state_diff() == {"film": ("unfinished", [])}
         with RunningCommand(
