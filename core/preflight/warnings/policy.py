@@ -93,7 +93,8 @@ def error_text(text: str, name: str) -> str:
     if Advice.GO_BACK.format(warning=name) in text:
         return named_text(text, name)
     way = Advice.IGNORE_WARNING.format(warning=name)
-    return named_text(f"{text.rstrip('.')}. To allow this, {way}", name)
+    sentence = text if text.endswith("?") else f"{text.rstrip('.')}."
+    return named_text(f"{sentence} To allow this, {way}", name)
 
 
 def without_flag(refusal: str) -> str:

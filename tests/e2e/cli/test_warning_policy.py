@@ -222,13 +222,13 @@ def test_warning_that_only_validate_shows_stops_a_run_as_an_error(tmp_path):
 
 
 @pytest.mark.parametrize("flags", [[], ["--processes", "2"]])
-def test_error_about_a_target_fails_it_before_its_first_task(tmp_path, flags):
+def test_failed_fact_fails_each_target_that_reads_it(tmp_path, flags):
     task = f"{{when: facts.own.room != 1, directory: {{path: {tmp_path / 'made'}}}}}"
     facts = "facts: {room: 'echo no >&2; false'}"
     _project(tmp_path, [task], "{custom_fact_failed: error}", facts)
     outcome = preflight(tmp_path, "apply", "site.yml", "-q", *flags)
-    assert (outcome.code, outcome.out.count("[custom_fact_failed, set to error]")) == (1, 2)
-    assert "targets 2 failed; tasks 2 skipped" in outcome.out
+    assert (outcome.code, outcome.out.count("--ignore-warning custom_fact_failed")) == (1, 2)
+    assert "targets 2 failed; tasks 2 failed" in outcome.out
     assert not (tmp_path / "made").exists()
 
 

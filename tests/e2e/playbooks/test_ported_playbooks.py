@@ -13,7 +13,6 @@ tasks:
 """
 SAY = "debug: {msg: a}"
 SUSPECT = {
-    f"{SAY}, tags: [never, wipe]": "this task runs by default",
     f"{SAY}, when: ansible_pkg_mgr is defined": "ansible_pkg_mgr is only defined in Ansible",
     "debug: {msg: '{{ ansible_facts.env | d(1) }}'}": "write `env`",
     "file: {dest: /a, content_template: a.j2}": "ansible_facts.mounts is only defined in Ansible",

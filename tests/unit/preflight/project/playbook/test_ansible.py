@@ -320,7 +320,7 @@ def test_ansibles_forms_of_extra_vars_get_a_form_that_works(tmp_path):
     site = Site(tmp_path)
     task = {"debug": {"msg": "<{{ item }}>"}, "for_each": "{{ urls }}"}
     site.playbook(task, vars={"urls": ["old"]})
-    output = site.apply("-e", '{"urls":["https://a.example/?a=1"]}')
+    output = site.apply("-e", '{"urls":["https://a.example/?a=1"]}', code=2)
     assert "unused_override" in output
     (form,) = re.findall(r"a list as '(.*)'", output)
     assert "<b>" in site.apply("-e", form.replace("NAME", "urls"))
