@@ -251,7 +251,4 @@ def _loss(name: str, value: object, connects: bool) -> NamedWarning | None:
     if is_connection_variable(name.lower()):
         fix = f"write {name.lower()}" if connects else "set this among the host's fields"
         return lost(f"{name} has no effect on the login: {fix}")
-    if connects and any("{%" in text for text in texts_in(value)):
-        text = f"{name} uses {{% … %}}, which stays text in a variable: write it with {{{{ }}}}"
-        return Warn.TEMPLATE_NOT_RENDERED.saying(text, is_advisory=True)
     return None

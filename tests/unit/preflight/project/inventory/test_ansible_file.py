@@ -79,7 +79,6 @@ def test_what_is_not_carried_over_is_named_once(tmp_path: Path) -> None:
         "2: ansible_connection=docker is not supported, only ssh, winrm and local; left out: box1",
         "3: ProxyCommand in ansible_ssh_common_args is not supported: use ProxyJump; left out: far",
         "6: ansible_password is not carried over: a template here can only name another",
-        "7: title uses {% … %}, which stays text in a variable",
         "8: the value of page has a comment: move the comment to its own line",
     ]
     pairs = zip(warnings(project), expected, strict=True)
