@@ -6,7 +6,7 @@
 ```
 
 An inbound `allow` rule without ports, addresses or a program allows all incoming traffic. The task
-warns about such a rule, unless you write `ports: any`.
+refuses such a rule, unless you write `ports: any`.
 
 ## Firewall rules on Linux
 
@@ -32,8 +32,11 @@ goes unnoticed.
 ### Rules in firewalld
 
 Each rule becomes a policy for all zones, named `pf-` plus a hash. Policies need firewalld 0.9 or
-later. A rule cannot have both `ports` and `remote_ports`. After a change, the task reloads
-firewalld. You get a warning if the reload affects rules that were never saved permanently.
+later. A rule cannot have both `ports` and `remote_ports`.
+
+The task changes both the permanent and the runtime configuration, and keeps other runtime rules,
+such as those of fail2ban. A new rule, or a new `action` or `direction`, needs a reload, after which
+the task restores the runtime rules. A restored rule loses its `--timeout`.
 
 ## Firewall rules on Windows
 
@@ -85,7 +88,6 @@ from preflight.modules.windows.firewall_rule import (
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
-_MAX_UNSAVED = 10
 _INSPECT = f"""{NEED}
 ss -Htnp state established 2>/dev/null | awk '/"(sshd|dropbear)/ {{ print "session=" $4, $3 }}'
 if firewall-cmd --state >/dev/null 2>&1; then echo firewall=firewalld {firewalld.INSPECT}
@@ -157,23 +159,13 @@ class LinuxFirewallRule(StateModule[Rule, FirewallState]):
         return FirewallState(backend(rule.name, result.text), connections)
 
     def warnings(
-        self, rule: Rule, state: FirewallState, diff: Diff, _ctx: TaskContext
+        self, rule: Rule, state: FirewallState, _diff: Diff, _ctx: TaskContext
     ) -> list[NamedWarning]:
         found = [open_ports_warning(rule.name)] if rule.opens_everything else []
         if rule.entries and state.firewall.note:
             found.append(
                 Warn.FIREWALL_INACTIVE.saying(
                     "ufw is inactive, so its rules have no effect: allow SSH, then enable it"
-                )
-            )
-        if diff.changes and (unsaved := state.firewall.unsaved):
-            effects = ", ".join(unsaved[:_MAX_UNSAVED])
-            more = " and more" if len(unsaved) > _MAX_UNSAVED else ""
-            found.append(
-                Warn.FIREWALL_SETTINGS_LOST.saying(
-                    f"this change reloads firewalld's saved settings, so {effects}{more}: "
-                    "make what should stay permanent, with firewall_rule or "
-                    "firewall-cmd --permanent"
                 )
             )
         return found
@@ -246,7 +238,8 @@ def _networks(addresses: str) -> Iterator[str]:
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:
     params = task.params
     is_outbound = params.get("direction") == "outbound" and params.get("ensure") != "absent"
-    if is_outbound and params.get("ports") and "remote_ports" not in params:
+    has_ports = params.get("ports") and str(params.get("ports")).lower() not in ("any", "*")
+    if is_outbound and has_ports and "remote_ports" not in params:
         message = "ports are local, and an outbound connection usually has a random local port"
         yield Warn.OUTBOUND_LOCAL_PORTS.saying(
             f"{message}: set remote_ports to match the destination"

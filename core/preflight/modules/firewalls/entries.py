@@ -56,8 +56,6 @@ class Firewall(Protocol):
     """The loaded entries of the rule, if the firewall keeps those separately."""
     note: str
     """A suffix for messages."""
-    unsaved: list[str]
-    """What else any change does, because it loads the saved settings."""
 
     def adapt(self, desired: Sequence[FirewallEntry]) -> list[FirewallEntry]:
         """Return the entries to store; raise if this firewall cannot hold the rule."""

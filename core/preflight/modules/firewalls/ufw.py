@@ -47,7 +47,6 @@ class Ufw:
         self._allows_by_default = "policy=accept" in settings
         self._lines = [_parse(line) for line in re.findall(r"(?m)^rule=(?!route:)(.*)", output)]
         self.entries = self.running = [line.entry for line in self._lines if self._owns(line)]
-        self.unsaved: list[str] = []
         self.note = "" if "active=yes" in settings else "; it has no effect until ufw is enabled"
 
     def adapt(self, desired: Sequence[FirewallEntry]) -> list[FirewallEntry]:

@@ -12,6 +12,8 @@ MODULE = LinuxFirewallRule()
 OWN = f"allow tcp 22 0.0.0.0/0 any 0.0.0.0/0 in comment={b'preflight: ssh'.hex()}"
 OPEN = "limit tcp 22 0.0.0.0/0 any 0.0.0.0/0 OpenSSH - in"
 POLICY = """pf-7f5a55cf3f88 (active)
+  priority: -10
+  target: CONTINUE
   ingress-zones: ANY
   egress-zones: HOST
   rich rules:
@@ -64,26 +66,30 @@ def test_uncertain_or_shadowed_permission_does_not_count(others):
         diff(ufw(OWN, *others), ensure="absent")
 
 
-def test_refuses_a_reload_that_discards_an_unsaved_permission():
-    with pytest.raises(ModuleError, match="could lock out"):
-        diff(firewalld("", running="ssh"), ports=80)
+def script(firewall, **args):
+    return firewall.change_script(MODULE.bind({"name": "ssh", **args}).entries)
 
 
-@pytest.mark.parametrize(
-    ("running", "ensure", "expected"),
-    [
-        ("ssh http mdns", "present", "so public loses service http:"),
-        ("ssh", "present", "so public gets service mdns:"),
-        ("ssh mdns\n  masquerade: yes", "present", "so public loses masquerade:"),
-        ("mdns ssh\n  interfaces: eth0", "present", ""),
-        ("ssh http", "absent", ""),
-    ],
-)
-def test_a_reload_warns_about_unsaved_settings(running, ensure, expected):
-    rule = MODULE.bind({"name": "ssh", "ports": 22, "ensure": ensure})
-    state = FirewallState(firewalld("", "ssh mdns", running), [])
-    warnings = MODULE.warnings(rule, state, MODULE.diff(rule, state), None)
-    assert [expected in each.text for each in warnings] == ([True] if expected else [])
+def test_reload_for_a_new_rule_restores_the_runtime_rules():
+    firewall = firewalld("", "mdns", "ssh http\n  masquerade: yes\n  interfaces: eth0")
+    assert diff(firewall, ports=80).changes  # the connection keeps its unsaved permission
+    after_reload = script(firewall, ports=80).partition("--reload")[2]
+    assert [line for line in after_reload.splitlines() if "--zone" in line] == [
+        "firewall-cmd --zone=public --remove-service=mdns || code=1",
+        "firewall-cmd --zone=public --add-masquerade || code=1",
+        "firewall-cmd --zone=public --add-service=http --add-service=ssh || code=1",
+    ]
+
+
+def test_existing_rule_changes_without_a_reload():
+    commands = script(firewalld(POLICY), ports=2222, remote_addresses="192.0.2.1").splitlines()
+    assert [("--permanent" in each, "--add" in each) for each in commands] == [
+        (True, True),
+        (True, False),
+        (False, True),
+        (False, False),
+    ]
+    assert "--reload" not in script(firewalld(POLICY), ensure="absent")
 
 
 def test_two_ufw_rules_cannot_share_an_entry():
