@@ -56,6 +56,7 @@ from preflight.system.listing import first_few
 from preflight.templating import ansible_names
 from preflight.templating.inventory import INVENTORY_NAMES
 from preflight.templating.scope import WITH_TAGS
+from preflight.templating.tags import has_tags
 from preflight.templating.template import check_template, has_template, required_vars
 from preflight.validation.enabled import is_enabled, role_values_read
 from preflight.validation.inventory_names import explain_undefined, inventory_outline
@@ -653,7 +654,7 @@ def _undefined(scope: dict[str, object], needed: Collection[tuple[str, ...]]) ->
         value = _value(scope, path)
         if value is _MISSING or value == ENCRYPTED:
             yield ".".join(path)
-        elif isinstance(value, str) and not check_template(value):
+        elif isinstance(value, str) and not has_tags(value) and not check_template(value):
             nested = required_vars(value) - seen
             seen |= nested
             pending += nested
