@@ -210,7 +210,7 @@ class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     remote_src: Path_ | None = None
     """A file on the target, or on a share that the target can read. The diff shows its checksum."""
     content: Scalar | None = None
-    """The text of the file. For blocks such as `{% if %}`, use a `content_template` file."""
+    """The text of the file."""
     content_template: ControllerPath | None = None
     """A [template](../templates.md) file on the controller. You can also give the template's text
     instead of a path, as in Preflight 1.0."""
