@@ -111,10 +111,10 @@ def test_warns_about_value_parsed_as_comment(tmp_path: Path) -> None:
         "  - file: {dest: /a, content: '{{ color }}'}\n"
     )
     result = preflight(tmp_path, "validate", "play.yml")
-    message = "an unquoted # starts a comment: put the value in quotes [misread_value]"
+    message = "an unquoted # starts a comment: put the value in quotes"
     assert [line.rpartition("/")[2] for line in result.err.splitlines()] == [
-        f"color: {message}",
-        f"ground: {message}",
+        f"color: {message}. To allow this, pass --ignore-warning misread_value [misread_value]",
+        f"ground: {message} [misread_value]",
     ]
 
 
@@ -134,8 +134,9 @@ def test_warns_about_duplicate_addresses(tmp_path: Path) -> None:
     )
     result = preflight(tmp_path, "validate", "play.yml")
     assert (result.code, result.err) == (
-        0,
-        "warning: a, c have the same address, 10.0.0.1: check for a typo [duplicate_address]\n",
+        2,
+        "a, c have the same address, 10.0.0.1: check for a typo. "
+        "To allow this, pass --ignore-warning duplicate_address [duplicate_address]\n",
     )
 
 

@@ -862,7 +862,7 @@ def test_older_version_as_an_error_leaves_the_film_and_does_the_rest(tmp_path, p
     for flags in (), ("--waves", "1,rest"):
         report = bob.run("apply", "site.yml", *flags, code=1)
         assert "older_version" in report
-        assert "Failed on a warning that is set to error.\n" in report
+        assert "Failed on a warning that is an error.\n" in report
         assert report.endswith("; 1 error; exit 1\n")
         assert read_tree(player) == {"a.mp4": b"by stick", "list": b"a.mp4"}
         assert "up to date" not in report
