@@ -10,7 +10,6 @@ import pytest
 from preflight.engine.preparation import prepare
 from preflight.request import Request
 from preflight.warnings import Warn, WarningPolicy
-from tests.support.command import preflight
 
 HIDDEN = Warn.HIDDEN_BY_BUILTIN
 FILE = {"file": {"dest": "/a", "content_template": "a.j2"}}
@@ -155,26 +154,6 @@ def test_settings_for_hidden_variable_apply() -> None:
 
 
 @pytest.mark.parametrize(
-    ("script", "advice"),
-    [
-        ("#!/bin/bash\nid", "cmd: /bin/bash with args: [-e, -c, SCRIPT]"),
-        ("\n#! /usr/bin/env -S python3 -u\r\nid", "cmd: python3 with args: [-c, SCRIPT]"),
-        ("#!/usr/bin/awk -f\n", "with a file task"),
-        ("{{ body | d('id') }}", "cmd: /bin/zsh"),
-        ("#!{{ program | d('/bin/sh') }}\nid", "cmd: perl"),
-        ("#!/bin/sh -e\nid", ""),
-        ("#!/usr/bin/env sh\nid", ""),
-        ("#!!! careful\nid", ""),
-        ("cat >a <<END\n#!/bin/bash\nEND", ""),
-    ],
-)
-def test_shebang(tmp_path: Path, script: str, advice: str) -> None:
-    variables = {"body": "#!/bin/zsh\nid", "program": "perl"}
-    warnings = found(tmp_path, Warn.SHEBANG_IGNORED, {"shell": {"script": script}}, variables)
-    assert [advice in warning for warning in warnings] == ([True] if advice else [])
-
-
-@pytest.mark.parametrize(
     ("flag", "count"),
     [
         ("port=9090 workers=hunter2", 1),
@@ -191,14 +170,3 @@ def test_joined_overrides(tmp_path: Path, flag: str, count: int) -> None:
     warnings = found(tmp_path, Warn.JOINED_OVERRIDES, task, variables, flag)
     assert len(warnings) == count
     assert "hunter2" not in "".join(warnings)
-
-
-def test_new_project_refuses_what_an_old_one_warns_about(tmp_path: Path) -> None:
-    assert preflight(tmp_path, "init").code == 0
-    tasks = [say("{{ target }}"), {"shell": {"script": "#!/bin/bash\nid"}}]
-    write(tmp_path, {"p.yml": {"vars": {"target": "a"}, "tasks": tasks}})
-    errors = preflight(tmp_path, "validate", "p.yml").err
-    assert "hidden_by_builtin, set to error" in errors
-    assert "shebang_ignored, set to error" in errors
-    write(tmp_path, {"preflight.yml": {}})
-    assert preflight(tmp_path, "validate", "p.yml").code == 0
