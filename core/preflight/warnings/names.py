@@ -122,7 +122,6 @@ class Warn(StrEnum):
     GROUP_WRITTEN_AS_TEXT = "group_written_as_text", Default.ERROR
     IGNORED_FILES_KEPT = "ignored_files_kept", Default.WARN
     LFS_POINTER = "lfs_pointer", Default.GUARD
-    LINE_IN_MATCH_BLOCK = "line_in_match_block", Default.WARN
     LINK_INTO_MEMORY = "link_into_memory", Default.ERROR
     LITERAL_WILDCARD = "literal_wildcard", Default.ERROR
     LOCAL_CHANGES_DISCARDED = "local_changes_discarded", Default.GUARD
@@ -143,7 +142,6 @@ class Warn(StrEnum):
     CONDITION_NOT_EVALUATED = "condition_not_evaluated", Default.ERROR
     CONSOLE_SIGNED_IN = "console_signed_in", Default.WARN
     FIREWALL_INACTIVE = "firewall_inactive", Default.WARN
-    FIREWALL_SETTINGS_LOST = "firewall_settings_lost", Default.WARN
     FIREWALL_WIDE_OPEN = "firewall_wide_open", Default.ERROR
     FROM_SCRIPT = "from_script", Default.WARN
     HOSTNAME_MAY_REVERT = "hostname_may_revert", Default.WARN
@@ -231,8 +229,10 @@ class Warn(StrEnum):
 RETIRED = frozenset(
     {
         "changed_variable",
+        "firewall_settings_lost",
         "hidden_by_builtin",
-        "inline_template_tag",  # ignoring it keeps the tags as text: see literal_tags.py
+        "inline_template_tag",
+        "line_in_match_block",
         "never_tag",
         "script_error_ignored",
         "shebang_ignored",
