@@ -21,10 +21,10 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.run.context import TargetContext
-from preflight.run.inputs.failed_facts import root_scope
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.target.task_pass import TaskPass
+from preflight.run.task.failed_facts import root_scope
 from preflight.run.task.task_run import TaskRun
 from preflight.templating.template import evaluate_condition, has_template
 

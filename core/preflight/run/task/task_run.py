@@ -42,7 +42,6 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.run.context import Modules, TargetContext
 from preflight.run.inputs.bundled_sources import unpack_for_plugin, verify_folders
-from preflight.run.inputs.failed_facts import root_scope
 from preflight.run.inputs.state_digests import due_indexes
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.refusal import ReviewError
@@ -56,6 +55,7 @@ from preflight.run.task.check_batching import (
     check_batch,
 )
 from preflight.run.task.dry_run import classify_failure
+from preflight.run.task.failed_facts import root_scope
 from preflight.run.task.item_reporter import ItemReporter, SingleReporter
 from preflight.run.task.item_scheduler import ItemScheduler
 from preflight.run.task.journal import TaskJournal
