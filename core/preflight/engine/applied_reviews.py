@@ -21,15 +21,12 @@ from preflight.warnings import NamedWarning, Warn
 
 
 def guard_against_repeats(
-    prepared: Prepared, plans: list[TargetPlan]
+    prepared: Prepared, review: Review, plans: list[TargetPlan]
 ) -> tuple[list[TargetPlan], list[NamedWarning]]:
     """Mark the plans whose approved commands have succeeded, or are running in another apply.
 
     The warning is for targets on which an earlier apply has stopped halfway.
     """
-    review = prepared.request.review
-    if review is None or prepared.request.retry is not None:
-        return plans, []
     applied_by: dict[str, str] = {}
     begun_by: dict[str, str] = {}
     for run, targets in _applies_of(review, prepared.project.folder):

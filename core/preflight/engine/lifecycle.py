@@ -33,7 +33,6 @@ from preflight import __version__, debug_log
 from preflight.advice import Advice
 from preflight.control import RunControl
 from preflight.engine.abandoned_triggers import abandoned_triggers
-from preflight.engine.applied_reviews import guard_against_repeats
 from preflight.engine.asked_checks import digest_checks, record_asked
 from preflight.engine.concurrent_runs import (
     ActiveRun,
@@ -260,8 +259,11 @@ class Engine:
             self._warnings += untested_handlers(self._plans)
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
-        self._plans, repeats = guard_against_repeats(prepared, self._plans)
-        self._warnings += repeats
+        if request.review is not None and request.retry is None:
+            from preflight.engine.applied_reviews import guard_against_repeats
+
+            self._plans, repeats = guard_against_repeats(prepared, request.review, self._plans)
+            self._warnings += repeats
         if missing := self._missing_approved_targets():
             self._warnings.append(
                 Warn.TARGET_LEFT_OUT.saying(

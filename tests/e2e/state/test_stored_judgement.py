@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from tests.support.releases import Release
 from tests.support.site import Site, sh
 
 pytestmark = pytest.mark.tier("ci")
@@ -23,7 +24,6 @@ def set_levels(site, **levels):
 
 @pytest.mark.parametrize("flags", [[], ["--processes", "2"]], ids=["one", "workers"])
 def test_review_and_its_retry_only_warn_of_a_mistake(site, flags):
-    """The wildcard is found on the machine, and so in a worker."""
     site.playbook(
         sh("test -e mended"),
         {"file": {"dest": f"{site.folder}/*.log", "ensure": "absent"}},
@@ -62,3 +62,13 @@ def test_review_without_commands_may_be_applied_again(site):
     (site.folder / "page").unlink()
     assert "review_already_applied" not in site.run("apply", "--reviewed", "review.json")
     assert site.read("page") == "new"
+
+
+def test_bundle_of_0_16_only_warns_of_a_mistake(site, tmp_path_factory):
+    site.playbook({"file": {"dest": f"{site.folder}/*.log", "ensure": "absent"}}, sh("touch done"))
+    assert "[literal_wildcard]" in site.apply("-t", "a", code=2)
+    old = Release("0.16.0", tmp_path_factory.mktemp("release"))
+    assert old.preflight(site.folder, "stage", "site.yml", "-t", "a").code == 0
+    (bundle,) = site.folder.glob("dist/bundles/*.zip")
+    assert "[literal_wildcard]" in site.run("apply", "--bundle", str(bundle), "-t", "a")
+    assert site.read("done") == ""
