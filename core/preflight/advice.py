@@ -42,7 +42,6 @@ class Advice(StrEnum):
     SKIP_BY_TAG = ", or give the task a tag and pass --skip-tags"
     SEND_AGAIN = "try again with --checksum"
     SEND_WHEN_WRITTEN = "try again when it is completely written, or with --checksum"
-    SET_WANTED = ", and -e wanted=true"
     TYPE_SECRET = "use --secret-var {name}"
     WAIT_FOR_RUN = "; use --if-busy wait to start after it"
     WAIT_FOR_TARGETS = "; see also --wait-for-targets"

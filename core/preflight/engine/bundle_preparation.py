@@ -23,7 +23,6 @@ from preflight.errors import ConfigError, Problem
 from preflight.modules import BUILTINS, is_builtin
 from preflight.plan.planner import TargetPlan
 from preflight.plan.retry import plan_retry
-from preflight.plan.tags import ALL, NEVER
 from preflight.plugins.discovery import DiscoveredPlugin, Discovery, PluginSearch
 from preflight.plugins.exec_errors import is_python
 from preflight.project.checkout import Checkout
@@ -85,8 +84,9 @@ def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive
         raise ConfigError(problems)
     if bundle.manifest.made_by == MADE_BY_0_7:
         discovery = _placed_as_in_0_7(discovery, bundle, plans[0])
-    as_staged = Request(playbook=request.playbook, tags=(ALL, NEVER))
+    as_staged = Request(playbook=request.playbook)
     (staged,), _ = plan_request(as_staged, bundle.playbook, bundle.project, hosts, discovery)
+    staged = replace(staged, skipped_by_tag=frozenset())  # an old bundle may have the tag never
     folders = BundledFolders.of(bundle, staged, source_params(staged.modules, discovery.names))
     remaining = plans if request.retry is None else plan_retry(plans, request.retry)
     return Prepared(

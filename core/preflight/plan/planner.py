@@ -147,18 +147,19 @@ def plan(
 
     inventory = inventory_of(project, valid)
 
+    has_tag_all = any(ALL in task.tags for task in playbook.tasks)
+    with_usual = not tags or (ALL in tags and not has_tag_all)
+
+    def runs(task: TaskSpec) -> bool:
+        is_check_of_tasks = task.is_health and with_tasks
+        return is_selected(task.tags, tags, skip_tags, with_usual=with_usual or is_check_of_tasks)
+
     def common_plan(host: Host, tasks: list[TaskSpec]) -> TargetPlan:
         """Return the part of a plan that all hosts with these tasks share."""
-        every_check = (ALL, *tags)
-        checks = [task for task in tasks if task.is_health]
-        checks = [task for task in checks if is_selected(task.tags, every_check, skip_tags)]
+        checks = [task for task in tasks if task.is_health and runs(task)]
         tasks = [task for task in tasks if (with_health if task.is_health else with_tasks)]
-        health_tags = every_check if with_tasks else tags
-        skipped = frozenset(
-            task.key
-            for task in tasks
-            if not is_selected(task.tags, health_tags if task.is_health else tags, skip_tags)
-        )
+        skipped = frozenset(task.key for task in tasks if not runs(task))
+        usual = {task.key for task in tasks if is_selected(task.tags, (), (), with_usual=True)}
         running = [task for task in tasks if task.key not in skipped]
         needs_facts = _tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)
         if not needs_facts:
@@ -170,7 +171,7 @@ def plan(
             health=[task for task in tasks if task.is_health],
             health_of_apply=checks if with_tasks else [],
             skipped_by_tag=skipped,
-            dormant=skipped & {task.key for task in tasks if not is_selected(task.tags, (), ())},
+            dormant=skipped - usual,
             modules={task.module: kind for task in tasks if (kind := kinds[task.module])},
             needs_facts=needs_facts,
             own_facts=project.facts,

@@ -14,7 +14,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import TaskSpec
 from preflight.warnings import NamedWarning, Warn
 
-VERSION = 10
+VERSION = 11
 
 # An approval binds every field of a task, of its actions and of its host, except these.
 EXEMPT_IN_TASK = frozenset(
@@ -54,6 +54,7 @@ class Format(NamedTuple):
     config_files: bool  # those that a plugin declares in its config
     finder_files: bool  # such as .DS_Store in a source folder, which the apply then copies
     all_builds: bool  # a plugin's builds for all platforms, and not only the one that runs
+    meanings: bool  # of #! lines, the tag never, PowerShell's errors and templates, as of 0.17.0
 
     @classmethod
     def of(cls, version: int) -> Format:
@@ -70,6 +71,7 @@ class Format(NamedTuple):
             config_files=version >= 9,
             finder_files=version <= 8,
             all_builds=version >= 10,
+            meanings=version >= 11,
         )
 
     def warnings(self) -> list[NamedWarning]:

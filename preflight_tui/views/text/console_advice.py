@@ -38,7 +38,6 @@ _WAYS = {
     Advice.REVIEW_HERE: ": review it again",
     Advice.SEND_AGAIN: "try again",
     Advice.SEND_WHEN_WRITTEN: "try again when it is completely written",
-    Advice.SET_WANTED: ", and set wanted=true on the Playbooks tab",
     Advice.TYPE_SECRET: _NAMING,
     Advice.WAIT_FOR_RUN: "; start again after it",
     Advice.WITHOUT_WAVES: "without waves, an apply changes all targets at once",

@@ -91,3 +91,9 @@ def test_bundle_keeps_the_selection_of_its_stage(site, flags, reset):
     (bundle,) = site.folder.rglob("*.zip")
     site.run("apply", "--bundle", str(bundle), "-t", "here")
     assert site.read("reset") == reset
+
+
+def test_own_tag_named_all_stays_an_ordinary_tag(site):
+    site.playbook({"name": "tagged", **sh("true"), "tags": ["all"]}, sh("true"))
+    (plan,) = prepare(Request(playbook=site.folder / "site.yml", tags=["all"])).plans
+    assert [task.name for task in plan.tasks if task.key not in plan.skipped_by_tag] == ["tagged"]

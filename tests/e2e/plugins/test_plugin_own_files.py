@@ -74,7 +74,7 @@ def test_earlier_reviews_and_pins_apply_with_a_warning(project):
     assert preflight(project, "plugin", "lock").code == 0
     assert run(project, "check", "--save", "review.json").code == 0
     review = project / "review.json"
-    review.write_text(re.sub(r"\.v10\b", ".v3", review.read_text()))  # as written before
+    review.write_text(re.sub(r"\.v11\b", ".v3", review.read_text()))  # as written before
     edit(project, "optional.py")
     outcome = reviewed(project)
     assert outcome.code == 0, outcome

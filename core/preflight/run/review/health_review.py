@@ -6,6 +6,8 @@ evaluate them has none of those, and they may change with the tasks.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from msgspec.structs import replace
 
 from preflight.plan.planner import TargetPlan
@@ -15,6 +17,7 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.bound_inputs import BoundInputs
 from preflight.run.review.hashing import Hasher, changed_parts, clues_to, keyed_digest
+from preflight.run.review.old_meanings import changed_meaning
 from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, difference
 from preflight.templating.scope import refuse_secret
 
@@ -37,7 +40,9 @@ async def health_difference(plan: TargetPlan, context: TargetContext) -> str:
     reviewed, _, clues = context.review.health.get(plan.host.name, "").partition(":")
     keys = b"", *context.review_keys
     if any(keyed_digest(key, digests) == reviewed for key in keys):
-        return ""
+        if context.review.oldest_format.meanings:
+            return ""
+        return next(filter(None, map(changed_meaning, _inputs_of_checks(plan, context))), "")
     if plan.host.name in context.review.unreachable:
         return f"the target was unreachable during the review: {CHECK_AGAIN}"
     # Under any key but the review's, all parts seem to have changed.
@@ -45,15 +50,24 @@ async def health_difference(plan: TargetPlan, context: TargetContext) -> str:
     return difference(names or ["the health checks or their inputs"], CHANGED).message
 
 
+def _without_facts_and_secrets(context: TargetContext) -> TargetContext:
+    scope = replace(context.scope, facts={}, env={}, secret=refuse_secret)
+    return replace(context, scope=scope, secret=refuse_secret)
+
+
+def _inputs_of_checks(plan: TargetPlan, context: TargetContext) -> Iterator[TaskInputs]:
+    scope = _without_facts_and_secrets(context).scope
+    for spec in plan.health_of_apply:
+        module = context.module_inputs(spec.module)
+        yield TaskInputs(spec, Scopes(scope).of(spec), module, context.playbook)
+
+
 async def _hash_checks(
     plan: TargetPlan, context: TargetContext, hasher: Hasher
 ) -> tuple[list[object], dict[str, object]]:
-    scope = replace(context.scope, facts={}, env={}, secret=refuse_secret)
-    context = replace(context, scope=scope, secret=refuse_secret)
+    context = _without_facts_and_secrets(context)
     digests, parts = list[object](), dict[str, object]()
-    for spec in plan.health_of_apply:
-        module = context.module_inputs(spec.module)
-        inputs = TaskInputs(spec, Scopes(scope).of(spec), module, context.playbook)
+    for inputs in _inputs_of_checks(plan, context):
         binds = CURRENT._replace(excluded_sources=True)  # the same digest in every version
         if context.review:
             binds = binds._replace(finder_files=context.review.oldest_format.finder_files)

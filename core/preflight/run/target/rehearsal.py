@@ -34,11 +34,14 @@ from preflight.advice import Advice, for_inputs
 from preflight.errors import Reason
 from preflight.events import Status, Violation
 from preflight.plan.planner import TargetPlan
+from preflight.plan.review import Fingerprint
+from preflight.plan.review_formats import Format
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.comparing import ComparingReview
 from preflight.run.review.old_formats import OldComparingReview, is_old
+from preflight.run.review.old_meanings import NEVER_IS_NEW, changed_meaning
 from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, UNSEEN, ReviewError
 from preflight.run.review.target_review import TargetReview
 from preflight.run.target.silent_pass import SilentPass
@@ -78,7 +81,9 @@ class Rehearsal(SilentPass):
         known = {spec.key for spec in plan.tasks} - plan.skipped_by_tag
         known |= plan.left_out_by_retry
         for key in review.approved.get(plan.host.name, ()):
-            if key not in known:
+            if key in plan.dormant and self._has_old_meaning(key):
+                self._refuse(key, "", NEVER_IS_NEW)
+            elif key not in known:
                 missing = f"it was approved, but is no longer there: {CHECK_AGAIN}"
                 self._refuse(key, "", self._upgrade_refusal(key) or missing)
 
@@ -103,7 +108,16 @@ class Rehearsal(SilentPass):
         key = inputs.spec.key
         comparing = OldComparingReview if is_old(context.approval(key)) else ComparingReview
         self._reviews[key] = comparing(context, inputs, self._target_review)
+        if self._has_old_meaning(key) and (refusal := changed_meaning(inputs)):
+            self._refuse(key, inputs.spec.module, refusal)
         return self._reviews[key]
+
+    def _has_old_meaning(self, key: str) -> bool:
+        """Return whether a release before 0.17.0 has approved the task."""
+        if (approval := self.context.approval(key)) is None or self.context.review is None:
+            return False
+        expected = Fingerprint.parse(approval)
+        return not Format.of(expected.version if expected else self.context.review.version).meanings
 
     async def _perform(self, task_run: TaskRun, spec: TaskSpec, index: int) -> Status:
         review = self._reviews.pop(spec.key)

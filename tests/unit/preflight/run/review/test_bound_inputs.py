@@ -265,7 +265,7 @@ async def test_executable_bit_in_a_folder_that_a_plugin_chooses_is_bound(site):
 
 async def test_review_of_version_3_warns_that_it_does_not_cover_own_files(site):
     review = await approved(site, {"copy": install_plugin(site)})
-    old = {"here": {"copy": review.approval("here", "copy").replace(".v10", ".v3")}}
+    old = {"here": {"copy": review.approval("here", "copy").replace(".v11", ".v3")}}
     (site.folder / OWN_FILE).parent.mkdir()
     (site.folder / OWN_FILE).touch()
     applied = await site.run(review=replace(review, approved=old))

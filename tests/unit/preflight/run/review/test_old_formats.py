@@ -22,7 +22,7 @@ async def test_sync_that_could_not_be_checked_deletes_nothing(tmp_path, version,
     site.playbook({"unpack": {"shell": unpack}, "sync": {"sync": sync}})
     review = (await site.check()).approve()
     old = {
-        key: "" if version == 1 else text.partition(".v10")[0] + ".v3"
+        key: "" if version == 1 else text.partition(".v11")[0] + ".v3"
         for key, text in review.approved["here"].items()
     }
     applied = await site.run(review=replace(review, approved={"here": old}, version=version))
@@ -55,7 +55,7 @@ async def test_inputs_of_a_task_that_cannot_be_checked_are_compared_first(tmp_pa
     tasks = {"install": {"shell": {"cmd": "true"}}, "tweak": {"file_line": tweak}}
     site.playbook(tasks)
     review = (await site.check()).approve()
-    old = {key: text.replace(".v10", ".v3") for key, text in review.approved["here"].items()}
+    old = {key: text.replace(".v11", ".v3") for key, text in review.approved["here"].items()}
     tweak["replace"] = "3"
     site.playbook(tasks)
     applied = await site.run(review=replace(review, approved={"here": old}))
@@ -67,7 +67,7 @@ async def test_version_6_binds_excluded_files(tmp_path):
     junk.parent.mkdir()
     site.playbook({"a": {"sync": {"src": "films", "dest": "{{ root }}/a", "exclude": [junk.name]}}})
     review = (await site.check()).approve()
-    old = {key: text.replace(".v10", ".v6") for key, text in review.approved["here"].items()}
+    old = {key: text.replace(".v11", ".v6") for key, text in review.approved["here"].items()}
     review = replace(review, approved={"here": old}, version=6)
     junk.touch()
     assert (await site.run(review=review)).code == 3
