@@ -410,6 +410,8 @@ def try_prepare(
     if project is not None:
         targets = PlaybookTargets(playbook, project)
         hosts = _attempt(problems, lambda: targets.select(request.targets)) or []
+    if set(request.tags) == {ALL} and not any(ALL in task.tags for task in playbook.tasks):
+        request = msgspec.structs.replace(request, tags=())  # so that it counts as a whole run
     selection = request
     # A tag, or the only health check, may be in a task that failed to load.
     if any(not isinstance(each.message, UnknownKey) for each in problems):

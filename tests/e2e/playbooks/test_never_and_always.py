@@ -97,3 +97,7 @@ def test_own_tag_named_all_stays_an_ordinary_tag(site):
     site.playbook({"name": "tagged", **sh("true"), "tags": ["all"]}, sh("true"))
     (plan,) = prepare(Request(playbook=site.folder / "site.yml", tags=["all"])).plans
     assert [task.name for task in plan.tasks if task.key not in plan.skipped_by_tag] == ["tagged"]
+
+
+def test_run_with_only_the_tag_all_is_a_plain_run(site):
+    assert not prepare(Request(playbook=site.folder / "site.yml", tags=["all"])).request.tags
