@@ -223,7 +223,7 @@ def test_warning_that_only_validate_shows_stops_a_run_as_an_error(tmp_path):
 
 @pytest.mark.parametrize("flags", [[], ["--processes", "2"]])
 def test_failed_fact_fails_each_target_that_reads_it(tmp_path, flags):
-    task = "{file: {dest: made, content: 'room={{ facts.own.room }}'}}"
+    task = f"{{when: facts.own.room != 1, directory: {{path: {tmp_path / 'made'}}}}}"
     facts = "facts: {room: 'echo no >&2; false'}"
     _project(tmp_path, [task], "{custom_fact_failed: error}", facts)
     outcome = preflight(tmp_path, "apply", "site.yml", "-q", *flags)

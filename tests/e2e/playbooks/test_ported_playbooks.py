@@ -133,12 +133,12 @@ def test_range_up_to_sunday_is_explained(tmp_path):
     assert "as in 6-7" in preflight(tmp_path, "validate", "site.yml").err
 
 
-def test_unread_group_vars_draw_a_warning(tmp_path):
+def test_unread_group_vars_are_refused(tmp_path):
     site = site_with(tmp_path, [])
     site.write("group_vars/all.yml", "page: map")
     for config in ("{}", "inventory: {hosts: [{name: a, transport: local}]}"):
         site.write("preflight.yml", config)
-        assert "are not read: add it to vars_dir" in site.run("validate", "site.yml")
+        assert "are not read: add it to vars_dir" in site.run("validate", "site.yml", code=2)
 
 
 @pytest.mark.parametrize(

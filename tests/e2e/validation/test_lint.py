@@ -104,7 +104,7 @@ def test_warns_about_unknown_custom_fact(tmp_path: Path) -> None:
 
 def test_warns_about_value_parsed_as_comment(tmp_path: Path) -> None:
     (tmp_path / "preflight.yml").write_text(
-        "vars:\n  ground: #ff0000\n  # more: 1\n  none:  # yet\n"
+        "vars:\n  ground: #ff0000\n  # more: 1\n  empty:  # yet\n"
     )
     (tmp_path / "play.yml").write_text(
         "vars: #1a\n  color: #fff\n  text: |\n    a: #fff\ntasks:\n"
