@@ -4,6 +4,7 @@ import copy
 import json
 import os
 import random
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -262,6 +263,13 @@ def generated_templates():
     ]
 
 
+def in_tasks():
+    """Return strings without the listed differences: comments, indented tags and a final tag."""
+    rng = random.Random(3)
+    texts = ("={% if on %}" + generate(rng) + "{% endif %}end" for _ in range(INPUTS))
+    return [text for text in texts if not re.search(r"\{#|\n[ \t]+\{%", text)]
+
+
 def role_templates():
     rng = random.Random(2)
     endings = ["", "\n", "\n\n", "\r\n", "{{ block }}\n", "{% if on %}a{% endif %}\n"]
@@ -282,7 +290,7 @@ def role_templates():
 def in_ansible():
     """Ansible's result for each template of this file."""
     pytest.importorskip("ansible")
-    templates = list(dict.fromkeys([*generated_templates(), *role_templates()]))
+    templates = list(dict.fromkeys([*generated_templates(), *role_templates(), *in_tasks()]))
     job = json.dumps({"vars": VARIABLES | ROLE_VARIABLES, "templates": templates})
     output = subprocess.check_output(
         [sys.executable, ansible_templates.__file__], input=job, text=True
@@ -298,6 +306,17 @@ def test_generated_templates_render_as_in_ansible(in_ansible):
 def test_templates_of_a_role_render_exactly_as_in_ansible(in_ansible):
     results = {text: (in_role(text), in_ansible[text]) for text in role_templates()}
     assert {text: pair for text, pair in results.items() if pair[0] != pair[1]} == {}
+
+
+def test_tags_in_a_task_render_as_in_ansible(in_ansible):
+    results = {text: (render(text, Scope(vars=VARIABLES)), in_ansible[text]) for text in in_tasks()}
+    assert {text: pair for text, pair in results.items() if pair[0] != pair[1]} == {}
+
+
+def test_tags_in_an_inventory_variable_render_as_in_ansible(in_ansible):
+    scope = Scope(vars=VARIABLES | ROLE_VARIABLES, in_roles=True)
+    for text in ("={{ tagged }}\n", "={{ collected }}\n", "={{ collected[0] }}\n"):
+        assert render_text(text, scope) == in_ansible[text]
 
 
 def test_a_role_keeps_the_usual_rules_outside_its_template_files():

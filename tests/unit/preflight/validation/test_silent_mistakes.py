@@ -53,19 +53,3 @@ def test_a_line_with_a_secret_needs_a_file_with_a_mode(tmp_path):
 def test_a_secret_in_a_private_folder_needs_no_mode(tmp_path, folder, count):
     file = "{file: {dest: /opt/a/key, content: '{{ pw }}'}}"
     assert len(warnings(tmp_path, f"{{{folder}}}, {file}")) == count
-
-
-@pytest.mark.parametrize(
-    ("task", "fix"),
-    [
-        ("file: {dest: /a, content: '{%- if muted %}a{% endif %}'}", "content_template"),
-        ("shell: {script: 'echo {% if rotate %}--rotate{% endif %}'}", "an expression"),
-        ("shell: {cmd: echo, args: ['{% for a in b %}']}", "an expression"),
-        ("shell: {script: 'echo ${#x} %{http_code} {#a; date +{%s}'}", ""),
-        ("powershell: {script: 'ls |%{ if ($_) { 1 } }'}", ""),
-        ("""shell: {script: "echo {{ '{% if a %}' }}"}""", ""),
-    ],
-)
-def test_block_tag_in_any_param(tmp_path, task, fix):
-    found = warnings(tmp_path, f"{{{task}}}")
-    assert [fix in text for text in found] == ([True] if fix else [])
