@@ -68,6 +68,20 @@ def without_hint(change: Change) -> Change:
     return hidden(change, can_show=False) if change == hidden(change) else change
 
 
+def has_secret(data: bytes, ctx: TaskContext) -> bool:
+    """Return whether content has one of the task's secrets, as it is or encoded.
+
+    A secret that only selects the content does not count.
+    """
+    if not ctx.used_secrets:
+        return False
+    for value in filter(None, map(ctx.find_secret, list(ctx.used_secrets))):
+        if (value if isinstance(value, bytes) else value.encode(errors="replace")) in data:
+            return True
+    text = data.replace(b"\0", b"").decode(errors="replace")  # it may be UTF-16
+    return ctx.mask(text) != text
+
+
 def readable_secret_warning(path: str, *, windows: bool) -> NamedWarning:
     problem = f"{path} is to hold a secret, but every account can read it"
     if windows:

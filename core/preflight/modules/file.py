@@ -135,7 +135,6 @@ from preflight.module_support.params import (
     source_file,
     validate_access,
 )
-from preflight.module_support.paths.exposure import has_secret
 from preflight.module_support.paths.inspection import (
     PathState,
     digest_script,
@@ -151,7 +150,7 @@ from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.parsing.modes import known_mode, leaves_reading_open, parse_mode
 from preflight.parsing.text_file import decode, encode_as, encoding_message, read_limited
 from preflight.project.playbook.model import OtherModule, TaskSpec
-from preflight.redaction import is_private_mode, readable_secret_warning, redact_content
+from preflight.redaction import has_secret, is_private_mode, readable_secret_warning, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer
 from preflight.system import packed
 from preflight.system.threads import run_in_thread

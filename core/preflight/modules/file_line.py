@@ -124,7 +124,6 @@ from preflight.module_support.params import (
     quote_path,
     refuse_windows_path,
 )
-from preflight.module_support.paths.exposure import has_secret
 from preflight.module_support.paths.inspection import (
     ANY,
     MAX_SHOWN_BYTES,
@@ -139,7 +138,7 @@ from preflight.module_support.paths.inspection import (
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
 from preflight.module_support.trial import Machine, Trial
-from preflight.redaction import redact_content, without_context
+from preflight.redaction import has_secret, redact_content, without_context
 from preflight.transfers.content import (
     ABSENT,
     content_change,

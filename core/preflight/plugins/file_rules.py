@@ -39,9 +39,10 @@ from preflight.interfaces.target import NO_SHELL
 from preflight.parsing.modes import known_mode
 from preflight.parsing.nested import as_dict
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.plugins.privacy import is_windows, public_files
+from preflight.plugins.privacy import is_windows, public_files, would_expose_secret
 from preflight.project.playbook.plugin_sources import SourceLookup, namesake_warnings
 from preflight.redaction import (
+    has_secret,
     hidden,
     is_private_mode,
     is_sensitive,
@@ -164,13 +165,14 @@ class FileRules:
         Any other secret only warns, since the content may have the same word by chance.
         """
         text = _as_text(data)
-        if ctx.mask(text) == text or not await public_files([path], ctx):
+        if ctx.mask(text) == text:
             return
-        from preflight.module_support.paths.exposure import has_secret, is_in_private_folder
-
-        if not await is_in_private_folder(path, ctx):
-            self._warn_of_secret(path, ctx, is_certain=has_secret(data, ctx))
-            ctx.raise_if_refused()
+        if has_secret(data, ctx):
+            if await would_expose_secret(path, data, ctx):
+                self._warn_of_secret(path, ctx, is_certain=True)
+                ctx.raise_if_refused()
+        elif await public_files([path], ctx):
+            self._warn_of_secret(path, ctx)
 
     def _warn_of_secret(self, path: str, ctx: TaskContext, *, is_certain: bool = False) -> None:
         # An earlier task of a dry run may restrict the file, or on Windows its folder.

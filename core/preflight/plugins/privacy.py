@@ -14,6 +14,7 @@ from preflight.interfaces.module import TaskContext
 from preflight.interfaces.review_gate import NO_REVIEW
 from preflight.redaction import is_private_mode
 from preflight.scripting.posix import IS_MISSING, STAT
+from preflight.warnings import NamedWarning, Warn
 
 # A new file gets 644. One that cannot be inspected counts as 0.
 _MODE = """
@@ -47,6 +48,15 @@ async def public_files(paths: Sequence[str], ctx: TaskContext) -> set[str]:
             modes = zip(paths, (int(line.partition(":")[0], 8) for line in lines), strict=True)
             return {path for path, mode in modes if not is_private_mode(mode)}
     return set()
+
+
+async def would_expose_secret(path: str, data: bytes, ctx: TaskContext) -> bool:
+    """Return whether the module ``file`` would refuse to write this secret without a mode."""
+    found: list[NamedWarning] = []
+    quiet = replace(ctx, review=NO_REVIEW, on_warning=found.append, is_for_plugin=True)
+    with suppress(PreflightError):  # the write itself reports the cause
+        await ctx.run.call_builtin("file", {"dest": path, "content": data}, quiet, False)
+    return any(warning.name is Warn.READABLE_SECRET for warning in found)
 
 
 async def _is_public_on_windows(path: str, ctx: TaskContext) -> bool:

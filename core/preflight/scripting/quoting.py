@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from itertools import repeat
 from typing import Literal, TypeAlias
 
 from preflight.system.patterns import lazy_pattern
@@ -41,7 +42,8 @@ def occurrences(text: str, script: str, *, powershell: bool) -> Iterator[tuple[i
     """Yield where each occurrence of ``text`` starts."""
     if starts := [found.start() for found in re.finditer(re.escape(text), script)]:
         places = _places(script, powershell=powershell)
-        yield from ((start, places[start]) for start in starts)
+        for start in starts:
+            yield start, places[start]
 
 
 def _places(script: str, *, powershell: bool) -> list[Place]:
@@ -80,7 +82,7 @@ def _places(script: str, *, powershell: bool) -> list[Place]:
             quote, word = documents.pop(0).groups()
             place = "literal" if quote else "expanded"
             length = _length_until(rf"(?m)^\t*{re.escape(word)}$", script, at)
-        places += [place] * length
+        places.extend(repeat(place, length))
     return places
 
 

@@ -9,8 +9,7 @@ from functools import partial
 from preflight.advice import ParamAdvice
 from preflight.builtin_actions import folder_rules
 from preflight.interfaces.module import TaskContext
-from preflight.module_support.paths.exposure import is_in_private_folder
-from preflight.module_support.paths.inspection import unless_prepared
+from preflight.module_support.paths.inspection import parse_path, path_script, unless_prepared
 from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
 from preflight.redaction import is_private_mode
 from preflight.sources.private import private_among
@@ -33,7 +32,7 @@ async def access_warnings(
     if permissions.mode is not None or is_on_show or not (copies := plan.public_copies):
         return warnings
     names = await _private_sources(goal, dest, copies, ctx)
-    if not names or await is_in_private_folder(f"{goal.path}/{names[0]}", ctx):
+    if not names or await _is_in_private_folder(f"{goal.path}/{names[0]}", ctx):
         return warnings
     warning = Warn.PRIVATE_SOURCE.saying(
         f"private in the source, but every account could read the copy in {goal.path}: "
@@ -41,6 +40,11 @@ async def access_warnings(
         f"or if they are not private, {ParamAdvice.SET_MODE}run chmod -R o+rX in the source"
     )
     return warnings + unless_prepared(warning, goal.path, ctx)
+
+
+async def _is_in_private_folder(path: str, ctx: TaskContext) -> bool:
+    script = path_script(path, ctx, stat=False, private_folder=True)
+    return parse_path(path, await ctx.exec(script, short=True)).in_private_folder
 
 
 async def _private_sources(

@@ -11,12 +11,11 @@ from preflight.interfaces.module import Args, TaskContext
 from preflight.interfaces.target import Call
 from preflight.module_support.base import Applied, Diff
 from preflight.module_support.params import invalid, unsupported_on_windows
-from preflight.module_support.paths.exposure import has_secret
 from preflight.module_support.paths.inspection import PathState
 from preflight.module_support.windows.access import access_steps, diff_access
 from preflight.modules.file import EMPTY, DesiredFile, FileModule, folder_path_advice
 from preflight.modules.windows.support.scripted import script
-from preflight.redaction import readable_secret_warning
+from preflight.redaction import has_secret, readable_secret_warning
 from preflight.transfers.content import put_content
 from preflight.transfers.staging import with_sent
 from preflight.transfers.target_files import remove_leftover

@@ -55,8 +55,9 @@ def _problem(template: str, scope: Scope, names: Collection[str], powershell: bo
     values = {value for name in list(names) if isinstance(value := scope.secret(name), str)}
 
     def add_parts(source: object, result: object) -> None:
+        parts = [text for text in texts_in(result) if len(text) >= _MIN_PART_CHARS]
         if isinstance(result, dict | list) and any(text in values for text in texts_in(source)):
-            values.update(text for text in texts_in(result) if len(text) >= _MIN_PART_CHARS)
+            values.update(parts)
 
     script = str(render(template, replace(scope, on_derived=add_parts)))
     if re.match(_OTHER_LANGUAGE, script):
@@ -75,12 +76,11 @@ def _problem(template: str, scope: Scope, names: Collection[str], powershell: bo
 
 
 def _with_stand_in(scope: Scope) -> Scope:
-    return replace(
-        scope,
-        secret=lambda name: None if scope.secret(name) is None else STAND_IN,
-        on_derived=lambda _source, _result: None,
-        outer=scope.outer and _with_stand_in(scope.outer),
-    )
+    def find(name: str) -> str | None:
+        return None if scope.secret(name) is None else STAND_IN
+
+    outer = scope.outer and _with_stand_in(scope.outer)
+    return replace(scope, secret=find, on_derived=Scope().on_derived, outer=outer)
 
 
 def _escaped(value: str, powershell: bool) -> str:
