@@ -32,7 +32,7 @@ EXEMPT_IN_HOST = frozenset(
     {
         *("password", "private_key", "private_key_passphrase"),  # they only prove the login
         "sudo_password",  # likewise
-        *("known_hosts_file", "ca_file"),  # paths that differ between controllers
+        *("known_hosts_file", "project_known_hosts", "ca_file"),  # they differ between controllers
         *("vars", "groups"),  # they take effect through templates
         *("platform", "mac", "timeout"),  # they do not affect a task
     }

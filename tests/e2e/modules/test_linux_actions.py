@@ -21,6 +21,7 @@ import yaml
 
 from preflight.project.actions import find_action
 from preflight.project.playbook.inlined_scripts import read_action_source
+from tests.support.command import preflight
 from tests.support.deb_archive import DebArchive, apt_skip_reason
 from tests.support.git_server import git
 from tests.support.kiosk import MOUNTS, Kiosk, needs_namespaces
@@ -294,9 +295,9 @@ def test_report_names_the_packages_that_apt_only_recommends(kiosk, archive):
 )
 def test_reboot_may_depend_on_the_systems_own_request(kiosk, path, warns):
     tasks = [{"stat": {"path": path}, "register": "flag"}, {"reboot": {}, "when": "flag.exists"}]
-    settings = "warnings: {on_change_without_restart: error}"
-    kiosk.create({"play.yml": json.dumps({"tasks": tasks}), "preflight.yml": settings})
-    kiosk.preflight("validate", 2 if warns else 0)
+    kiosk.create({"play.yml": json.dumps({"tasks": tasks})})
+    outcome = preflight(kiosk.folder, "validate", "play.yml")
+    assert (outcome.code, "[on_change_without_restart]" in outcome.err) == (0, warns)
 
 
 POLICIES_OF_0_6 = """{"policies": {

@@ -427,6 +427,15 @@ def test_config_file_edited_during_a_rollout_goes_no_further(computer, player, a
     assert read_tree(player) == {"a": b"bad"}
 
 
+@pytest.mark.parametrize(("content", "code"), [("untested", 1), ("bad", 0)])
+def test_reviewed_apply_compares_a_config_file_that_is_saved(computer, player, content, code):
+    laptop = with_edit_after_the_first_wave(computer(TODAY), player)
+    laptop.edit("site.yml", "echo untested", f"printf {content}")
+    laptop.run("check", "site.yml", "--save", "review.json")
+    laptop.run("apply", "--reviewed", "review.json", code=code)
+    assert read_tree(player) == dict.fromkeys("a" if code else "ab", b"bad")
+
+
 @pytest.mark.parametrize("version", ["0.10.0", TODAY])
 def test_config_file_edited_during_a_rollout_only_warns_by_default(computer, player, version):
     laptop = with_edit_after_the_first_wave(computer(version), player)
@@ -510,7 +519,10 @@ def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, met
         laptop.write("ca.pem", "unreviewed")
         assert "ca.pem" in laptop.run("apply", "--reviewed", "review.json", code=3)
         laptop.write("ca.pem", "bad")
-    laptop.run("apply", "--reviewed", "review.json")
+    # What only the apply writes differs from the review, like a person's edit.
+    is_reviewed = version == TODAY and method == "apply"
+    allow = ["--ignore-warning", "plugin_config_changed"] if is_reviewed else []
+    laptop.run("apply", "--reviewed", "review.json", *allow)
     assert read_tree(player) == {"a": b"bad", "b": b"bad"}
     laptop.run("status", "--exit-code")
 

@@ -77,7 +77,7 @@ def test_warns_about_single_braces(tmp_path: Path) -> None:
 
 def test_warns_about_shell_variable_in_args(tmp_path: Path) -> None:
     (tmp_path / "play.yml").write_text(
-        "tasks:\n  - shell: {cmd: mkdir, args: [-p, $HOME/films, '${HOME}/a', $PATH, $5, a$HOME]}\n"
+        "tasks:\n  - shell: {cmd: sed, args: [-p, $HOME/films, '${HOME}/a', $PATH, $5, a$HOME]}\n"
         "  - shell: {cmd: /bin/sh, args: [-c, $HOME/play]}\n"
     )
     result = preflight(tmp_path, "validate", "play.yml")

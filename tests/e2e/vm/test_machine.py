@@ -78,7 +78,10 @@ def test_new_source_is_used_and_a_review_covers_dependents(vm, project):
     project.write(package("lab-other", ensure="absent"))
     project.run("check", "--save", "before.json")
     vm.run(f"dpkg --install /srv/vendor/lab-desktop_3.0_all.deb; rm {source}")
-    assert "changed since the review" in project.run("apply", "--reviewed", "before.json", code=3)
+    reviewed = ["--reviewed", "before.json", "--ignore-warning", "other_packages_removed"]
+    assert "changed since the review" in project.run("apply", *reviewed, code=3)
+    assert "also removes lab-desktop" in project.run("apply", code=1)
+    vm.run("apt-mark auto lab-desktop")
     assert "lab-desktop" in project.run("check", "--save", "after.json")
     assert "also removes lab-desktop" in project.run("apply", "--reviewed", "after.json")
     assert vm.run("dpkg --get-selections | grep -E 'lab-(other|desktop)\\s+install' || true") == ""

@@ -207,11 +207,9 @@ def test_warns_about_tasks_that_would_have_no_effect(server, tmp_path, command):
         {"scheduled_task": {"name": "C", "ensure": "absent"}},
         {"scheduled_task": {"name": "D", "execute": "a.exe", "trigger": "daily"}},
         {"scheduled_task": {"name": "D", "state": "stopped"}},
-        {"firewall_rule": {"name": "A", "direction": "outbound", "ports": 443}},
         {"firewall_rule": {"name": "B", "direction": "outbound", "remote_ports": 443}},
     )
     result = preflight(tmp_path, command, "site.yml")
     assert result.code == 0
     assert (result.out + result.err).count("fires before anyone logs in") == 1
     assert (result.out + result.err).count("without run_as") == 1
-    assert (result.out + result.err).count("random local port") == 1

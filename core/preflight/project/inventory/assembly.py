@@ -142,10 +142,11 @@ class _Assembly:
             raise ConfigError(_distinct(self._problems))
 
         # Add the groups that contain a host's groups. Ansible's hosts already have them.
+        known_hosts = str(self._folder.absolute() / ".preflight" / "state" / "known_hosts")
         for index, host in enumerate(hosts):
-            if host.name not in variables.ansible_hosts:
-                groups = tree.expand(host.groups)
-                hosts[index] = host if groups is host.groups else replace(host, groups=groups)
+            is_from_ansible = host.name in variables.ansible_hosts
+            groups = host.groups if is_from_ansible else tree.expand(host.groups)
+            hosts[index] = replace(host, groups=groups, project_known_hosts=known_hosts)
 
         self._warnings += _ambiguous_names(entries, hosts, self._groups)
         for entry in entries:

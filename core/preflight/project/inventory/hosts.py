@@ -95,6 +95,7 @@ class Host(_HostFields, frozen=True, kw_only=True):
     ``jump`` lists the jump hosts in connection order. It is ``None`` if unspecified, and empty to
     force a direct connection. ``timeout`` is in seconds. ``template_name`` replaces the name in
     templates. ``sudo_password`` is filled in from a variable by the commands that may need it.
+    ``project_known_hosts`` receives new host keys if the usual file cannot be written.
     """
 
     port: int = 0
@@ -102,6 +103,7 @@ class Host(_HostFields, frozen=True, kw_only=True):
     jump: tuple[Jump | Host, ...] | None = None
     template_name: str = ""
     sudo_password: str = ""
+    project_known_hosts: str = ""
 
     @property
     def effective_port(self) -> int:

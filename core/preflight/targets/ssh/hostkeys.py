@@ -61,13 +61,21 @@ class HostKeyResult(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class KnownHosts:
-    """A list of ``known_hosts`` files. New keys go into the first, under a hash if ``hashed``."""
+    """A list of ``known_hosts`` files. New keys go into the first, under a hash if ``hashed``.
 
-    def __init__(self, *paths: Path, hashed: bool = False) -> None:
-        self.paths = paths
+    The ``fallback`` file is read too, and receives the keys that the first file cannot take.
+    """
+
+    def __init__(self, *paths: Path, hashed: bool = False, fallback: Path | None = None) -> None:
+        self.paths = (*paths, fallback) if fallback else paths
+        self._destinations = (paths[0], fallback) if fallback else paths[:1]
         self.path = paths[0]
         self._hashed = hashed
-        self._files = [_shared_file(path) for path in paths]
+        self._files = [_shared_file(path) for path in self.paths]
+
+    def with_fallback(self, fallback: Path) -> KnownHosts:
+        """Return these files and a ``fallback``."""
+        return KnownHosts(*self.paths, hashed=self._hashed, fallback=fallback)
 
     def lookup(self, address: str, port: int) -> list[KnownKey]:
         """Return the entries for exactly this address and port."""
@@ -106,15 +114,17 @@ class KnownHosts:
                 f"fingerprint {_describe(key)}, then add the key to {self.path}"
             )
             return HostKeyResult(accepted=False, problem=problem, is_new=True)
-        try:
-            if not self._files[0].add_if_unknown(name, key, hashed=self._hashed):
-                return self.check_key(address, port, key, policy)
-        except OSError as exc:
-            return HostKeyResult(
-                accepted=True, is_new=True, save_error=f"{self.path}: {exc.strerror or exc}"
-            )
-        announce_new_key(f"stored the new host key of {name} in {self.path}: {_describe(key)}")
-        return HostKeyResult(accepted=True, is_new=True)
+        errors: list[str] = []
+        for path in self._destinations:
+            try:
+                if not _shared_file(path).add_if_unknown(name, key, hashed=self._hashed):
+                    return self.check_key(address, port, key, policy)
+            except OSError as exc:
+                errors.append(f"{path}: {exc.strerror or exc}")
+            else:
+                announce_new_key(f"stored the new host key of {name} in {path}: {_describe(key)}")
+                return HostKeyResult(accepted=True, is_new=True)
+        return HostKeyResult(accepted=True, is_new=True, save_error=", or in ".join(errors))
 
     def check_authority(self, address: str, port: int, key: asyncssh.SSHKey) -> HostKeyResult:
         """Check the key that signed a host certificate. asyncssh validates the certificate."""

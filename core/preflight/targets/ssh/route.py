@@ -144,7 +144,14 @@ def route_to(host: Host) -> list[Endpoint]:
     The inventory takes precedence over ``ssh_config``. Raises :class:`TargetUnreachable` for an
     unusable key or file.
     """
-    return _route(host, host.ssh_config, depth=1)
+    route = _route(host, host.ssh_config, depth=1)
+    if not host.project_known_hosts:
+        return route
+    fallback = Path(host.project_known_hosts)
+    return [
+        msgspec.structs.replace(hop, known_hosts=hop.known_hosts.with_fallback(fallback))
+        for hop in route
+    ]
 
 
 def _route(host: Host | Jump, ssh_config: bool, *, depth: int) -> list[Endpoint]:

@@ -314,7 +314,10 @@ async def test_never_removes_a_system_directory(bench: Workbench, names: Tempora
 )
 async def test_warns_of_params_that_prevent_a_login(bench, names, args, warning):
     await bench.check("user", name=names.new(), **args)
-    assert [warning in line for _, line in bench.lines] == [True] * bool(warning)
+    error = bench.ctx.run.warning_gate.remaining_error(bench.target.name)
+    messages = [error.message] if error else [line for _, line in bench.lines]
+    assert [warning in message for message in messages] == [True] * bool(warning)
+    assert bool(error) == (warning == "is not a hash")
 
 
 async def test_reports_useradd_errors(bench: Workbench, names: TemporaryNames) -> None:
