@@ -82,7 +82,7 @@ def misread_values(source: Source, playbook: Playbook, project: Project) -> Iter
             yield warning.concerning([variable[0]], map(str, variable[1]), value)
         else:
             is_in_task = len(path) > 2 and path[0] in _TASK_LISTS
-            yield warning.with_advisory(not is_in_task or path[2] == "name")
+            yield warning.with_advisory(not is_in_task or path[2:3] == ("name",))
 
 
 def _variable_at(
@@ -104,11 +104,17 @@ def _variable_at(
             hosts = as_list(as_dict(as_dict(source.data).get("inventory")).get("hosts"))
             return str(as_dict(hosts[index]).get("name")), tuple(variable)
         case _ if source in project.sources:  # an Ansible inventory
-            while path[1:2] == ("children",):
-                path = path[2:]
-            if path[1:2] == ("hosts",) and len(path) > 3:
-                return str(path[2]), path[3:]
-            return (str(path[0]), path[2:]) if path[1:2] == ("vars",) else None
+            return _in_ansible_group(path)
+        case _:
+            return None
+
+
+def _in_ansible_group(path: KeyPath) -> tuple[str, KeyPath] | None:
+    match path:
+        case (_, "children", *rest):
+            return _in_ansible_group(tuple(rest))
+        case (_, "hosts", owner, *variable) | (owner, "vars", *variable):
+            return str(owner), tuple(variable)
         case _:
             return None
 
