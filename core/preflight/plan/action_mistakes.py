@@ -1,7 +1,7 @@
 """Ask the built-in actions for the mistakes in one machine's playbook.
 
 Validation asks with the variables alone. A run asks again on each machine, when it has the facts.
-Only then does a warning that is set to ``error`` stop anything, so it stops only that machine.
+Only then does a warning that is an error stop anything, so it stops only that machine.
 """
 
 from __future__ import annotations

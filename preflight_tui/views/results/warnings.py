@@ -123,7 +123,7 @@ def folded(warnings: Iterable[RunWarning]) -> list[RunWarning]:
 
 
 class LooseErrors:
-    """An event sink for the warnings set to ``error`` that no failed task or target quotes."""
+    """An event sink for the warnings that are errors and that no failed task or target quotes."""
 
     def __init__(self) -> None:
         self._texts: dict[str, dict[tuple[str, str], list[str]]] = {}  # by target, task and name

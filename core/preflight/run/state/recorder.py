@@ -149,7 +149,7 @@ class StateRecorder:
             del self._progress[event.target]
 
     def foreseen_errors(self, targets: Sequence[str], policy: WarningPolicy) -> list[NamedWarning]:
-        """Return the warnings about what a run would forget, if they are set to ``error``."""
+        """Return the warnings about what a run would forget, if they are errors."""
         if not any(map(policy.is_error, (Warn.TASK_REMOVED, Warn.ON_CHANGE_NOT_RUN))):
             return []
         apply = Advice.APPLY_IGNORING.format(warning=Warn.TASK_REMOVED)

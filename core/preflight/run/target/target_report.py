@@ -57,7 +57,7 @@ class TargetReport:
         self.health_digest = ""
         self.change_tracker = ChangeTracker(context.change_settings, self._tell_once)
         self.objection: NamedWarning | None = None
-        """A warning that is set to ``error``, and stops the target at its first change."""
+        """A warning that is an error, and stops the target at its first change."""
         self.noted_halts: NotedHalts | None = None
         self.halts: list[HaltNotice] = []
         self.has_unreviewed_change = False
@@ -179,7 +179,7 @@ class TargetReport:
         return self.finished("ok")
 
     def failed(self, error: WarningError) -> str:
-        """Report a warning that is set to ``error``, and belongs to no task."""
+        """Report a warning that is an error, and belongs to no task."""
         return self.finished(
             "failed", reason=error.reason, message=error.message, warning=error.name
         )

@@ -11,7 +11,7 @@ A *first check* is a silent dry run of all tasks. It is used in three cases:
 
 - A rollout visits the target twice, on one login if its turn comes soon. The first visit has the
   first check in place of the tasks, and is the only visit if the target is up to date.
-- A target has an *objection* if a warning about it is set to ``error``. It must not be changed, so
+- A target has an *objection* if a warning about it is an error. It must not be changed, so
   its apply also has the first check in place of the tasks.
 - A plain apply that may bring a held change begins with the first check.
 

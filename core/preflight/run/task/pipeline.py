@@ -118,7 +118,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
                 self.ctx.warn(warning)
 
     def _fail_for_warnings(self) -> None:
-        """Raise if the task has given a warning that is set to ``error``."""
+        """Raise if the task has given a warning that is an error."""
         if error := self.ctx.run.warning_gate.task_error(self.ctx.target.name, self.ctx.task):
             if self.changed:
                 self.ctx.pipeline.on_changed()

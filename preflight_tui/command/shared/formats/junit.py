@@ -276,7 +276,7 @@ def _document(root: Element) -> str:
 
 
 def _add_errors(root: Element, errors: Sequence[str]) -> None:
-    """Add a suite for the warnings set to ``error`` that have failed no task or target."""
+    """Add a suite for the warnings that are errors and that have failed no task or target."""
     if not errors:
         return
     suite = SubElement(root, "testsuite", name="preflight errors")

@@ -57,7 +57,7 @@ class Results:
 
     @property
     def has_only_loose_errors(self) -> bool:
-        """Whether a warning that is set to ``error`` has failed the run, but no machine."""
+        """Whether a warning that is an error has failed the run, but no machine."""
         return bool(self.loose_errors.lines()) and set(self.statuses.values()) <= {"ok"}
 
     def shortfalls(self) -> list[Shortfall]:

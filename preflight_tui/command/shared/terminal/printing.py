@@ -87,7 +87,7 @@ def print_error(message: str) -> None:
 
 
 def print_warning(policy: WarningPolicy, warning: NamedWarning) -> None:
-    """Print a warning outside a run. Raises :class:`ConfigError` if it is set to ``error``."""
+    """Print a warning outside a run. Raises :class:`ConfigError` if it is an error."""
     if policy.sift([warning]):
         show_warning(warning)
 
