@@ -66,7 +66,8 @@ class StatePaths(msgspec.Struct, frozen=True):
 
     def stored_targets(self) -> list[str]:
         """Return the names of the targets that may have state in ``folder``."""
-        return [unquote(name) for name in _list_folder(self.folder) if name != KEY_NAME]
+        names = _list_folder(self.folder)
+        return [unquote(name) for name in names if os.path.isdir(self.folder / name)]
 
     def stored_playbooks(self, target: str) -> dict[str, Path]:
         """Return a target's state files in ``folder`` by playbook name."""
