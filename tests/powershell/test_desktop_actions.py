@@ -103,7 +103,9 @@ async def test_refused_machine_setting_fails(bench, file, cmdlet):
     text = f"function {cmdlet} {{ Write-Error refused }}\n$args = @('change')\n"
     with pytest.raises(ModuleError, match="refused"):
         await bench.apply(
-            "powershell", script=text + (ACTIONS / "windows-machine" / file).read_text()
+            "powershell",
+            script=text + (ACTIONS / "windows-machine" / file).read_text(),
+            stop_on_error=False,
         )
 
 

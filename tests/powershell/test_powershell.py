@@ -113,7 +113,7 @@ async def test_script_that_cannot_start_fails(bench):
 async def test_reason_is_the_message_of_the_last_classic_error_record(bench):
     text = "$global:ErrorView = 'NormalView'; Get-Item /first; Get-Item /second -EA Stop"
     with pytest.raises(ModuleError, match=r"^Get-Item : Cannot find path '/second'[^+]*exist. \("):
-        await bench.apply("powershell", script=text)
+        await bench.apply("powershell", script=text, stop_on_error=False)
 
 
 @pytest.mark.tier("full", "args", "check", "syntax", "throw")
@@ -133,5 +133,5 @@ async def test_reason_is_the_message_of_the_last_classic_error_record(bench):
 async def test_message_and_line_come_from_the_record(bench, params, error):
     run = bench.check if "check_script" in params else bench.apply
     with pytest.raises(ModuleError, match=error):
-        await run("powershell", **params)
+        await run("powershell", **params, stop_on_error=False)
     assert "error-record" not in str(bench.output)

@@ -16,7 +16,7 @@ tasks:
   - powershell: {script: "try { 1/0 } catch {}"}
     register: handled
   - debug: {msg: "{{ handled }}"}
-  - powershell: {file: fails.ps1}
+  - powershell: {file: fails.ps1, stop_on_error: false}
 """
 
 

@@ -42,7 +42,8 @@ async def health_difference(plan: TargetPlan, context: TargetContext) -> str:
     if any(keyed_digest(key, digests) == reviewed for key in keys):
         if context.review.oldest_format.meanings:
             return ""
-        return next(filter(None, map(changed_meaning, _inputs_of_checks(plan, context))), "")
+        refusals = (changed_meaning(inputs) for inputs in _inputs_of_checks(plan, context))
+        return next((refusal for refusal in refusals if refusal), "")
     if plan.host.name in context.review.unreachable:
         return f"the target was unreachable during the review: {CHECK_AGAIN}"
     # Under any key but the review's, all parts seem to have changed.

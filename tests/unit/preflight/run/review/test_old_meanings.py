@@ -6,6 +6,8 @@ from msgspec.structs import replace
 from preflight.plan.review_formats import VERSION
 from tests.support.reviews import ReviewedSite
 
+pytestmark = pytest.mark.tier("ci")
+
 FIRST = {"register": "it", "shell": {"script": "touch {{ root }}/first"}}
 BASH = "#!/bin/bash\ntrue"
 
