@@ -86,7 +86,7 @@ def values(key: str) -> dict[str, str]:
 
 def tasks(folder: Path, out: Path) -> Iterator[dict[str, object]]:
     def file(name: str, **params: str) -> dict[str, object]:
-        return {"file": {"dest": str(out / name), **params}}
+        return {"file": {"dest": str(out / name), "mode": "0644", **params}}
 
     yield {
         "name": "Account",
@@ -143,7 +143,10 @@ def write_project(folder: Path, out: Path, servers: Servers) -> dict[str, str]:
     action = folder / "actions" / "tell" / "action.yml"
     action.parent.mkdir(parents=True)
     inputs = {"word": {"type": "string"}, "out": {"type": "string"}}
-    step = {"name": "Tell", "file": {"dest": "{{ out }}", "content": "w={{ word }}"}}
+    step = {
+        "name": "Tell",
+        "file": {"dest": "{{ out }}", "content": "w={{ word }}", "mode": "0644"},
+    }
     action.write_text(json.dumps({"name": "tell", "inputs": inputs, "tasks": [step]}))
     playbook = {
         "become": {"password": "secret:sudo"},
