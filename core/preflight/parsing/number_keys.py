@@ -21,7 +21,7 @@ class NumberKey(str):
     __slots__ = ()
 
 
-yaml.SafeDumper.add_representer(NumberKey, lambda dumper, key: dumper.represent_data(str(key)))
+yaml.SafeDumper.add_representer(NumberKey, lambda dumper, key: dumper.represent_str(str(key)))
 
 
 def as_key(key: object) -> str:
@@ -49,7 +49,7 @@ class _NumberedMap(dict[object, object]):
             raise KeyError(key)
         return self[number]
 
-    def get(self, key: object, default: object = None) -> object:  # pyright: ignore[reportIncompatibleMethodOverride]
+    def get(self, key: object, default: object = None) -> object:
         return self[key] if key in self else default  # noqa: SIM401 - this is get()
 
 

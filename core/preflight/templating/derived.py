@@ -75,9 +75,10 @@ class DerivedSecrets:
 
 
 def _texts_and_numbers(value: object) -> Iterator[str]:
-    if isinstance(value, str | int | float) and not isinstance(value, bool):
+    items = [*as_dict(value).values(), *as_list(value)]
+    if isinstance(value, tuple):
+        items += cast("tuple[object, ...]", value)
+    elif isinstance(value, str | int | float) and not isinstance(value, bool):
         yield str(value)
-    elif isinstance(value, tuple):
-        yield from _texts_and_numbers(list(cast("tuple[object, ...]", value)))
-    for item in as_dict(value).values() or as_list(value):
+    for item in items:
         yield from _texts_and_numbers(item)

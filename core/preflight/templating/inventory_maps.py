@@ -69,7 +69,7 @@ class InventoryMap(Mapping[str, object]):
     def __contains__(self, key: object) -> bool:
         return self._has(key) and not self._is_implied(key)
 
-    def get(self, key: str, default: object = None) -> object:  # pyright: ignore[reportIncompatibleMethodOverride]
+    def get(self, key: str, default: object = None) -> object:
         return self[key] if key in self else default  # noqa: SIM401 - this is get()
 
     def _is_implied(self, key: object) -> bool:

@@ -59,7 +59,7 @@ def own_or_builtin(context: Context, builtin: object, name: str, *keys: object) 
     try:
         own = variables[name]
         if not keys or (isinstance(keys[0], int) and isinstance(own, list | str)):
-            return own
+            return cast("object", own)
         if isinstance(own, Mapping) and keys[0] in own:
             fields = cast("Mapping[object, object]", own)
             fields[keys[0]]  # renders the entry, which may build on the built-in one

@@ -193,7 +193,7 @@ def _parse_checked(
     if any(name in source for name in _ONLY_CALLED):
         callees = (call.node for call in tree.find_all(nodes.Call))
         called = {callee.name for callee in callees if isinstance(callee, nodes.Name)}
-        _qualify(tree, set(_ONLY_CALLED).difference(names, called & _assigned(tree)))
+        _qualify(tree, set[str](_ONLY_CALLED).difference(names, called & _assigned(tree)))
         tree.set_environment(dialect)
     if "nil" in source:
         _ReadNil().visit(tree).set_environment(dialect)

@@ -52,7 +52,7 @@ from preflight.project.schema import convert as as_type
 from preflight.project.variables import merge_into
 from preflight.system.paths import case_hint, resolve_path
 from preflight.templating.inputs import Input, TextOrList, coerce
-from preflight.templating.template import has_template
+from preflight.templating.template import UnknownKey, has_template
 
 _MAX_DEPTH = 100  # nesting of 'import' or 'uses'
 
@@ -86,8 +86,10 @@ def load_action(ref: str, *, builtins: Builtins, find_action: FindAction) -> Raw
     """
     loader = _Loader(builtins, find_action)
     data = loader.action(ref)
-    if loader.problems:
-        raise ConfigError(sort_problems(loader.problems))
+    inputs = as_dict(as_dict(data).get("inputs"))
+    problems = [each for each in loader.problems if not UnknownKey.is_below(each.message, inputs)]
+    if problems:
+        raise ConfigError(sort_problems(problems))
     return as_type(data, RawAction)
 
 

@@ -70,6 +70,12 @@ def inventory(variables):
     return {"inventory": {"hosts": [{"name": "pc", "transport": "local", "vars": variables}]}}
 
 
+def test_action_info_accepts_the_keys_of_an_input_named_target(tmp_path):
+    action = {"inputs": {"target": {}}, "tasks": [{"debug": {"msg": "{{ target.room }}"}}]}
+    write(tmp_path, {"preflight.yml": {}, "actions/a/action.yml": action})
+    assert preflight(tmp_path, "action", "info", "a").code == 0
+
+
 def test_run_reads_the_keys_of_a_variable_named_target(tmp_path):
     tasks = [
         {"file": {"dest": "{{ target.folder }}/out", "content_template": "a.j2"}},
