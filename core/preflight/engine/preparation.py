@@ -18,7 +18,7 @@ from __future__ import annotations
 import logging
 import os
 import re
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
 from functools import cached_property, partial
 from pathlib import Path
@@ -318,12 +318,17 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             self.project, lambda column: reads_variable(self.playbook, variables, column)
         )
         if not (self.request.bundle or self.is_command):
-            misread = confirmed(self, suspect_values(self.playbook, self.project))
+            misread = self._confirmed(suspect_values(self.playbook, self.project))
             warnings += [warning for warning in misread if not warning.is_advisory]
             only_checks = self.request.dry_run and not self.saves_review
             duplicates = duplicate_addresses(plan.host for plan in self.plans)
             warnings += [warning.with_advisory(only_checks) for warning in duplicates]
-        return [*confirmed(self, of_project), *self.retry_warnings, *warnings, *lint_warnings]
+        return [*self._confirmed(of_project), *self.retry_warnings, *warnings, *lint_warnings]
+
+    def _confirmed(self, warnings: Iterable[NamedWarning]) -> Iterable[NamedWarning]:
+        return confirmed(
+            warnings, self.request, self.project, self.playbook, self.plans, self.templates
+        )
 
     # Names that earlier releases used.
     remarks = warnings

@@ -7,19 +7,18 @@ reached with another login, or if ``-t`` has the ambiguous name.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from preflight.errors import TargetUnreachable
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.ansible_connection import field_of
 from preflight.project.inventory.hosts import Host, HostEntry
 from preflight.project.inventory.loader import Project, parse_selection, split_selectors
+from preflight.project.playbook.model import Playbook
+from preflight.request import Request
 from preflight.validation.misread_values import hosts_that_read
+from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
-
-if TYPE_CHECKING:
-    from preflight.engine.preparation import Prepared
 
 
 def project_warnings(
@@ -33,17 +32,26 @@ def project_warnings(
     return [*project.warnings, *(by_column[name] for name in by_column if not is_read(name))]
 
 
-def confirmed(prepared: Prepared, warnings: Iterable[NamedWarning]) -> Iterator[NamedWarning]:
+def confirmed(
+    warnings: Iterable[NamedWarning],
+    request: Request,
+    project: Project,
+    playbook: Playbook,
+    plans: Sequence[TargetPlan],
+    templates: TemplateFiles,
+) -> Iterator[NamedWarning]:
     """Yield ``warnings``, of which the certain mistakes are no longer advisory."""
     for warning in warnings:
         subject = warning.subject
         hosts: list[str] = []
         if warning.name is Warn.MISREAD_VALUE and subject.variable:
-            hosts = hosts_that_read(subject, prepared.playbook, prepared.plans, prepared.templates)
+            hosts = hosts_that_read(subject, playbook, plans, templates)
         elif warning.name is Warn.ANSIBLE_SETTING_LOST and subject.variable:
             name = subject.variable[0]
-            hosts = [plan.host.name for plan in prepared.plans if _loses_login(plan, name)]
-        elif warning.name is Warn.HOST_NAMED_LIKE_GROUP and _is_selector(prepared, subject.value):
+            hosts = [plan.host.name for plan in plans if _loses_login(plan, name)]
+        elif warning.name is Warn.HOST_NAMED_LIKE_GROUP and _is_selector(
+            subject.value, request, project
+        ):
             # The mistake is in the flag, so it stops a one-off command too.
             warning = Warn.HOST_NAMED_LIKE_GROUP.saying(f"the host {warning.text}")
         yield warning.concerning(hosts).with_advisory(False) if hosts else warning
@@ -63,12 +71,11 @@ def _loses_login(plan: TargetPlan, variable: str) -> bool:
     return is_lost.get(field, False) and not _ssh_config_may_set(field, host)
 
 
-def _is_selector(prepared: Prepared, name: object) -> bool:
-    request = prepared.request
+def _is_selector(name: object, request: Request, project: Project) -> bool:
     if request.retry is not None:  # it continues on the machines of the earlier run
         return False
     selectors = split_selectors(request.targets)
-    return name in selectors or name in parse_selection(prepared.project, selectors).excluded
+    return name in selectors or name in parse_selection(project, selectors).excluded
 
 
 def _ssh_config_may_set(field: str, host: HostEntry | Host) -> bool:
