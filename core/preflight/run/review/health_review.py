@@ -17,7 +17,6 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.bound_inputs import BoundInputs
 from preflight.run.review.hashing import Hasher, changed_parts, clues_to, keyed_digest
-from preflight.run.review.old_meanings import changed_meaning
 from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, difference
 from preflight.templating.scope import refuse_secret
 
@@ -42,6 +41,8 @@ async def health_difference(plan: TargetPlan, context: TargetContext) -> str:
     if any(keyed_digest(key, digests) == reviewed for key in keys):
         if context.review.oldest_format.meanings:
             return ""
+        from preflight.run.review.old_meanings import changed_meaning  # few runs need it
+
         refusals = (changed_meaning(inputs) for inputs in _inputs_of_checks(plan, context))
         return next((refusal for refusal in refusals if refusal), "")
     if plan.host.name in context.review.unreachable:
