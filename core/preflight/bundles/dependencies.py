@@ -127,12 +127,6 @@ class Dependencies:
             if task.key not in plan.skipped_by_tag:
                 self._scan_task(task, sources.get(task.module))
 
-    def has_other_plugin_folder_in_0_7(self) -> bool:
-        """Return whether release 0.7.0 could run a plugin elsewhere than in ``plugin_folder``."""
-        calls = (call for calls in self.plugin_calls.values() for call in calls)
-        folders = {self._start, *(call.folder_in_0_7(self._start) for call in calls)}
-        return folders != {self._plugin_folder}
-
     def _noting_secrets(self, rendered: Rendered) -> Rendered:
         """Add the secrets that were read for ``rendered``, and return it."""
         self.secrets.update(name for name in rendered.secrets if name in self._secret_names)

@@ -17,18 +17,10 @@ from preflight.project.inventory.hosts import PROCESSORS
 
 MANIFEST_NAME = "manifest.json"
 SIGNATURE_NAME = "manifest.json.sig"
-FORMAT_VERSION = 3
+FORMAT_VERSION = 9
+"""What ``stage`` writes. Older engines refuse it, since they give its tasks other meanings."""
+OLDEST_OWN_VERSION = 3
 """Formats 1 and 2 belong to Preflight 1.0; see :mod:`preflight.bundles.legacy`."""
-EXTERNAL_FILES_VERSION = 4
-"""Format 3 plus files named by absolute paths, which older engines would look up on the target."""
-RESULTS_VERSION = 5
-"""Format 4 plus task keys such as ``failed_when``, which older engines would silently ignore."""
-ROLES_VERSION = 6
-"""Format 5 plus the variables and search order of roles, which older engines would ignore."""
-SHARED_ROLES_VERSION = 7
-"""Format 6 plus roles that share variables and search ``files`` first, and one plugin folder."""
-INVENTORY_VERSION = 8
-"""Format 7 plus the values that templates read through ``groups`` and ``hostvars``."""
 MAX_MANIFEST_BYTES = 64 * 1024 * 1024
 
 T = TypeVar("T")

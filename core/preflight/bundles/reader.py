@@ -19,9 +19,9 @@ import msgspec
 from preflight.bundles.legacy import read_legacy_manifest
 from preflight.bundles.manifest import (
     FORMAT_VERSION,
-    INVENTORY_VERSION,
     MANIFEST_NAME,
     MAX_MANIFEST_BYTES,
+    OLDEST_OWN_VERSION,
     SIGNATURE_NAME,
     Manifest,
     decode_json,
@@ -121,7 +121,7 @@ class BundleReader:
 
     def _read_manifest(self) -> Manifest:
         version = decode_json(MANIFEST_NAME, self.signed, _Version).format_version
-        if FORMAT_VERSION <= version <= INVENTORY_VERSION:
+        if OLDEST_OWN_VERSION <= version <= FORMAT_VERSION:
             return decode_manifest(self.signed)
         if version in (1, 2):
             return read_legacy_manifest(

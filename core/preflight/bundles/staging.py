@@ -25,12 +25,7 @@ from preflight import __version__
 from preflight.bundles.dependencies import Dependencies, SourceParams
 from preflight.bundles.layout import Layout, relocate
 from preflight.bundles.manifest import (
-    EXTERNAL_FILES_VERSION,
     FORMAT_VERSION,
-    INVENTORY_VERSION,
-    RESULTS_VERSION,
-    ROLES_VERSION,
-    SHARED_ROLES_VERSION,
     BundledModule,
     Machine,
     Manifest,
@@ -165,7 +160,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     commit, modified, timestamp = _provenance(config.project.folder, [playbook, *files.values()])
     checkout = read_checkout(config.project.folder, "")
     manifest = Manifest(
-        format_version=INVENTORY_VERSION if inventory else _format_version(tasks, dependencies),
+        format_version=FORMAT_VERSION,
         playbook=config.playbook.name,
         target=machine,
         made=timestamp,
@@ -211,22 +206,6 @@ def _add_origins(
             even_if_whole = folder in dependencies.synced  # other builds stay reproducible
             if origin := memory.origin_to_bundle(folder, names, even_if_whole=even_if_whole):
                 writer.add(f"{name}/{BUNDLED_ORIGIN}", origin)
-
-
-def _format_version(tasks: Sequence[TaskSpec], dependencies: Dependencies) -> int:
-    """Return the oldest format that can hold a bundle without values from the inventory.
-
-    The first match wins, so the formats must be tested from the newest to the oldest.
-    """
-    has_role_rules = any(task.is_in_role or task.hosts_file for task in tasks)
-    if has_role_rules or dependencies.has_other_plugin_folder_in_0_7():
-        return SHARED_ROLES_VERSION
-    has_variables = any(each.role and each.role.names for each in actions_of(tasks))
-    if has_variables or any(task.config_files for task in tasks):
-        return ROLES_VERSION
-    if any(task.handles_result or task.reads for task in tasks):
-        return RESULTS_VERSION
-    return EXTERNAL_FILES_VERSION if dependencies.external else FORMAT_VERSION
 
 
 def _variables(plan: TargetPlan, texts: list[Text]) -> dict[str, object]:

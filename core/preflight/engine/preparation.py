@@ -423,7 +423,9 @@ def try_prepare(
         selection = msgspec.structs.replace(request, tags=(), skip_tags=(), health="also")
     plans, plan_problems = plan_request(selection, playbook, project_or_empty, hosts, discovery)
     problems = without_own_keys(problems, playbook, project_or_empty, plans)
-    problems += reserved_names(playbook, project_or_empty, plans, _overrides(request))
+    is_command = is_script_in(runs_folder(project_or_empty.folder), playbook.path)
+    if not (is_command or request.health == "only"):  # these must work during a repair
+        problems += reserved_names(playbook, project_or_empty, plans, _overrides(request))
     problems += [*plan_problems, *pin_problems(playbook, discovery)]
     if project is None:
         return None, problems

@@ -238,7 +238,10 @@ RETIRED = frozenset(
         "shebang_ignored",
     }
 )
-"""The names of warnings that no longer exist. A project may still list them, without effect."""
+"""The names of warnings that no longer exist. A project may still list them.
+
+Only ``inline_template_tag`` still has an effect: see ``project/playbook/literal_tags.py``.
+"""
 
 
 class Subject(NamedTuple):

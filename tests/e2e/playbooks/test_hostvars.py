@@ -202,16 +202,20 @@ def test_stage_refuses_a_computed_variable_next_to_a_fact(site: Site) -> None:
 
 
 @pytest.mark.tier("ci")
-def test_release_0_15_refuses_only_the_bundles_that_read_the_inventory(
+def test_release_0_16_refuses_a_new_bundle(
+    site: Site, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    old = Release("0.16.0", tmp_path_factory.mktemp("release"))
+    refused = old.preflight(site.folder, "apply", "--bundle", str(stage(site)), "-t", "desk")
+    assert "bundle format 9 is not supported: upgrade preflight" in refused.out + refused.err
+
+
+def test_fallback_for_the_bare_name_groups_reads_no_inventory(
     site: Site, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     old = Release("0.15.0", tmp_path_factory.mktemp("release"))
-    refused = old.preflight(site.folder, "apply", "--bundle", str(stage(site)), "-t", "desk")
-    assert "bundle format 8 is not supported: upgrade preflight" in refused.out + refused.err
-
     site.write("a.j2", "{{ groups | default([]) }} {{ target.groups }}")
     bundle = stage(site)
-    assert json.loads(member(bundle, "manifest.json"))["format_version"] == 3
     assert "inventory" not in json.loads(member(bundle, "plan.json"))
     assert old.preflight(site.folder, "apply", "site.yml").code == 0
     site.run("status", "desks", "--exit-code")  # the digests are those of that release

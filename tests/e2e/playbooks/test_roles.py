@@ -434,8 +434,6 @@ def test_order_of_the_search_is_the_same_in_a_run_and_in_a_bundle(site, tmp_path
     (bundle,) = (tmp_path / "stick").glob("*.zip")
     with zipfile.ZipFile(bundle) as archive:
         assert (b"in_roles" in archive.read("plan.json")) == (place == "roles")
-        version = json.loads(archive.read("manifest.json"))["format_version"]
-        assert version == (7 if place == "roles" else 3)
     for name in expected:
         site.write(name, "drifted")
     site.run("apply", "--bundle", str(bundle), "-t", "here")
@@ -511,8 +509,6 @@ def test_an_actions_own_file_wins_over_the_inventory(site, tmp_path):
 
     site.run("stage", "site.yml", "--bundle-output-dir", str(tmp_path / "stick"))
     (bundle,) = (tmp_path / "stick").glob("*.zip")
-    with zipfile.ZipFile(bundle) as archive:
-        assert json.loads(archive.read("manifest.json"))["format_version"] == 6
     for name in expected:
         site.write(name, "drifted")
     site.run("apply", "--bundle", str(bundle), "-t", "here")
@@ -694,7 +690,6 @@ def test_bundle_has_what_the_role_uses_and_masks_its_secret(site, tmp_path):
     (bundle,) = (tmp_path / "stick").glob("*.zip")
     with zipfile.ZipFile(bundle) as archive:
         assert b"never-told" not in archive.read("plan.json")
-        assert json.loads(archive.read("manifest.json"))["format_version"] == 7
     shutil.rmtree(site.folder / "roles")
     flags = "--bundle", str(bundle), "-t", "here", "-e", "two=3", "-v"
     env = environment(site.folder, PREFLIGHT_AGE_IDENTITY=site.read("key.txt"))

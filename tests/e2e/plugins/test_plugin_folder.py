@@ -133,26 +133,26 @@ def test_bundle_runs_the_plugin_in_its_copy_of_the_projects_folder(tmp_path, roo
 
 
 def stage_as(release, tmp_path, start, playbook):
-    """Write ``old.zip`` as a release without ``plugin_folder`` would. Return today's format."""
+    """Write ``old.zip`` as a release without ``plugin_folder`` would."""
     assert preflight(start, "stage", playbook, "--bundle-output-dir", str(tmp_path)).code == 0
     with zipfile.ZipFile(next(tmp_path.glob("*.zip"))) as bundle:
         entries = {name: bundle.read(name) for name in bundle.namelist()}
     plan, manifest = json.loads(entries["plan.json"]), json.loads(entries["manifest.json"])
     plan.pop("plugin_folder", None)
     manifest["made_by"] = f"preflight-tui {release}"
+    manifest["format_version"] = 3
     data = entries["plan.json"] = json.dumps(plan).encode()
     manifest["files"]["plan.json"] |= {"sha256": sha256(data).hexdigest(), "size": len(data)}
     entries["manifest.json"] = json.dumps(manifest).encode()
     with zipfile.ZipFile(tmp_path / "old.zip", "w") as bundle:
         for name, data in entries.items():
             bundle.writestr(name, data)
-    return manifest["format_version"]
 
 
 @pytest.mark.tier("quick")
 @pytest.mark.parametrize("release", ["0.5.0", "0.7.0"])
 def test_bundle_of_an_earlier_release_runs_the_plugin_where_it_was_staged(tmp_path, room, release):
-    assert stage_as(release, tmp_path, room, "site.yml") == 7
+    stage_as(release, tmp_path, room, "site.yml")
     assert apply(tmp_path, "--bundle", "old.zip") == (["fallback room"], [])
 
 
@@ -174,32 +174,31 @@ REPORTS = '" ".join("full:" * Path(x).is_absolute() + Path(x).read_text() for x 
 @pytest.mark.tier("ci", calls=[{"source": "a"}, {"src": "{{ 'b' }}"}])
 @pytest.mark.tier("ci", slides="full:a full:b top")
 @pytest.mark.parametrize(
-    ("release", "start", "calls", "slides", "version"),
+    ("release", "start", "calls", "slides"),
     [
-        ("0.7.0", ".", [{"source": "a"}, {"src": "{{ 'b' }}"}], "a b", 7),
-        ("0.7.0", ".", [{"source": "a", "slide": "b"}], "a b", 7),
-        ("0.7.0", ".", [{"source": "top"}], "top", 3),
-        ("0.7.0", ".", [{"source": "top"}, {"source": "a"}, {"source": "b"}], "full:top a b", 7),
+        ("0.7.0", ".", [{"source": "a"}, {"src": "{{ 'b' }}"}], "a b"),
+        ("0.7.0", ".", [{"source": "a", "slide": "b"}], "a b"),
+        ("0.7.0", ".", [{"source": "top"}], "top"),
+        ("0.7.0", ".", [{"source": "top"}, {"source": "a"}, {"source": "b"}], "full:top a b"),
         (
             "0.7.0",
             ".",
             [{"source": "a"}, {"source": "b"}, {"slide": "top"}],
             "full:a full:b top",
-            7,
         ),
-        ("0.7.0", "other", [{"source": "a"}, {"source": "c"}], "full:a c", 7),
-        ("0.8.0", ".", [{"source": "a"}], "full:a", 7),
-        ("0.5.0", ".", [{"source": "a"}], "full:a", 7),
+        ("0.7.0", "other", [{"source": "a"}, {"source": "c"}], "full:a c"),
+        ("0.8.0", ".", [{"source": "a"}], "full:a"),
+        ("0.5.0", ".", [{"source": "a"}], "full:a"),
     ],
 )
 def test_only_a_bundle_of_0_7_0_runs_the_plugin_where_its_params_open(
-    tmp_path, release, start, calls, slides, version
+    tmp_path, release, start, calls, slides
 ):
     project = tmp_path / "project"
     files = {"preflight.yml": {}, "room/site.yml": {"tasks": tasks_of("cms", *calls)}}
     files |= {"top": "top", "room/a": "a", "room/b": "b", "other/c": "c"}
     create(project, files | plugin("cms", REPORTS))
-    assert stage_as(release, tmp_path, project / start, str(project / "room/site.yml")) == version
+    stage_as(release, tmp_path, project / start, str(project / "room/site.yml"))
     shutil.rmtree(project)
     assert apply(tmp_path, "--bundle", "old.zip")[0] == [f"fallback {slides}"]
 

@@ -113,6 +113,15 @@ def test_mistake_in_the_variables_does_not_stop_an_investigation(lobby_mistake, 
     assert outcome.code == 0, outcome
 
 
+def test_variable_with_a_reserved_name_stops_an_apply_but_not_a_command(tmp_path):
+    files = {"site.yml": f"tasks:\n{_GOOD_TASK}", "host_vars/pc1.yml": "preflight: 1\n"}
+    _write(tmp_path, files)
+    assert "'preflight' is a built-in name" in preflight(tmp_path, "apply", "site.yml").err
+    assert _written(tmp_path) == []
+    outcome = preflight(tmp_path, "exec", "-t", "pc1", "--", "true")
+    assert outcome.code == 0, outcome
+
+
 def test_watch_reports_the_mistake_and_checks_the_other_host(lobby_mistake):
     site = lobby_mistake / "site.yml"
     site.write_text(f"targets: all\n{site.read_text()}")
