@@ -543,6 +543,10 @@ def plan_request(
             problems.append(Problem(message, file=str(request.playbook)))
     return plans, [
         *unknown_modules(playbook, module_kind, discovery.explain_missing),
-        *unknown_tags(playbook, [*(tag for tag in request.tags if tag != ALL), *request.skip_tags]),
+        *unknown_tags(
+            playbook,
+            [*(tag for tag in request.tags if tag != ALL), *request.skip_tags],
+            in_bundle=bool(request.bundle),
+        ),
         *problems,
     ]

@@ -30,10 +30,18 @@ def unknown_modules(
     return problems
 
 
-def unknown_tags(playbook: Playbook, requested: Sequence[str]) -> Iterator[Problem]:
+def unknown_tags(
+    playbook: Playbook, requested: Sequence[str], *, in_bundle: bool = False
+) -> Iterator[Problem]:
     """Report tags that no task has; a mistyped one would skip everything or nothing."""
     defined = sorted({tag for task in playbook.tasks for tag in task.tags})
     for tag in requested:
         if tag not in defined:
             hint = did_you_mean(tag, defined) or f"; valid tags: {', '.join(defined) or 'none'}"
-            yield Problem(f"no task of {playbook.path} has the tag {tag!r}{hint}")
+            if in_bundle:
+                hint += (
+                    "\nA bundle has only the tasks that stage selected. It has a task with the "
+                    "tag never only if stage --tags named one of that task's tags."
+                )
+            where = "this bundle" if in_bundle else playbook.path
+            yield Problem(f"no task of {where} has the tag {tag!r}{hint}")

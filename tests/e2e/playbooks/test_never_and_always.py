@@ -101,3 +101,12 @@ def test_own_tag_named_all_stays_an_ordinary_tag(site):
 
 def test_run_with_only_the_tag_all_is_a_plain_run(site):
     assert not prepare(Request(playbook=site.folder / "site.yml", tags=["all"])).request.tags
+
+
+def test_tag_that_stage_left_out_is_explained(site):
+    site.run("stage", "site.yml")
+    (bundle,) = site.folder.rglob("*.zip")
+    output = site.run("apply", "--bundle", str(bundle), "-t", "here", "--tags", "reset", code=2)
+    assert "no task of this bundle has the tag 'reset'" in output
+    assert "only if stage --tags" in output
+    assert "site.yml" not in output
