@@ -11,7 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Self
 
-from preflight.errors import ConfigError, PreflightError
+from preflight.errors import ConfigError, PreflightError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.target import Become
 from preflight.parsing.nested import texts_in
@@ -31,7 +31,13 @@ from preflight.run.review.hashing import (
     keyed_digest,
     value_digest,
 )
-from preflight.run.review.refusal import CHANGED, CHECK_AGAIN, difference, not_as_reviewed
+from preflight.run.review.refusal import (
+    CHANGED,
+    CHECK_AGAIN,
+    ReviewError,
+    difference,
+    not_as_reviewed,
+)
 from preflight.run.state.digests import significant_fields
 from preflight.sources.digests import Coverage, hash_source
 from preflight.system.threads import run_in_thread
@@ -273,6 +279,10 @@ def require_same_inputs(
                 f"{names[0]} is missing files that it had in the review",
                 f"copy them in (Git does not clone ignored files), or {CHECK_AGAIN}",
             )
+        if expected.input_clues and not names and not expected.format.meanings:
+            from preflight.run.review.old_meanings import RENDERS_DIFFERENTLY  # few runs need it
+
+            raise ReviewError(Reason.NOT_AS_REVIEWED, RENDERS_DIFFERENTLY)
         other = "a fact or result that it uses" if expected.input_clues else "the task or its input"
         raise difference(names or [other], CHANGED)
     if bound:

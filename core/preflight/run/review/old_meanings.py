@@ -21,6 +21,7 @@ from preflight.templating.tags import has_tags
 
 _REFUSAL = "an earlier release of preflight saved the review, and {}: save the review again"
 NEVER_IS_NEW = _REFUSAL.format("the tag never now keeps a task from running")
+RENDERS_DIFFERENTLY = _REFUSAL.format("a template now renders differently")
 
 
 def changed_meaning(inputs: TaskInputs) -> str:
@@ -39,7 +40,7 @@ def changed_meaning(inputs: TaskInputs) -> str:
             if spec.module == "powershell" and stops is None:
                 return _REFUSAL.format("PowerShell without stop_on_error now stops at an error")
     if (spec.reads or spec.is_health) and _renders_tags(inputs):
-        return _REFUSAL.format("a template now renders differently")
+        return RENDERS_DIFFERENTLY
     return ""
 
 

@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from preflight.plan.review_formats import VERSION
+from preflight.templating import parser, renderer
 from tests.support.reviews import ReviewedSite
 
 pytestmark = pytest.mark.tier("ci")
@@ -67,3 +68,18 @@ async def test_old_review_of_a_health_check(tmp_path):
     review = (await site.check()).approve()
     assert ((await site.run(review=as_format_10(review))).code, site.read("first")) == (3, None)
     assert (await site.run(review=review)).code == 0
+
+
+async def test_old_review_of_params_whose_tags_were_text(tmp_path, monkeypatch):
+    site = ReviewedSite(tmp_path)
+    content = "{% if true %}once text{% endif %}"
+    site.playbook({"page": {"file": {"dest": "{{ root }}/page", "content": content}}})
+    with monkeypatch.context() as earlier_release:
+        earlier_release.setattr(parser, "has_tags", lambda _: False)
+        review = as_format_10((await site.check()).approve())
+    renderer.compile_text.cache_clear()
+    renderer._compile_string.cache_clear()
+    refusal = (await site.run(review=review)).refusals["page"]
+    assert "an earlier release of preflight saved the review" in refusal
+    assert refusal.endswith("save the review again")
+    assert site.read("page") is None
