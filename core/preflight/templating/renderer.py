@@ -276,7 +276,15 @@ def compile_text(
             rewriter.mark_condition(tree)
         rewriter.visit(tree)
         finish = _unchecked if condition else _checked  # conditions accept unset env variables
-        return Compiled(_compile_tree(tree, finish, dialect), uses_loop_vars)
+        evaluate = _compile_tree(tree, finish, dialect)
+    if dialect is INLINE and text.endswith("\n"):  # Jinja removes the newline after a final tag
+        evaluate = partial(_keeping_final_newlines, evaluate, text)
+    return Compiled(evaluate, uses_loop_vars)
+
+
+def _keeping_final_newlines(evaluate: Evaluator, text: str, names: Names) -> object:
+    result = evaluate(names)
+    return result and with_final_newlines(result, text, "\r\n" if text.endswith("\r\n") else "\n")
 
 
 @lru_cache(maxsize=4096)

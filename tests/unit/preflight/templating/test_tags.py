@@ -1,12 +1,15 @@
 """Block tags work in a task's strings and in variables, and other braces stay as written."""
 
 import json
+import subprocess
+import sys
 
 import pytest
 
 from preflight.errors import PreflightError
 from preflight.templating.tags import as_literal, from_literal
 from preflight.templating.template import Scope, mentioned_vars, render, required_vars
+from tests.support import ansible_templates
 from tests.support.command import preflight
 
 SCOPE = Scope(
@@ -91,3 +94,25 @@ def test_review_of_the_tags_as_text_does_not_approve_the_rendered_task(tmp_path)
     outcome = preflight(tmp_path, "apply", "--reviewed", "review.json")
     assert (outcome.code != 0, "refused" in outcome.out) == (True, True), outcome
     assert not (tmp_path / "first").exists()
+
+
+FINAL_NEWLINES = {
+    "a {% if on %}-m{% endif %}\n": "a -m\n",
+    "a {% if not on %}-m{% endif %}\n\n": "a \n\n",
+    "a\n{% if on %}\nb\n{% endif %}\n": "a\nb\n",
+    "{% if on %}a{% endif %}\nb\n": "ab\n",
+    "{% if on %}a{% endif %}": "a",
+    "{% if not on %}\na\n{% endif %}\n": "",
+}
+
+
+def test_final_newline_after_a_tag_is_kept():
+    assert {text: render(text, SCOPE) for text in FINAL_NEWLINES} == FINAL_NEWLINES
+
+
+@pytest.mark.tier("ci")
+def test_ansible_gives_the_same_final_newlines():
+    job = json.dumps({"vars": {"on": True}, "templates": list(FINAL_NEWLINES)})
+    command = [sys.executable, ansible_templates.__file__]
+    done = subprocess.run(command, input=job, capture_output=True, text=True, check=True)
+    assert json.loads(done.stdout) == list(FINAL_NEWLINES.values())
