@@ -270,11 +270,15 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError("cannot hold a block that contains its own marker: change marker")
         block = [] if self.absent or not self.block else [begin, *body, end]
         positions = [index for index, line in enumerate(lines) if line.strip() in markers]
+        conditional = self._conditional_lines(lines) if block else range(0)
         if not positions:
             if block:
-                self._insert(lines, block, len(lines))
+                self._insert(lines, block, _default_position(lines, conditional))
         elif [lines[index].strip() for index in positions] != markers:
             raise ValueError(f"must have one {begin!r}, then one {end!r}: repair the markers")
+        elif positions[0] in conditional:
+            del lines[positions[0] : positions[1] + 1]
+            self._insert(lines, block, _default_position(lines, conditional))
         elif block:
             first, last = positions
             lines[first + 1 : last] = [line + _line_ending(lines[first]) for line in body]
@@ -308,7 +312,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         for index in chosen:
             lines[index] = self._rewritten(lines[index])
         if not chosen:
-            self._insert(lines, [self.line], conditional.start if conditional else len(lines))
+            self._insert(lines, [self.line], _default_position(lines, conditional))
 
         if self.match is not None:  # the task says which match it means, so nothing is ambiguous
             return
@@ -392,7 +396,12 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     def _conditional_lines(self, lines: list[str]) -> range:
         """Return the Match blocks of an sshd_config, unless the task aims at them."""
-        if self.after or self.line[0].isspace() or _SSHD_MATCH.match(self.line):
+        text = (self.line or self.block).lstrip("\r\n")
+        has_heading = any(
+            _SSHD_MATCH.match(line) or (self.block and _first_word(line) == "Host")  # ssh_config
+            for line in text.splitlines()
+        )
+        if self.after or (self.before and self.block) or text[:1].isspace() or has_heading:
             return range(0)
         blocks = [(i, found[1]) for i, found in enumerate(map(_SSHD_MATCH.match, lines)) if found]
         if not blocks:
@@ -459,7 +468,17 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         foreign = self._first_in_other_stanza(lines, outside) if stanza else None
         number = (outside[0] if foreign is None else foreign) + 1
         problem = f"line {number} matches, but is not where {param}: {anchor!r} points"
-        message = f"{problem}: narrow the pattern, use block, or remove {param}"
+        if self.absent:
+            hint = f"narrow the pattern, or remove {param} to remove every match in the file"
+        elif foreign is None:
+            hint = f"narrow the pattern, use block, or remove {param}"
+        else:
+            pattern = " and remove like" if self.like else " and remove regex" if self.regex else ""
+            hint = (
+                f"to add your line there and leave line {number} alone, rename line to block"
+                f"{pattern}; give each block in the file its own marker"
+            )
+        message = f"{problem}: {hint}"
         return [NamedWarning(Warn.AMBIGUOUS_LINE, message, is_advisory=foreign is None)]
 
     def _first_in_other_stanza(self, lines: list[str], outside: list[int]) -> int | None:
@@ -549,6 +568,20 @@ def matches(pattern: str, line: str) -> bool:
             return False
         index += len(part)
     return text.endswith(tail) and len(text) - len(tail) >= index
+
+
+def _default_position(lines: list[str], conditional: range) -> int:
+    """Return where new text goes without an anchor: above sshd's Match blocks, or at the end.
+
+    If another task's markers enclose the first Match, that task would delete text between them.
+    """
+    if not conditional:
+        return len(lines)
+    below = {line.strip() for line in lines[conditional.start :]}
+    for index, line in enumerate(lines[: conditional.start]):
+        if "BEGIN" in line and line.strip().replace("BEGIN", "END") in below:
+            return index
+    return conditional.start
 
 
 def _joins_lines(text: str, start: int, end: int, new: str) -> bool:

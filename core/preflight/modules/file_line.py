@@ -46,6 +46,10 @@ looks for the old line outside these blocks, and adds a new line above the first
 block, give its heading, as in `after: Match User kiosk`, or indent your `line`. If you set the
 param `match`, the task looks for the old line in the whole file.
 
+The text of the param `block` goes above the first `Match` too, and is moved there if it is inside a
+`Match` block. That does not apply if the text has its own `Match` or `Host` line, if it is
+indented, or if you set `after` or `before`.
+
 ## Insert a block of several lines
 
 The task writes a `block` between two marker lines. `{mark}` becomes `BEGIN` in the first marker

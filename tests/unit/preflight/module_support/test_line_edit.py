@@ -210,3 +210,30 @@ def test_an_indented_block_belongs_to_its_anchor():
     assert edit.apply(text % 1) == edit.apply(text % 2) == (text % 2, [])
     assert "not where after" in edit.apply(b"a:\n  q: 1\nb:\n  p: 9\n").warnings[0].text
     assert edit.apply(b"a:\n  q: 1\np: 9\n") == (b"a:\n  q: 1\np: 2\n", [])
+
+
+MARKED = b"# BEGIN\n%s\n# END\n"
+MATCH = b"Match User a\n  A no\n"
+OTHER = b"# BEGIN other\nC no\n" + MATCH + b"# END other\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "edit", "after"),
+    [
+        (b"X 1\n" + MATCH, {"block": "A yes\nB no"}, b"X 1\n" + MARKED % b"A yes\nB no" + MATCH),
+        (MATCH + MARKED % b"B no", {"block": "B no"}, MARKED % b"B no" + MATCH),
+        (OTHER, {"block": "B no"}, MARKED % b"B no" + OTHER),
+        (OTHER, {"line": "B no", "marker": ""}, b"B no\n" + OTHER),
+        (MATCH, {"block": "# b\nMatch User b"}, MATCH + MARKED % b"# b\nMatch User b"),
+        (MATCH, {"block": "Host b"}, MATCH + MARKED % b"Host b"),
+        (MATCH, {"block": "  B no"}, MATCH + MARKED % b"  B no"),
+        (MATCH, {"block": "B no", "after": "A no"}, MATCH + MARKED % b"B no"),
+        (
+            MATCH,
+            {"block": "B no", "before": "A no"},
+            b"Match User a\n" + MARKED % b"B no" + b"  A no\n",
+        ),
+    ],
+)
+def test_global_settings_of_sshd_go_above_the_first_match(text, edit, after):
+    assert LineEdit(**{"marker": "# {mark}", **edit}).apply(text).content == after
