@@ -153,7 +153,7 @@ class TextView:
         self._actions = ActionTotals(folds_steps=folds_steps)
         self._waves = self._results.waves
         self._warnings = Warnings()
-        self._shown_warnings: set[int] = set()  # by identity
+        self._shown_warnings: dict[int, str] = {}  # the tasks that a line named, by identity
         self._warning_lines: set[tuple[str, str, str]] = set()  # by target, task and text
 
     def __call__(self, event: Event) -> None:
@@ -352,14 +352,14 @@ class TextView:
         has_one_target = len(self._results.run.targets) <= 1
         is_complete = (has_one_target or not event.target) and not warning.repeats
         if self._verbose or is_complete or (warning.comes_first and not self._results.is_check):
-            self._shown_warnings.add(id(warning))
+            self._shown_warnings[id(warning)] = warning.task_name
             task = f"{warning.task_name}: " if warning.task_name else ""
             self._write_event(event, ("warning", "warning"), ": ", task, warning.text)
             self._write_detail(warning.detail)
 
     def _list_warning(self, warning: RunWarning) -> None:
-        """List a warning with its targets, unless an earlier line said it all."""
-        if id(warning) not in self._shown_warnings or len(warning.targets) > 1:
+        """List a warning with its targets and tasks, unless an earlier line said it all."""
+        if self._shown_warnings.get(id(warning)) != warning.task_name or len(warning.targets) > 1:
             self._write(self._join([("warning", "warning"), ": ", warning.describe()]))
             self._write_detail(warning.detail)
 
