@@ -15,7 +15,7 @@ from typing import NamedTuple, cast
 
 from preflight.parsing.suggest import did_you_mean
 from preflight.system.patterns import lazy_pattern
-from preflight.templating.scope import TargetNames
+from preflight.templating.scope import LOOP_NAMES, TargetNames
 
 PREFIX = "ansible_"
 ALL_FACTS = "ansible_facts"
@@ -240,6 +240,12 @@ def is_fact(name: str) -> bool:
 def hint_for(path: Sequence[str]) -> str:
     """Return the end of an error about the undefined variable at ``path``, if it is Ansible's."""
     name = path[0]
+    if name in LOOP_NAMES:
+        renamed = ", unless loop_var renames it" if name == "item" else ""
+        return (
+            f": a loop's {name} only exists in a task with for_each{renamed}, "
+            "and not in the task's name or in vars"
+        )
     if name == ALL_FACTS and len(path) > 1:
         name = PREFIX + path[1]
         if path[1] not in FACTS and name not in HINTS:

@@ -18,7 +18,7 @@ from preflight.templating.inventory import INVENTORY_NAMES, Inventory
 from preflight.templating.inventory_maps import InventoryMap
 from preflight.templating.lazy import LazyMap, with_path
 from preflight.templating.results import Unavailable
-from preflight.templating.scope import Scope, TargetNames
+from preflight.templating.scope import LOOP_NAMES, Scope, TargetNames
 from preflight.templating.values import Missing
 
 
@@ -74,7 +74,7 @@ class WithAnsibleNames(Mapping[str, object]):
         if key in INVENTORY_NAMES:
             return self._from_inventory(key)
         fact = key.removeprefix(PREFIX) if key.startswith(PREFIX) else ""
-        candidates = [] if has_own_hint([key]) else list(self)
+        candidates = [] if has_own_hint([key]) or key in LOOP_NAMES else list(self)
         return _missing(self._scope.ansible_facts, fact, f"{self.path}.{key}", candidates)
 
     def _from_inventory(self, name: str) -> object:

@@ -47,13 +47,12 @@ ROLE_INLINE = Dialect(blocks=True, like_ansible=True, inline=True)
 ROOTS = ("vars", "facts", "env", "target")
 _FUNCTIONS = ("range", "secret")
 _ONLY_CALLED = (*_FUNCTIONS, "self")  # anywhere but in a call, these are variables
-_LOOP_NAMES = ("item", "index")
-# Bare names that are not variables: Jinja keywords, functions, and names that _check_names rejects.
+# Bare names that are not variables: Jinja keywords and functions.
 _RESERVED = frozenset(
     (
         *("true", "false", "none", "True", "False", "None"),
         *("not", "and", "or", "if", "else", "in", "is", "self", "nil"),
-        *(*_FUNCTIONS, *_LOOP_NAMES),
+        *_FUNCTIONS,
     )
 )
 _FORBIDDEN: dict[type[nodes.Node], tuple[str, str]] = {  # the tag, and what to write instead
@@ -201,7 +200,7 @@ def _parse_checked(
         used = find_undeclared_variables(tree) if dialect.has_blocks else names_in(tree)
     except UndefinedError as exc:  # Jinja evaluates constant expressions while compiling
         raise TemplateSyntaxError(exc.message or "", 1) from exc
-    _check_names(_bare_vars(used, names), original, names)
+    _check_names(_bare_vars(used, names), original)
     _check_calls(dialect, tree, names)
     if dialect is VALUES or dialect.is_inline:
         _qualify(tree, set(_bare_vars(used, names)))
@@ -344,23 +343,14 @@ def _bare_vars(used: Iterable[str], names: tuple[str, ...]) -> list[str]:
     return sorted(set(used).difference((*ROOTS, *_FUNCTIONS, *names)))
 
 
-def _check_names(bare: Iterable[str], source: str, names: tuple[str, ...]) -> None:
-    """Reject the bare names that cannot be variables here, such as ``item`` outside a loop."""
+def _check_names(bare: Iterable[str], source: str) -> None:
+    """Reject a bare name that is really the end of a key with a dash."""
     for name in bare:
-        if name == "item" and names:
-            hint = f"loop_var renames it to {names[0]}"
-        elif name in _LOOP_NAMES:
-            hint = (
-                "it only exists in a task with for_each, and not in the task's name or in vars; "
-                f"for a variable of that name, write vars.{name}"
-            )
-        elif f"-{name}" not in source:  # the search below is slow in a large file
+        if f"-{name}" not in source:  # the search below is slow in a large file
             continue
-        elif dashed := re.search(rf"([\w.]+)\.([\w-]+-{name}\b[\w-]*)", source):
+        if dashed := re.search(rf"([\w.]+)\.([\w-]+-{name}\b[\w-]*)", source):
             hint = f"write {dashed[1]}['{dashed[2]}'] for a name with a dash"
-        else:
-            continue
-        raise TemplateSyntaxError(f"{name} is not available here: {hint}", 1)
+            raise TemplateSyntaxError(f"{name} is not available here: {hint}", 1)
 
 
 def _check_calls(dialect: Dialect, tree: nodes.Template, names: tuple[str, ...]) -> None:

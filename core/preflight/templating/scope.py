@@ -26,6 +26,9 @@ WITH_TAGS = "{##}{{ '' }}"
 SHARED_NAMES = ("env", "facts", "target")
 """The built-in maps whose names a variable may have too: see ``own_names.py``."""
 
+LOOP_NAMES = ("item", "index")
+"""The names that are built in inside a loop, and ordinary variables elsewhere."""
+
 SECRET_NAME = re.compile(r"[\w.-]+")
 """Always treated as a secret's name. Other text is a name only if that secret exists."""
 

@@ -55,7 +55,7 @@ from preflight.project.variables import value_at
 from preflight.system.listing import first_few
 from preflight.templating import ansible_names
 from preflight.templating.inventory import INVENTORY_NAMES
-from preflight.templating.scope import WITH_TAGS
+from preflight.templating.scope import LOOP_NAMES, WITH_TAGS
 from preflight.templating.tags import has_tags
 from preflight.templating.template import check_template, has_template, required_vars
 from preflight.validation.enabled import is_enabled, role_values_read
@@ -581,6 +581,8 @@ def _spelling_hint(plans: Sequence[TargetPlan], name: str, local_names: Iterable
     ansible_hint = ansible_names.hint_for(name.split("."))
     is_own = any(name.partition(".")[0] in plan.vars for plan in plans)
     is_ansibles = _lacking_name([*parents, last]) or ansible_names.has_own_hint([*parents, last])
+    if name.partition(".")[0] in LOOP_NAMES:
+        ansible_hint, is_ansibles = "" if is_own else ansible_hint, True
     if ansible_hint and is_ansibles and not is_own:
         return ansible_hint
     if parents == ["inputs"]:

@@ -118,7 +118,10 @@ def test_unsupported_tasks_are_reported_if_the_platform_is_known(
         ),
         ("file: {dest: /a, src: '*.mp4'}", "list each file with for_each"),
         ("{for_each: [a], shell: {cmd: '{{ itm }}'}}", "did you mean 'item'?"),
-        ("{for_each: [a], loop_var: film, shell: {cmd: '{{ item }}'}}", "renames it to film"),
+        (
+            "{for_each: [a], loop_var: film, shell: {cmd: '{{ item }}'}}",
+            "unless loop_var renames it",
+        ),
         ("wait: {condition: file_exists, target: /a, timeout: '90'}", "write 90s"),
         ("directory: {path: \u201c/srv/a\u201d}", "use straight quotes"),
         ("shell: {cmd: '{{ a | default(\u2018b\u2019) }}'}", "use straight quotes"),

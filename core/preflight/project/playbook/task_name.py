@@ -1,7 +1,6 @@
 """A task has one name for all items of its loop, so the name cannot read the loop variable.
 
-The template parser rejects ``item`` there. A ``loop_var`` may also be the name of an ordinary
-variable, so it is a mistake only where no such variable exists.
+An ordinary variable may have the same name, so it is a mistake only where no such variable exists.
 """
 
 from __future__ import annotations
@@ -18,4 +17,5 @@ def item_paths_in_name(task: TaskSpec) -> frozenset[tuple[str, ...]]:
 def item_in_name_message(task: TaskSpec) -> str:
     """Explain why the name cannot be rendered."""
     cause = "a loop variable does not exist in the task's name"
-    return f"{task.loop_var} is not available here: {cause}, so remove it there"
+    name = min(item_paths_in_name(task))[0]
+    return f"{name} is not available here: {cause}, so remove it there"

@@ -75,6 +75,6 @@ def test_variables_cannot_refer_to_the_loop_item(name: str) -> None:
     scope = Scope(vars={"x": f"{{{{ {name} }}}}"})
     compiled = loop({"p": "{{ vars.x }}"}, None, scope=scope, names=NAMES)
     for index, item in enumerate("ab"):
-        with pytest.raises(PreflightError, match=f"{name} is not available here") as caught:
+        with pytest.raises(PreflightError, match=f"a loop's {name} only exists") as caught:
             compiled.params({"item": item, "index": index})
         assert caught.value.reason is Reason.TEMPLATE_ERROR

@@ -115,7 +115,7 @@ def test_facts_are_inserted_verbatim(fact: str) -> None:
         ("{{ vars.nope.deep }}", "vars.nope.deep is not defined"),
         ("{{ env.NOPE }}", "env.NOPE is not defined: write env.NOPE | default('') where it may"),
         ("{{ foo }}", "vars.foo is not defined"),
-        ("{{ item }}", "it only exists in a task with for_each, and not in the task's name"),
+        ("{{ item }}", "a loop's item only exists in a task with for_each"),
         ("{{ vars.n = 1 }}", "write == to compare"),
         ("{{ vars.n | uper }}", "unknown filter 'uper'; did you mean 'upper'?"),
         ("{{ vars.a }}", "circular variable reference: vars.a -> vars.b -> vars.c.d -> vars.a"),
@@ -313,7 +313,7 @@ def test_loop_variables_are_available_but_not_rendered() -> None:
     assert render("{{ item.n }}/{{ index }}", scope) == "{{ vars.x }}/2"
     assert render_text("{% if index == 2 %}{{ item.n }}{% endif %}", scope) == "{{ vars.x }}"
     assert evaluate_condition("index > 1", scope)
-    with pytest.raises(PreflightError, match="item is not available"):
+    with pytest.raises(PreflightError, match="item only exists"):
         render("{{ item }}", SCOPE)
 
 
@@ -321,7 +321,7 @@ def test_loop_variables_are_available_but_not_rendered() -> None:
 def test_static_check_finds_syntax_errors_and_unknown_names() -> None:
     assert check_template("no braces && at all") == ""
     assert check_template("{{ vars.anything }}") == ""
-    assert "index is not available" in check_template("{{ index }}")
+    assert check_template("{{ index }}") == ""  # it may be a variable
     assert "one expression" in check_template("{{ vars.a }} x", condition=True)
     assert "write vars.a['my-own-x'] " in check_template("{{ vars.a.my-own-x }}")
 
