@@ -39,8 +39,9 @@ def unknown_tags(
         if tag not in defined:
             hint = did_you_mean(tag, defined) or f"; valid tags: {', '.join(defined) or 'none'}"
             if in_bundle:
+                hint += "" if hint.endswith("?") else "."
                 hint += (
-                    "\nA bundle has only the tasks that stage selected. It has a task with the "
+                    " A bundle has only the tasks that stage selected. It has a task with the "
                     "tag never only if stage --tags named one of that task's tags."
                 )
             where = "this bundle" if in_bundle else playbook.path

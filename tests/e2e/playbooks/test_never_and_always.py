@@ -108,5 +108,5 @@ def test_tag_that_stage_left_out_is_explained(site):
     (bundle,) = site.folder.rglob("*.zip")
     output = site.run("apply", "--bundle", str(bundle), "-t", "here", "--tags", "reset", code=2)
     assert "no task of this bundle has the tag 'reset'" in output
-    assert "only if stage --tags" in output
+    assert "valid tags: none. A bundle has only the tasks that stage selected" in output
     assert "site.yml" not in output
