@@ -5,7 +5,7 @@ controller. The work is done in ``preflight/bundles/``. :func:`run` takes these 
 
 1. Find each target's platform, since the plugins and the engine in a bundle depend on it.
 2. If an engine was requested, gather the libraries for ``preflight.pyz``.
-3. Refuse plugin params that would fail on the machine, before any bundle is written.
+3. Refuse whatever is wrong with any of the bundles, before the first one is written.
 4. Write the bundles, then the engine, and then Python for Windows.
 """
 
@@ -51,6 +51,7 @@ from preflight.modules import BUILTINS
 from preflight.plan.offline import OfflineRenderer
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.secrets.hosts import resolve_credentials
+from preflight.sources.sync_memory import SyncMemory
 from preflight.system.locks import file_lock
 from preflight.warnings import Warn
 from preflight_tui.command.shared.flags import (
@@ -147,7 +148,12 @@ def run(args: Namespace) -> int:
         python = args.plugin_python or (libraries and libraries.python) or PYTHON_VERSION
         config = _stage_config(prepared, args, Path(scratch), python)
         _refuse_bad_plugin_params(prepared, machines, config)
-        for plan, machine, name in zip(prepared.plans, machines, names, strict=True):
+        bundles = list(zip(prepared.plans, machines, names, strict=True))
+        # Writing all bundles under temporary names instead would need twice the space on a stick.
+        if len(bundles) > 1:
+            for plan, machine, name in bundles:
+                stage(plan, machine, config, output / name, dry_run=True)
+        for plan, machine, name in bundles:
             manifest = stage(plan, machine, config, output / name)
             has_secrets |= bool(manifest.secrets)
             rows.append(
@@ -296,6 +302,7 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
         plugins={plugin.name: partial(stage_once, plugin) for plugin in plugins},
         config_paths={plugin.name: plugin.config_paths for plugin in asked},
         vault=prepared.vault,
+        memory=SyncMemory(prepared.project.folder),
         plaintext_secrets=args.plaintext_secrets,
         sign=partial(sign, key=args.sign) if args.sign else None,
         warn=warn,

@@ -14,8 +14,10 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from datetime import UTC, datetime
+from functools import partial
+from itertools import product
 from pathlib import Path
 
 import msgspec
@@ -34,8 +36,9 @@ from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, Bund
 from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.private_sources import add_private_sources
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
-from preflight.errors import ConfigError
+from preflight.errors import ConfigError, PreflightError
 from preflight.events.masking.names import is_plaintext_password
+from preflight.modules.folders.ignored_folder import source_stamp
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
@@ -54,6 +57,8 @@ from preflight.sources.digests import BUNDLED_LINKS
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
 from preflight.system.git import NoAnswerError, ask_git
 from preflight.templating.inventory import Answers
+from preflight.transfers.excludes import Excludes
+from preflight.transfers.source_folder import scan_now
 from preflight.warnings import NamedWarning, Warn
 
 _PARTIAL_FILE = re.compile(
@@ -72,6 +77,7 @@ class StageConfig(msgspec.Struct, frozen=True, kw_only=True):
     sources: Mapping[str, SourceParams]
     plugins: Mapping[str, Callable[[Machine], StagedPlugin]]
     vault: Vault
+    memory: SyncMemory
     plaintext_secrets: bool
     sign: Sign | None
     warn: Callable[[NamedWarning], None]
@@ -90,8 +96,13 @@ def remove_partial_files(directory: Path) -> None:
             file.unlink()
 
 
-def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -> Manifest:
-    """Write one bundle to ``path``. Raises :class:`ConfigError` if something cannot be bundled."""
+def stage(
+    plan: TargetPlan, machine: Machine, config: StageConfig, path: Path, *, dry_run: bool = False
+) -> Manifest:
+    """Write one bundle to ``path``. Raises :class:`ConfigError` if something cannot be bundled.
+
+    A ``dry_run`` raises the same errors, but neither copies a file nor signs.
+    """
     # A task with the tag never is here only on request, which must still hold on the machine.
     tasks = [
         replace(task, tags=[tag for tag in task.tags if tag != NEVER])
@@ -177,7 +188,11 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
     # Write it. An empty folder, and the links in a folder, are each stored as a special file.
     parents = {name.rpartition("/")[0] for name in files}
     is_windows = machine.os == "windows"
-    with write_bundle(path, windows=is_windows, private=manifest.secrets_in_clear) as writer:
+    with (
+        nullcontext(BundleWriter(None, windows=is_windows))
+        if dry_run
+        else write_bundle(path, windows=is_windows, private=manifest.secrets_in_clear)
+    ) as writer:
         writer.add(PLAN_NAME, encode_plan(bundled_plan))
         for name, file in sorted(files.items()):
             if not file.is_dir():
@@ -187,7 +202,7 @@ def stage(plan: TargetPlan, machine: Machine, config: StageConfig, path: Path) -
             if links := dependencies.links.get(file):
                 writer.add(f"{name}/{BUNDLED_LINKS}", msgspec.json.encode(links, order="sorted"))
         add_private_sources(writer, files, config.vault)
-        _add_origins(writer, files, dependencies, SyncMemory(config.project.folder))
+        _add_origins(writer, files, dependencies, config.memory)
         # This follows the files, so that a real preflight.yml among them wins over the empty one.
         _mark_project(writer, project_of(playbook.parent), layout)
         for name, content in secrets.items():
@@ -204,8 +219,23 @@ def _add_origins(
         if folder in dependencies.folders and folder.is_dir():
             names = [each for each in dependencies.folders[folder] if (folder / each).is_file()]
             even_if_whole = folder in dependencies.synced  # other builds stay reproducible
-            if origin := memory.origin_to_bundle(folder, names, even_if_whole=even_if_whole):
+            stamps = partial(_source_stamps, folder, dependencies)
+            origin = memory.origin_to_bundle(
+                folder, names, even_if_whole=even_if_whole, stamps=stamps
+            )
+            if origin:
                 writer.add(f"{name}/{BUNDLED_ORIGIN}", origin)
+
+
+def _source_stamps(folder: Path, dependencies: Dependencies) -> set[str]:
+    """Return the stamps that the tasks would find for a source, whether or not it is a build."""
+    selections = (patterns for path, patterns in dependencies.selections if path == folder)
+    stamps: set[str] = set()
+    for patterns, is_build in product(selections, (False, True)):
+        with suppress(PreflightError):  # only a build may have links to folders
+            tree = scan_now(folder, Excludes(list(patterns)), is_build=is_build, finder_files=False)
+            stamps.add(source_stamp(tree))
+    return stamps
 
 
 def _variables(plan: TargetPlan, texts: list[Text]) -> dict[str, object]:

@@ -33,9 +33,12 @@ _MAX_COMPRESSED_RATIO = 0.97
 
 
 class BundleWriter:
-    """Adds files to a bundle and records their checksums. See :func:`write_bundle`."""
+    """Adds files to a bundle and records their checksums. See :func:`write_bundle`.
 
-    def __init__(self, archive: ZipFile, *, windows: bool) -> None:
+    Without an ``archive``, it only checks that the files could be added.
+    """
+
+    def __init__(self, archive: ZipFile | None, *, windows: bool) -> None:
         self.files: dict[str, BundledFile] = {}
         self._archive = archive
         self._windows = windows
@@ -45,12 +48,19 @@ class BundleWriter:
         if name in self.files:
             raise ConfigError(f"two files of the bundle would be named {name!r}")
         check_names([name], windows=self._windows)
-        self.files[name] = add_file(self._archive, name, content, mode)
+        if self._archive is not None:
+            self.files[name] = add_file(self._archive, name, content, mode)
+            return
+        if isinstance(content, Path):
+            content.open("rb").close()
+        self.files[name] = BundledFile(sha256="", size=0, mode=mode)
 
     def finish(self, manifest: Manifest, sign: Sign | None = None) -> Manifest:
         """Write and return the completed manifest. No file may be added afterwards."""
         check_names(self.files, windows=self._windows)
         manifest = msgspec.structs.replace(manifest, files=self.files)
+        if self._archive is None:
+            return manifest
         data = encode_manifest(manifest)
         add_file(self._archive, MANIFEST_NAME, data)
         if sign is not None:

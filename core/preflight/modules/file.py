@@ -32,7 +32,8 @@ version](../transfers.md#protect-git-ignored-videos-when-several-people-apply).
 An existing file keeps its mode, owner and group unless you set them. A new file gets the mode 0644,
 or 0755 if its source is executable. Every account can read such a file, so a task without a `mode`
 fails if [its source is private](../warnings.md#private_source), or if it [writes a
-secret](../secrets.md#set-the-permissions-of-a-file-that-contains-a-secret).
+secret](../secrets.md#set-the-permissions-of-a-file-that-contains-a-secret). A source that Git
+tracks never counts as private, whatever its mode, so set `mode: "0600"` for a committed key.
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
 [makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.

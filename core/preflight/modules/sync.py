@@ -16,8 +16,8 @@
 
 Each file gets the [permissions](file.md#set-a-files-permissions-and-owner) that the module `file`
 would give it. Without `mode`, every account can read a new file, so the task fails if [a source
-file is private](../warnings.md#private_source). A new file inherits its folder's default ACL and
-setgid group.
+file is private](../warnings.md#private_source). A source that Git tracks never counts as private,
+whatever its mode. A new file inherits its folder's default ACL and setgid group.
 
 If you run `chmod +x` on a source file, the next apply makes its copy executable too. The copy keeps
 its mode in these three cases:

@@ -11,8 +11,9 @@ import math
 import os
 import secrets
 import threading
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from contextlib import suppress
+from functools import cached_property
 from pathlib import Path
 from typing import Literal
 
@@ -36,6 +37,11 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     version: Literal[1] = 1
     checkout: str
     ignored: frozenset[str] | None  # None if Git ignores the folder as a whole
+    applied_to: frozenset[str] = frozenset()  # see :meth:`SyncMemory.origin_to_bundle`
+
+    def is_untouched_for(self, target: str, dest: str) -> bool:
+        """Return whether the source was staged just as the checkout last applied it to a folder."""
+        return _file_name(target, dest) in self.applied_to
 
 
 class SyncedFolder(msgspec.Struct, frozen=True, kw_only=True):
@@ -126,11 +132,7 @@ class SyncMemory:
 
     def load(self, target: str, dest: str) -> SyncedFolder | None:
         """Return what is known of a target's folder, or ``None`` at the first sight of it."""
-        if self._folder:
-            with suppress(OSError, ValueError, msgspec.DecodeError):
-                data = (self._folder / _file_name(target, dest)).read_bytes()
-                return msgspec.json.decode(data, type=SyncedFolder)
-        return None
+        return _read(self._folder / _file_name(target, dest)) if self._folder else None
 
     def save(self, target: str, dest: str, synced: SyncedFolder) -> None:
         if self._folder:
@@ -139,16 +141,45 @@ class SyncMemory:
                 atomic_write(self._folder / _file_name(target, dest), msgspec.json.encode(synced))
 
     def origin_to_bundle(
-        self, source: Path, names: Collection[str], *, even_if_whole: bool
+        self,
+        source: Path,
+        names: Collection[str],
+        *,
+        even_if_whole: bool,
+        stamps: Callable[[], Collection[str]] = tuple,
     ) -> bytes:
-        """Return the content of :data:`BUNDLED_ORIGIN`, or nothing if it has nothing to say."""
+        """Return the content of :data:`BUNDLED_ORIGIN`, or nothing if it has nothing to say.
+
+        A bundle has neither this memory nor the files' times. So the origin lists the folders whose
+        ``source_stamp`` is among the ``stamps`` that the source has now.
+        """
         ignored = self.ignored(str(source), names)
-        if ignored is None and not (even_if_whole and self.is_in_git(str(source))):
+        if ignored is None and not self.is_in_git(str(source)):
+            return b""
+        applied_to = frozenset[str]()
+        if (ignored is None or ignored.names) and (last := self._source_stamps):
+            current = stamps()
+            applied_to = frozenset(name for name in last if last[name] in current)
+        if ignored is None and not (even_if_whole or applied_to):
             return b""
         if not (checkout := self.checkout_id(create=ignored is None or bool(ignored.names))):
             return b""
-        origin = Origin(checkout=checkout, ignored=ignored.names if ignored else None)
+        ignored_names = ignored.names if ignored else None
+        origin = Origin(checkout=checkout, ignored=ignored_names, applied_to=applied_to)
         return msgspec.json.encode(origin, order="deterministic")
+
+    @cached_property
+    def _source_stamps(self) -> dict[str, str]:
+        """The ``source_stamp`` of each folder that has one, by the name of its file."""
+        files = self._folder.glob("*.json") if self._folder else ()
+        found = ((file.name, _read(file)) for file in files)
+        return {name: each.source_stamp for name, each in found if each and each.source_stamp}
+
+
+def _read(file: Path) -> SyncedFolder | None:
+    with suppress(OSError, ValueError, msgspec.DecodeError):
+        return msgspec.json.decode(file.read_bytes(), type=SyncedFolder)
+    return None
 
 
 def bundled_origin(source: str) -> Origin | None:

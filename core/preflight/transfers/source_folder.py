@@ -109,14 +109,16 @@ async def scan_source(
         with _scan_lock:
             if key not in _latest_scans or _latest_scans[key][0] < ticket:
                 started = next(_tickets)
-                tree = _scan(path, Excludes(exclude), is_build=is_build, finder_files=finder_files)
+                excludes = Excludes(exclude)
+                tree = scan_now(path, excludes, is_build=is_build, finder_files=finder_files)
                 _latest_scans[key] = started, tree
             return _latest_scans[key][1]
 
     return await run_in_thread(scan)
 
 
-def _scan(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bool) -> Tree:
+def scan_now(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bool) -> Tree:
+    """Like :func:`scan_source`, but blocks, and shares no scan."""
     if is_build and packed.isfile(path):
         folder, found = path.parent, [Found(path.name, packed.stat(path))]
     else:

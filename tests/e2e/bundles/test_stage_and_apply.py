@@ -652,3 +652,31 @@ def test_plugin_is_never_given_a_part_of_a_folder(site):
     result = site.run("apply", "--bundle", site.lobby, "-t", "lobby", "-e", "folder=./slides")
     assert (result.returncode, os.listdir(site.out)) == (1, [])
     assert "only a part of ./slides" in result.stdout
+
+
+@pytest.mark.parametrize(
+    ("task", "cause"),
+    [
+        ({"file": {"content": "{{ password }}", "dest": "a"}}, "plaintext_password"),
+        ({"file": {"src": "{{ target.name }}.txt", "dest": "a"}}, "second.txt"),
+    ],
+)
+def test_refusal_of_a_later_machine_leaves_the_stick_as_it_was(site, task, cause):
+    hosts = [
+        {"name": name, "transport": "local", "vars": {"password": password}}
+        for name, password in (("first", ""), ("second", "never-told"))
+    ]
+    site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
+    site.write("first.txt", "")
+    site.write("site.yml", json.dumps({"tasks": [task]}))
+    assert cause in site.stage().stderr
+    assert not site.stick.exists()
+
+    site.write("site.yml", "tasks: [{file: {content: old, dest: a}}]")
+    assert site.stage().returncode == 0
+    earlier = {file: file.read_bytes() for file in site.stick.iterdir()}
+    site.write("site.yml", json.dumps({"tasks": [task]}))
+    refused = site.stage()
+    assert (refused.returncode, refused.stdout) == (2, "")
+    assert {file: file.read_bytes() for file in site.stick.iterdir()} == earlier
+    assert site.stage("-t", "first").returncode == 0

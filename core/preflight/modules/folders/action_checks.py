@@ -11,7 +11,7 @@ source lacks the content, the upload is cleared away like any unfinished one.
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import partial
 
 from preflight.action_rules import FileTrial, Folder
@@ -19,12 +19,14 @@ from preflight.builtin_actions import folder_rules
 from preflight.events import RejectedFile
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.undoing import is_forbidden
+from preflight.transfers.deletion import is_content, is_placeholder
 from preflight.transfers.goal import Goal, Item
 from preflight.transfers.posix import PosixFolders
 from preflight.transfers.reconnecting import reconnecting
 from preflight.transfers.staged_names import StagedNames, rejected_name, verdicts_among
 from preflight.transfers.staging import staged_name
 from preflight.transfers.tree import Tree
+from preflight.warnings import Warn
 
 
 def without_litter(goal: Goal, ctx: TaskContext) -> Goal:
@@ -43,6 +45,27 @@ def judge_names(goal: Goal, dest: Tree, ctx: TaskContext) -> None:
         for warning in rules.judge_names(_folder(goal, dest, ctx)):
             if warning.name != named:
                 ctx.warn(warning)
+
+
+def check_content_remains(
+    goal: Goal, dest: Tree, removals: Iterable[str], ctx: TaskContext
+) -> None:
+    """Object to deleting the last files that show, for a source with only notes or the like."""
+    if not (trial := folder_rules(goal.path).trial):
+        return
+    folder = _folder(goal, dest, ctx)
+    content = (name for name in folder.names if is_content(name, "file"))
+    if all(map(is_placeholder, content)) or trial.refused_names(folder):
+        return  # check_emptying or the trial's own warning speaks of these
+    lost = folder._replace(names=[name for name in removals if dest.entries[name].kind == "file"])
+    left = folder._replace(names=[*folder.names, *(goal.kept & dest.entries.keys())])
+    if trial.candidates(lost) and not trial.candidates(left):
+        ctx.warn(
+            Warn.FOLDER_EMPTIED.saying(
+                f"the source {goal.origin} has nothing that the player can show, so delete would "
+                f"leave nothing to show in {goal.path}: add the videos or images to the source"
+            )
+        )
 
 
 async def reject_known_files(goal: Goal, dest: Tree, ctx: TaskContext) -> Goal:

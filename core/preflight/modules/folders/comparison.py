@@ -47,7 +47,7 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.modules.apps.manifest import Manifest, manifest_from_stamps, read_manifest
 from preflight.modules.apps.stamps import stamped_files
 from preflight.modules.apps.warnings import build_warnings, saving_warning
-from preflight.modules.folders.action_checks import judge_names
+from preflight.modules.folders.action_checks import check_content_remains, judge_names
 from preflight.modules.folders.lfs import allow_pointers, lacking_content
 from preflight.modules.folders.saving import BackupCleanup, plan_savings
 from preflight.system.listing import first_few
@@ -215,6 +215,7 @@ async def inspect_folder(
     dest.writable = dest.writable or _is_yet_to_be_prepared(goal, dest, ctx)
     found = await compare(goal, dest, permissions, installed, ctx)
     check_emptying(goal, dest, found.plan.steps, ctx)
+    check_content_remains(goal, dest, found.plan.steps.removals, ctx)
     # The source has only Git LFS pointers for these files. If that is allowed, copy the pointers.
     if found.pointers:
         await allow_pointers(goal, found.pointers, dest, found.plan.steps, ctx)

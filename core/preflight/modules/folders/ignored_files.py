@@ -115,7 +115,11 @@ class IgnoredFiles:
             is_whole, self._ignored = bool(self._ignored.names), None
         if is_whole and not self._source.joined and await run_in_thread(self._comes_from_git):
             own = await self._checkout_id(create=True)
-            self._whole = IgnoredFolder(self._source, self._dest, own, self._synced)
+            origin = await run_in_thread(self._git.bundled_origin)
+            untouched = bool(origin and origin.is_untouched_for(self._target_name, self._folder))
+            self._whole = IgnoredFolder(
+                self._source, self._dest, own, self._synced, was_untouched=untouched
+            )
 
     async def find_kept(self, ctx: TaskContext) -> frozenset[str]:
         """Return the files that the task must leave alone, and warn of what it leaves or undoes."""

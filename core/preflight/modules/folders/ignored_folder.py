@@ -43,15 +43,21 @@ from preflight.warnings import Warn
 
 
 class IgnoredFolder:
-    """Applies the rule for ``checkout``, which remembers the folder ``dest`` as ``synced``."""
+    """Applies the rule for ``checkout``, which remembers the folder ``dest`` as ``synced``.
 
-    def __init__(self, source: Tree, dest: Tree, checkout: str, synced: SyncedFolder) -> None:
+    A bundle remembers nothing, so ``stage`` has found out whether its source ``was_untouched``.
+    """
+
+    def __init__(
+        self, source: Tree, dest: Tree, checkout: str, synced: SyncedFolder, *, was_untouched: bool
+    ) -> None:
         self._source = source
         self._dest = dest
         self._folder = fold_name(dest.root, dest)
         self._checkout = checkout
         self._synced = synced
-        self._stamp = _digest(source, with_times=True)
+        self._stamp = source_stamp(source)
+        self._is_untouched = was_untouched or self._stamp == synced.source_stamp
         self._note: FolderNote | None = None
         self._is_left_alone = False
 
@@ -82,7 +88,7 @@ class IgnoredFolder:
         self, goal: Goal, surplus: set[str], ctx: TaskContext
     ) -> set[str]:
         """Return what an untouched source would change."""
-        if not goal.delete or self._stamp != self._synced.source_stamp:
+        if not (goal.delete and self._is_untouched):
             return set()
         changes = set(await find_differing(goal, self._dest, ctx))
         if not is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
@@ -91,8 +97,7 @@ class IgnoredFolder:
 
     async def is_held_back(self, goal: Goal, ctx: TaskContext) -> bool:
         """Warn if a source that differs from the folder is stale. Return whether it must wait."""
-        is_untouched = self._stamp == self._synced.source_stamp
-        latest = (await self._read(ctx)).latest if is_untouched else None
+        latest = (await self._read(ctx)).latest if self._is_untouched else None
         if latest is None or latest.checkout == self._checkout:
             return False
         if latest.content != _digest(self._source, keep=goal.keep):
@@ -172,6 +177,11 @@ class IgnoredFolder:
 
 def _notes_names(ctx: TaskContext) -> bool:
     return Warn.OTHERS_FILES_DELETED not in ctx.ignored_warnings
+
+
+def source_stamp(source: Tree) -> str:
+    """Return a digest that changes whenever a file of the source is written."""
+    return _digest(source, with_times=True)
 
 
 def _digest(source: Tree, *, with_times: bool = False, keep: Sequence[str] = ()) -> str:

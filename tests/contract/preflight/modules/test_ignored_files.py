@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 from functools import partial
@@ -1028,3 +1029,32 @@ async def test_wholly_ignored_source_spares_the_films_of_both_kinds_of_note(
     await sync(clone(tmp_path / "bob", "b.mp4", ignore=b"films/"), delete=False)
     forbid(bench, "others_files_deleted")
     assert await sync(clone(tmp_path / "job", ignore=b"films/")) == {"a.mp4", "b.mp4"}
+
+
+@pytest.mark.tier("full")
+@pytest.mark.parametrize("ignored", [[], ["others_files_deleted"]])
+def test_bundle_holds_back_a_build_that_was_not_rebuilt(tmp_path, player, ignored):
+    anna, bob = team(tmp_path, player, ignore=b"films/")
+    task = {"src": "films", "dest": str(player), "delete": True, "exclude": ["*.map"]}
+    for site in anna, bob:
+        site.playbook({"sync": task, "ignore_warnings": ignored})
+        site.write("films/list", site.folder.name)
+        site.write("films/app.map", "")
+        site.run("apply", "site.yml")
+    report = apply_bundle(anna, code=1)
+    assert "does not bring back an earlier state" in report
+    assert (player / "list").read_text() == "bob"
+    bob.run("apply", "site.yml")
+    anna.write("films/list", "rebuilt")
+    apply_bundle(anna)
+    assert (player / "list").read_text() == "rebuilt"
+
+
+def test_report_does_not_call_a_held_back_change_ok(tmp_path, player):
+    anna, bob = team(tmp_path, player, ignore=b"films/")
+    for site in anna, bob:
+        site.write("films/list", site.folder.name)
+        site.run("apply", "site.yml")
+    report = anna.run("apply", "site.yml", code=1)
+    assert re.search(r"\[1/1\] .* held back", report)
+    assert "targets 1 with a change held back; tasks 1 held back; 1 error; exit 1" in report

@@ -48,6 +48,8 @@ async def test_unplayable_files_hold_back_only_themselves(sync, bench, tmp_path)
         ("notes.docx", "media_unplayable"),
         ("cut.mp4", "media_unplayable"),
         ("README.txt", "folder_emptied"),
+        ("notes.txt", "folder_emptied"),
+        ("a.srt", "folder_emptied"),
     ],
 )
 async def test_nothing_changes_if_nothing_playable_would_remain(sync, tmp_path, last, warning):
@@ -57,3 +59,9 @@ async def test_nothing_changes_if_nothing_playable_would_remain(sync, tmp_path, 
     with pytest.raises(WarningError, match=warning):
         await sync("cut.mp4")
     assert read_tree(tmp_path / "player").items() >= FILMS.items()
+
+
+async def test_notes_beside_a_film_do_not_stop_a_deletion(sync, tmp_path):
+    (tmp_path / "films/a.mp4").unlink()
+    write_tree(tmp_path / "films", {"notes.txt": b"1"})
+    assert await sync() == {"b.mp4": b"b", "notes.txt": b"1"}
