@@ -71,7 +71,7 @@ class ActionTotals:
 
 
 def _is_quiet(event: TaskFinished, folds_steps: bool) -> bool:
-    if event.needs_restart or event.reason == Reason.NOT_AS_REVIEWED:
+    if event.needs_restart or event.held_back or event.reason == Reason.NOT_AS_REVIEWED:
         return False
     if folds_steps and event.status in ("changed", "ignored"):  # the report describes the changes
         return is_waiting(event) or (event.status == "changed" and not event.error)

@@ -147,6 +147,8 @@ class TextView:
         self._not_as_reviewed: set[str] = set()  # targets on which the review refused a task
         self._explained: set[str] = set()  # targets with a line of their own among the failures
         self._waiting_tasks = 0
+        self._held_back_tasks = 0  # that have changed nothing else
+        self._held_back_targets: set[str] = set()
         self._partly_failed_tasks = 0
         self._ok_targets: set[str] = set()
         self._script: OneTask | None = None
@@ -234,6 +236,9 @@ class TextView:
             case TaskFinished():
                 self._partly_failed_tasks += event.status == "changed" and bool(event.error)
                 self._waiting_tasks += event.status == "ignored" and is_waiting(event)
+                if event.held_back:
+                    self._held_back_tasks += event.status == "ok"
+                    self._held_back_targets.add(event.target)
                 if event.status != "skipped":
                     self._begun.add(event.target)
                 has_shown_output = self._verbose and not self._actions.is_folded(event)
@@ -414,6 +419,10 @@ class TextView:
         if event.status == "ignored" and is_waiting(event):
             status, reason = ("waits", "changed"), ""
             message = _why_waiting(event)
+        elif event.held_back and event.status == "ok":
+            status = ("held back", "failed")
+        elif event.held_back and event.status == "changed":
+            reason = ", partly held back"
         restart = "; needs a restart" if event.needs_restart else ""
         outlook = event.outlook or Outlook()
         name_of = partial(self._name_of, event)
@@ -603,7 +612,9 @@ class TextView:
         loose_errors = len(self._results.loose_errors.lines())
         errors = f"{pluralize(loose_errors, 'error')}; " if loose_errors else ""
         decided = replace(event.tasks, ignored=event.tasks.ignored - self._waiting_tasks)
-        tasks = _format_counts(decided, dry_run=self._results.is_check)
+        decided = replace(decided, ok=decided.ok - self._held_back_tasks)
+        held_back = [f"{self._held_back_tasks} held back"] if self._held_back_tasks else []
+        tasks = _format_counts(decided, *held_back, dry_run=self._results.is_check)
         if self._waiting_tasks:
             tasks += f", {self._waiting_tasks} waiting"
         if self._partly_failed_tasks and not self._results.is_check:
@@ -612,11 +623,14 @@ class TextView:
         # The records of earlier releases call a target ok if the review only made it skip tasks.
         targets, refused = event.targets, len(self._ok_targets & self._not_as_reviewed)
         targets = replace(targets, ok=targets.ok - refused, refused=targets.refused + refused)
+        behind = len((self._ok_targets & self._held_back_targets) - self._not_as_reviewed)
+        targets = replace(targets, ok=targets.ok - behind)
+        held_back = [f"{behind} with a change held back"] if behind else []
         is_allowed = event.status == "failed" and event.exit_code == 0  # by --allow-offline
         self._write_event(
             event,
             ("INCOMPLETE", "cancelled") if is_allowed else (event.status.upper(), status),
-            f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(targets)}; "
+            f" in {event.elapsed_ms / 1000:.1f} s: targets {_format_counts(targets, *held_back)}; "
             f"{counts}{errors}{warnings}exit {event.exit_code}",
         )
 
@@ -642,10 +656,10 @@ def _seconds(elapsed_ms: float) -> str:
 def _discard(_line: str) -> None: ...
 
 
-def _format_counts(counts: Counts | TargetCounts, *, dry_run: bool = False) -> str:
+def _format_counts(counts: Counts | TargetCounts, *more: str, dry_run: bool = False) -> str:
     parts = [
         f"{getattr(counts, name)} {status_word(name, dry_run=dry_run).replace('_', ' ')}"
         for name in counts.__struct_fields__
         if getattr(counts, name)
     ]
-    return ", ".join(parts) or "none"
+    return ", ".join([*parts, *more]) or "none"
