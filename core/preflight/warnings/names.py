@@ -32,6 +32,7 @@ class Warn(StrEnum):
     alphabetical order. A released name that is deleted moves to ``RETIRED``.
     """
 
+    _value_: str
     default: Default
 
     def __new__(cls, name: str, default: Default = Default.WARN) -> Self:

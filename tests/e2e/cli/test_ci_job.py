@@ -172,7 +172,7 @@ def test_attach_follows_a_run_to_its_end(preflight, tmp_path):
     with RunningCommand(tmp_path, ["apply", "site.yml"], events=True) as run:
         run.wait_for("task_started", name="Wait")
         (tmp_path / "look.yml").write_text("tasks: []\n")
-        assert preflight("apply", "look.yml").code == 0  # a newer run that has finished
+        assert preflight("check", "look.yml").code == 0  # a newer run that has finished
         with RunningCommand(tmp_path, ["attach"], events=True) as follower:
             follower.wait_for("task_started", name="Wait")
             (tmp_path / "go").touch()

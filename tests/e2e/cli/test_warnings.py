@@ -22,7 +22,7 @@ def project(tmp_path_factory):
     (folder / "clean.yml").write_text("tasks: [{shell: {cmd: echo}}]")
     (folder / "site.yml").write_text(
         "tasks:\n"
-        "  - shell: {cmd: echo, args: ['{vars.x1}', '{{ facts.own.room == 1 }}']}\n"
+        "  - shell: {cmd: echo, args: ['{vars.x1}', '{{ facts.own.room is none }}']}\n"
         "  - shell: {cmd: printf, args: ['{vars.x2}']}\n"
     )
     return folder

@@ -91,14 +91,13 @@ def test_map_in_an_expression_of_preflight_1(tmp_path):
 
 def test_misread_names_draw_a_warning(tmp_path):
     suspect = {
-        "env == 'prod'": "write vars.env",
-        "target.port == 1": "write vars.target",
         "'lobbby' in target.groups": "no group 'lobbby'; did you mean 'lobby'?",
         "'cinema' in target.groups": "no group 'cinema': correct the name",
         "facts.os.version is version(22.10, '==')": "read as 22.1: write '22.10' in quotes",
         "facts.os.version is version('12', '=>')": "version has no operator '=>'",
     }
     fine = [
+        "env == 'prod' and target.port == 1",
         "facts.os.version is version(22.04, 'ge') or facts.os.version is version('22.10')",
         "vars.env == 'prod' and env.HOME and env[vars.env]",
         "'lobby' in target.groups and target.name == 'foyer' and target.name in 'foyers'",
