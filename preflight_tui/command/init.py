@@ -68,7 +68,7 @@ targets: all  # for now, that is the placeholder in preflight.yml
 # Change one machine first, and go on only if it is healthy: see `preflight help waves`.
 rollout:
   waves: [1, 25%, rest]
-  # soak: 2m  # each wave must stay healthy for this long
+  # soak: 2m  # each wave must stay healthy for this long (default: 30s)
 
 # These checks run after the tasks. Add one for your exhibit: see `preflight help health`.
 # To see this sample fail, create the file out-of-order in the home folder of the machine's login.

@@ -158,7 +158,7 @@ async def test_a_run_asks_only_for_the_checks_that_it_ran(command, skipped):
 
 async def test_only_the_machine_that_a_rollout_is_changing_is_left_out():
     task = "{shell: {script: 'touch began; until [ -e go ]; do sleep 0.1; done'}}"
-    edit("site.yml", "tasks:", f"rollout: {{waves: [1, rest]}}\ntasks:\n  - {task}")
+    edit("site.yml", "tasks:", f"rollout: {{waves: [1, rest], soak: 0}}\ntasks:\n  - {task}")
     apply = asyncio.create_task(run("apply", "site.yml"))
     try:
         await eventually(Path("began").exists)

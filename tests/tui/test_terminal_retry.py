@@ -53,7 +53,7 @@ def test_a_rollout_asks_the_console_that_started_it(tmp_path: Path) -> None:
         'health: [{assert: {that: "[1][5] == 1"}}]\n'
     )
     with tmux(tmp_path) as terminal:
-        terminal.start([*command, "--waves", "1,rest"])
+        terminal.start([*command, "--waves", "1,rest", "--soak", "0"])
         terminal.sees("alpha has unknown health", "Accept it")
         assert not (tmp_path / "beta").exists()
         terminal.keys("A")

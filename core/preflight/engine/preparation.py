@@ -211,6 +211,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         bad change would find them up to date, and break one more.
         """
         options, retry = self.request.rollout.over(self.playbook.rollout), self.request.retry
+        options = options.with_default_soak(has_health=any(p.health_of_apply for p in self.plans))
         targets = [plan.host.name for plan in self.plans]
         unproven = set(retry.unproven if retry else ())
         without_tasks = {plan.host.name for plan in self.plans if not plan.tasks}

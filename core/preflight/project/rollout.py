@@ -11,6 +11,7 @@ from msgspec import Meta
 from preflight.project.settings import parse_duration
 
 REST = "rest"
+DEFAULT_SOAK = "30s"
 _AMOUNT = re.compile(r"([0-9]{1,9})(%?)")
 _LIKE_A_NUMBER = re.compile(r"[-+]?[0-9.]*\s*%?")
 
@@ -35,6 +36,15 @@ class RolloutOptions(
         return msgspec.structs.replace(
             defaults, **{key: value for key, value in given.items() if value is not None}
         )
+
+    def with_default_soak(self, *, has_health: bool) -> RolloutOptions:
+        """Return these options with the soak that waves get unless they say otherwise.
+
+        Without it, a change that takes a few seconds to crash the app would reach every target.
+        """
+        if self.waves is None or not has_health:
+            return self
+        return self.over(RolloutOptions(soak=DEFAULT_SOAK))
 
 
 def parse_waves(value: object) -> list[str]:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from preflight.project.rollout import PARSERS, RolloutOptions
+from preflight.project.rollout import DEFAULT_SOAK, PARSERS, RolloutOptions
 from preflight.project.settings import Settings, parse_duration
 from preflight.project.warning_names import unknown_warning
 from preflight_tui.command.shared.flag_options import Group
@@ -304,7 +304,7 @@ def add_rollout_flags(parser: ArgumentParser) -> None:
         "--soak",
         type=checked_by(PARSERS["soak"]),
         metavar="TIME",
-        help="how long each wave must stay healthy (default: 0)",
+        help=f"how long each wave must stay healthy (default: {DEFAULT_SOAK} with health checks)",
         group=Group.ROLLOUT,
         position=2,
     )

@@ -208,15 +208,16 @@ def _start(
     named = ["apply", path, *home.target_args(names, by_name=True), *flags]
     shown = fit_width(plain(line), _MAX_COMMAND_CHARS).rstrip()
     scope = [scope_line(home, home.playbook_label(playbook), names)]
-    own = home.reports.get(playbook, Report()).rollout
-    usual = halted.over(own) if halted else own
+    report = home.reports.get(playbook, Report())
+    own = report.rollout
+    usual = (halted.over(own) if halted else own).with_default_soak(has_health=report.has_health)
     rollout = waves.over(own) if waves else usual
     halts = (halt for status in home.statuses(names) for halt in status.halts)
     scope += [[(text, "warning")] for text in halt_lines(halts)[:_MAX_HALTS]]
     scope += [*_waves_line(home, rollout, names), *cautions(home, names)]
     variables = home.choices.variables.get(playbook, ())
     scope += variable_notes(home.folder, Path(playbook), names, variables)
-    if errors := home.reports.get(playbook, Report()).errors:  # they may concern other machines
+    if errors := report.errors:  # they may concern other machines
         problem = f"It has {pluralize(len(errors), 'error')}: {one_line(errors[0].message)}"
         scope.append([(problem, "error")])
     if left_out:

@@ -18,14 +18,14 @@ def test_first_apply_passes_and_a_bad_change_stops_at_one_machine(tmp_path):
         for name in "abc":
             variables = f"{{content_folder: {tmp_path / name}}}"
             config.write(f"    - {{name: {name}, transport: local, vars: {variables}}}\n")
-    for command in (["apply", "site.yml"], ["status", "--exit-code"], ["watch"]):
+    for command in (["apply", "site.yml", "--soak=0"], ["status", "--exit-code"], ["watch"]):
         outcome = preflight(tmp_path, *command, env=env)
         assert outcome.code == 0, outcome
 
     with (tmp_path / "site.yml").open("a") as playbook:
         playbook.write('  - file: {dest: "{{ content_folder }}/welcome.txt", ensure: absent}\n')
         playbook.write('  - file: {dest: "{{ home }}/out-of-order", content: ""}\n')
-    halted = preflight(tmp_path, "apply", "site.yml", "-e", "greeting=Hi", env=env)
+    halted = preflight(tmp_path, "apply", "site.yml", "-e", "greeting=Hi", "--soak=0", env=env)
     assert halted.code == 1
     assert "If a value of -e caused the halt" in halted.out
     assert [name for name in "abc" if (tmp_path / name / "welcome.txt").exists()] == ["b", "c"]
@@ -37,11 +37,11 @@ def test_health_check_needs_neither_the_sample_tasks_nor_their_variables(tmp_pat
     site = tmp_path / "site.yml"
     own = f"  - {{tags: [mine], file: {{dest: {tmp_path}/mine, content: hi}}}}\n"
     site.write_text(site.read_text() + own)
-    assert preflight(tmp_path, "apply", "site.yml", "--tags", "mine").code == 0
+    assert preflight(tmp_path, "apply", "site.yml", "--tags", "mine", "--soak=0").code == 0
     site.write_text(site.read_text().partition("\ntasks:")[0] + f"\ntasks:\n{own}")
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
-    for command in ("apply", "health"):
-        assert preflight(tmp_path, command, "site.yml").code == 0
+    for command in (["apply", "--soak=0"], ["health"]):
+        assert preflight(tmp_path, *command, "site.yml").code == 0
 
 
 @pytest.mark.tier("full")

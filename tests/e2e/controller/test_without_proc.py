@@ -82,7 +82,7 @@ def test_tour_of_the_demo(tmp_path):
 @pytest.mark.tier("ci")
 def test_new_project_applies(tmp_path):
     run(tmp_path, "init")
-    run(tmp_path, "apply", "site.yml")
+    run(tmp_path, "apply", "site.yml", "--soak=0")
     (page,) = tmp_path.rglob("welcome.txt")
     assert page.read_text().startswith("Welcome")
     run(tmp_path, "check", "site.yml", "--exit-code")

@@ -134,7 +134,7 @@ def test_mistyped_url_stops_at_the_first_machine(tmp_path, machine, site, url):
     site.status = 404
     with Debian13(tmp_path / "second") as second:
         write_inventory(tmp_path, first=machine, second=second)
-        output = apply(tmp_path, url=url, health=HEALTH, flags="--waves 1,rest", code=1)
+        output = apply(tmp_path, url=url, health=HEALTH, flags="--waves 1,rest --soak 0", code=1)
     assert "Unhealthy: first" in output
     assert "untouched: second" in output
 

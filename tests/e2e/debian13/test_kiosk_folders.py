@@ -147,7 +147,7 @@ def test_blank_build_stops_at_the_first_machine(tmp_path, machine):
         build(tmp_path, "one")
         apply(tmp_path, **inputs)
         build(tmp_path, "two", "throw 1")
-        output = apply(tmp_path, **inputs, flags="--waves 1,rest", code=1)
+        output = apply(tmp_path, **inputs, flags="--waves 1,rest --soak 0", code=1)
         assert "Unhealthy: first" in output
         assert second.run(f"ls {COPIES}/site/assets") == "one.js"
 
@@ -306,7 +306,9 @@ def test_extras_only_warn_without_a_network(tmp_path, machine, has_pulseaudio):
     session = machine.run("pgrep -x labwc")
     run(tmp_path, "preflight check site.yml --save review.json")
     run(tmp_path, "preflight apply --reviewed review.json")
-    apply(tmp_path, flags="--waves 1,rest", health=[{"shell": {"script": "pgrep -x labwc"}}])
+    apply(
+        tmp_path, flags="--waves 1,rest --soak 0", health=[{"shell": {"script": "pgrep -x labwc"}}]
+    )
     assert machine.run("pgrep -x labwc") == session
 
 

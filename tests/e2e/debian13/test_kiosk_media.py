@@ -43,18 +43,20 @@ def test_damaged_film_changes_no_screen_and_the_mended_one_both(tmp_path):
         whole = film.read_bytes()
         film.write_bytes(whole[:500])
         for _ in range(2):
-            assert "'a.mp4' (damaged" in apply(tmp_path, **inputs, flags="--waves 1,rest", code=1)
+            assert "'a.mp4' (damaged" in apply(
+                tmp_path, **inputs, flags="--waves 1,rest --soak 0", code=1
+            )
             assert [machine.run(shown) for machine in machines] == before
 
         film.write_bytes(whole)
         first.run(f"cp /tmp/film.mp4 {COPIES}/media/by-hand.mp4")
-        apply(tmp_path, **inputs, flags="--waves 1,rest")
+        apply(tmp_path, **inputs, flags="--waves 1,rest --soak 0")
         for machine in machines:
             wait_for_colour(machine, "#00f")
         first.run(f"test -f {COPIES}/media.saved/001_*/by-hand.mp4")
 
         film.write_bytes(whole[:500])
-        apply(tmp_path, **inputs, flags="--waves 1,rest", code=1)
+        apply(tmp_path, **inputs, flags="--waves 1,rest --soak 0", code=1)
         apply(tmp_path, url="about:blank", flags="--waves rest --soak 0")  # the emergency notice
 
 

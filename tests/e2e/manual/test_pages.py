@@ -72,6 +72,7 @@ SUBSTITUTIONS = {
     " | source": "",  # fish syntax
     " | Out-String | Invoke-Expression": "",  # PowerShell syntax
     "--soak 2m": "--soak 1s",
+    "site.yml --waves 1,rest": "site.yml --soak 0 --waves 1,rest",
     "FILE": "dist/bundles/*.zip",
     "/runs/ID": "/runs/*",
     "new NAME": "new mine",

@@ -124,7 +124,9 @@ def test_review_binds_what_a_waiting_task_reads(site: Site) -> None:
 @pytest.mark.tier("ci")
 def test_only_a_value_that_is_read_releases_a_held_change(site: Site) -> None:
     health = [sh("! grep -qs 666 {{ target.name }}.conf")]
-    site.playbook(write_list(site), targets="desks", health=health, rollout={"waves": [1]})
+    site.playbook(
+        write_list(site), targets="desks", health=health, rollout={"waves": [1], "soak": 0}
+    )
     site.apply()
     site.edit("preflight.yml", "7001", "666")
     site.apply(code=1)

@@ -11,6 +11,7 @@ import pytest
 from tests.support.site import Site, sh
 
 SHOW = {"name": "Show", "file": {"dest": "{{ screen }}", "content": "{{ page }} {{ style }}"}}
+ROLLOUT = {"waves": 1, "soak": 0}
 HEALTH = [
     {"name": "Page", **sh("test {{ page }} != typo")},
     {"name": "Browser", **sh("test ! -e {{ screen }}.dead && ! grep -q bad {{ screen }}")},
@@ -24,7 +25,7 @@ class Kiosks(Site):
             for n in "abc"
         ]
         self.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
-        self.playbook(SHOW, *more_tasks, health=HEALTH, vars={"style": style}, rollout={"waves": 1})
+        self.playbook(SHOW, *more_tasks, health=HEALTH, vars={"style": style}, rollout=ROLLOUT)
 
     def showing(self, text):
         return "".join(name for name in "abc" if text in self.read(name))
@@ -129,7 +130,7 @@ def test_an_unrelated_edit_takes_no_second_screen_in_a_fresh_checkout(site):
 @pytest.mark.tier("full")
 def test_an_edit_elsewhere_in_a_bad_folder_takes_no_second_screen_in_a_fresh_checkout(site):
     sync = {"sync": {"src": "web", "dest": str(site.folder / "{{ screen }}.web")}}
-    site.playbook(sync, health=[sh("! grep -rqs bad {{ screen }}.web")], rollout={"waves": 1})
+    site.playbook(sync, health=[sh("! grep -rqs bad {{ screen }}.web")], rollout=ROLLOUT)
     (site.folder / "web").mkdir()
     for name, text in [("index", "bad"), ("style", "new")]:
         site.write(f"web/{name}", text)
@@ -150,7 +151,7 @@ def test_a_revert_repairs_a_target_although_only_a_broken_one_has_the_old_conten
 @pytest.mark.tier("full")
 def test_a_retry_that_catches_up_warns_only_of_an_edit(site):
     guard = {**sh("test {{ screen }} != c"), "read_only": True}
-    site.playbook(guard, SHOW, health=HEALTH, vars={"style": "new"}, rollout={"waves": 1})
+    site.playbook(guard, SHOW, health=HEALTH, vars={"style": "new"}, rollout=ROLLOUT)
     site.apply(code=1)
     assert "before your edit" not in site.run("retry", code=1)
     assert "before your edit on a, b," in site.run("retry", "-e", "style=newer", code=1)
@@ -209,7 +210,7 @@ def test_a_fresh_checkout_runs_a_restart_that_failed(site):
 def test_a_restart_that_is_due_everywhere_takes_no_second_screen_in_fresh_checkouts(site):
     restart = {**sh("cp {{ screen }} {{ screen }}.live"), "on_change": ["Show"], "tags": "restart"}
     health = [sh("! grep -qs bad {{ screen }}.live")]
-    site.playbook(SHOW, restart, health=health, vars={"style": "bad"}, rollout={"waves": 1})
+    site.playbook(SHOW, restart, health=health, vars={"style": "bad"}, rollout=ROLLOUT)
     site.apply("--skip-tags", "restart")
     for _ in range(2):
         site.forget()
@@ -300,7 +301,7 @@ def test_a_broken_target_that_is_switched_off_holds_its_change_in_other_checkout
         action = {"name": "show", "inputs": {"page": {"type": "path"}, "dest": {}}, "tasks": [copy]}
         job.write("actions/show/action.yml", json.dumps(action))
         show = {"uses": "show", "with": {"page": "page", "dest": screen}}
-        job.playbook(show, health=[sh(f"! grep -q bad {screen}")], rollout={"waves": 1})
+        job.playbook(show, health=[sh(f"! grep -q bad {screen}")], rollout=ROLLOUT)
         job.write("page", page)
         return job
 
@@ -418,23 +419,23 @@ def test_the_console_repeats_the_whole_apply_of_a_halted_retry(site):
 def test_every_checkouts_check_warns_of_an_open_halt_and_offers_waves(site, flags):
     site.edit("preflight.yml", '{"inv', '{"warnings": {"rollout_stopped": "warn"}, "inv')
     site.playbook(SHOW, health=HEALTH, vars={"style": "bad"})
-    site.apply("--waves", "1,rest", code=1)
+    site.apply("--waves", "1,rest", "--soak", "0", code=1)
     for _ in ("with the record", "without"):
         report = site.run("check", "site.yml", *flags)
         assert report.count("the last rollout stopped at a") == 1
-        assert " --waves 1,rest\n" in report
+        assert " --waves 1,rest --soak 0\n" in report
         site.forget()
 
 
 @pytest.mark.tier("full")
 def test_a_check_does_not_warn_of_a_halt_that_a_colleague_has_closed(site):
     site.playbook(SHOW, health=HEALTH, vars={"style": "bad"})
-    site.apply("--waves", "1,rest", code=1)
+    site.apply("--waves", "1,rest", "--soak", "0", code=1)
     site.edit(
         "preflight.yml", '{"inventory"', '{"warnings": {"rollout_stopped": "error"}, "inventory"'
     )
     assert "rollout stopped at a" in site.run("check", "site.yml", code=1)
-    site.apply_elsewhere("-e", "style=new", "--waves", "1,rest")
+    site.apply_elsewhere("-e", "style=new", "--waves", "1,rest", "--soak", "0")
     assert "stopped at" not in site.run("check", "site.yml", "-e", "style=new")
 
 
@@ -476,6 +477,6 @@ def test_the_others_wait_before_an_edit_that_the_first_check_cannot_foresee(site
     site.apply(code=1)
     site.edit("preflight.yml", '{"inv', '{"warnings": {"broken_target_absent": "error"}, "inv')
     wipe = {"name": "Wipe", **sh("echo wiped >{{ screen }}")}
-    site.playbook(wipe, SHOW, health=HEALTH, vars={"style": "old"}, rollout={"waves": 1})
+    site.playbook(wipe, SHOW, health=HEALTH, vars={"style": "old"}, rollout=ROLLOUT)
     assert "broke a, so the others wait" in site.apply("-t", "b,c", code=1)
     assert site.showing("wiped") == "b"

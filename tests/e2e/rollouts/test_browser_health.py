@@ -148,7 +148,7 @@ def test_a_broken_page_halts_the_rollout_and_raises_one_alert(tmp_path, page):
         wait_until(lambda: GREEN in colours_on(screen))
 
         with RunningCommand(
-            site.folder, ["apply", "site.yml", "--waves", "1,rest"], events=True
+            site.folder, ["apply", "site.yml", "--waves", "1,rest", "--soak", "0"], events=True
         ) as rollout:
             assert rollout.wait_for("health_checked", target="first")["verdict"] == "healthy"
             wait_until((site.folder / "changed-first").exists)

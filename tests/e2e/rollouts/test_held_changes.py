@@ -146,7 +146,7 @@ def test_a_fix_of_the_broken_machines_own_value_releases_the_others(site):
 def test_a_change_is_held_although_the_first_wave_has_passed(site, dest):
     setting = {"file": {"dest": dest, "content": "new"}}
     site.playbook(setting, health=[sh("test {{ at }} = a || ! grep -q new {{ at }}")])
-    site.apply("--waves", "1", code=1)
+    site.apply("--waves", "1", "--soak", "0", code=1)
     site.apply(code=1)
     assert site.having("new") == "ab"
 

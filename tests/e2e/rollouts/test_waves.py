@@ -62,7 +62,9 @@ def test_a_bad_change_stops_at_one_target_until_it_is_fixed(site, flags):
 def test_a_notice_passes_a_slow_check_and_an_open_halt(site, flags):
     slow = "[ {{ target.name }}-{{ value }} != c-notice ] || until [ -e b ]; do sleep 0.05; done"
     health = [LOOK, {"shell": {"script": slow}, "timeout": "20s"}]
-    site.playbook(WRITE, health=health, vars={"value": "bad"}, rollout={"waves": [1, "rest"]})
+    site.playbook(
+        WRITE, health=health, vars={"value": "bad"}, rollout={"waves": [1, "rest"], "soak": 0}
+    )
     site.apply(code=1)
     notice = "-e", "value=notice", "--waves", "rest", "--soak", "0", *flags
     output = site.apply(*notice, "-t", "!a")
@@ -83,7 +85,7 @@ def test_all_at_once_does_not_begin_with_a_machine_that_stays_broken(site, value
 def test_the_fix_reaches_the_whole_halted_wave(site):
     look = {"shell": {"script": "! grep -q bad {{ target.name }} || test {{ target.name }} = a"}}
     site.playbook(WRITE, {**sh("true"), "barrier": True}, health=[look], vars={"value": "bad"})
-    site.apply("--waves", "2", code=1)
+    site.apply("--waves", "2", "--soak", "0", code=1)
     site.run("retry", "-e", "value=good")
     assert values(site) == ["good"] * 3
 
@@ -134,7 +136,7 @@ def test_a_retry_does_not_pass_the_canary_with_outdated_content(site, flags):
 def test_a_retry_watches_the_passed_waves_without_repeating_them(site, flags):
     gate = sh("test {{ target.name }} = a || sh ./fix")
     site.playbook(gate, sh("echo ran >> {{ target.name }}"), health=[LOOK])
-    site.apply("--waves", "1", code=1)
+    site.apply("--waves", "1", "--soak", "0", code=1)
     site.run("retry", *flags, code=1)  # the retry of this retry must not forget a
     site.write("fix", "echo bad >> a")
     assert "a is unhealthy" in site.run("retry", "--soak", "1ms", *flags, code=1)
@@ -145,7 +147,7 @@ def test_a_passed_target_is_not_refused_for_an_edit_and_leaves_nothing_to_retry(
     site.playbook(
         sh("test {{ target.name }} = a -o {{ value }} = 2"), WRITE, health=[LOOK], vars={"value": 1}
     )
-    site.apply("--waves", "1", code=1)
+    site.apply("--waves", "1", "--soak", "0", code=1)
     output = site.run("retry", "-e", "value=2")
     assert "3 ok" in output
     assert "2 machines changed, 1 left as before" in site.run("replay", "--output", "markdown")
@@ -172,7 +174,16 @@ def test_a_saved_review_is_applied_in_waves(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
     site.run("check", "site.yml", "--save", "review.json")
     report = site.run(
-        "apply", "--reviewed", "review.json", "--waves", "b", "--output", "junit", code=1
+        "apply",
+        "--reviewed",
+        "review.json",
+        "--waves",
+        "b",
+        "--soak",
+        "0",
+        "--output",
+        "junit",
+        code=1,
     )
     assert 'type="halted"' in report
     assert report.count('<skipped message="the rollout halted"') == 2
@@ -183,14 +194,16 @@ def test_a_refusal_for_the_values_of_a_check_advises_no_retry(site):
     site.playbook(WRITE, health=[sh("test {{ page }}")], vars={"value": 1, "page": "typo"})
     site.run("check", "site.yml", "--save", "review.json")
     site.edit("site.yml", "typo", "fixed")
-    output = site.run("apply", "--reviewed", "review.json", "--waves", "1", code=3)
+    output = site.run("apply", "--reviewed", "review.json", "--waves", "1", "--soak", "0", code=3)
     assert "The review does not cover a, b, c" in output
     assert "page" in output.partition("nothing was changed, because ")[2].splitlines()[0]
     assert "preflight retry" not in output
 
 
 def test_applying_a_failed_change_again_breaks_no_further_target(site):
-    site.playbook(WRITE, health=[LOOK], vars={"value": "bad"}, rollout={"waves": [1, "rest"]})
+    site.playbook(
+        WRITE, health=[LOOK], vars={"value": "bad"}, rollout={"waves": [1, "rest"], "soak": 0}
+    )
     site.apply(code=1)
     assert "a: changed by a rollout that did not finish" in site.apply(code=1)
     assert values(site) == ["bad", "-", "-"]
@@ -202,7 +215,7 @@ def test_applying_a_failed_change_again_breaks_no_further_target(site):
 def test_a_retry_proves_an_edit_again_although_the_canary_has_passed(site):
     fails_on_b = sh("test {{ target.name }} = a -o {{ value }} = bad")
     site.playbook(fails_on_b, WRITE, health=[LOOK], vars={"value": "good"})
-    site.apply("--waves", "a,rest", "--concurrency", "1", code=1)
+    site.apply("--waves", "a,rest", "--soak", "0", "--concurrency", "1", code=1)
     site.run("retry", "-e", "value=bad", "--concurrency", "5", code=1)
     assert values(site) == ["good", "bad", "-"]
 
@@ -211,7 +224,9 @@ def test_a_retry_proves_an_edit_again_although_the_canary_has_passed(site):
 def test_a_task_that_the_canary_skips_goes_to_one_target_first(site, flags):
     later = {**WRITE, "when": "target.name != 'a'", "barrier": True}
     site.playbook(sh("touch {{ target.name }}"), later, health=[LOOK], vars={"value": "bad"})
-    assert "goes to one target first" in site.apply("--waves", "1,rest", *flags, code=1)
+    assert "goes to one target first" in site.apply(
+        "--waves", "1,rest", "--soak", "0", *flags, code=1
+    )
     assert values(site).count("bad") == 1
 
 
@@ -220,7 +235,7 @@ def test_a_source_that_is_edited_between_two_tasks_is_not_sent(site, flags):
     edit = {**sh("echo bad > film"), "when": "target.name == 'b'"}
     site.write("film", "good\n")
     site.playbook(edit, {"file": {"dest": "{{ target.name }}", "src": "film"}}, health=[LOOK])
-    output = site.apply("--waves", "1", *flags, code=1)
+    output = site.apply("--waves", "1", "--soak", "0", *flags, code=1)
     assert "film was edited during the rollout" in output
     assert "Next: preflight apply site.yml --waves 1" in output
     assert "retry" not in output
@@ -251,7 +266,7 @@ def test_a_check_names_the_waves_of_its_apply(site):
 
 def test_a_typo_in_a_variable_of_the_health_check_reaches_one_target(site):
     site.playbook(WRITE, health=[sh("test {{ value }} = good")], vars={"value": "bad"})
-    site.apply("--waves", "1,rest", code=1)
+    site.apply("--waves", "1,rest", "--soak", "0", code=1)
     assert values(site) == ["bad", "-", "-"]
 
 
@@ -261,7 +276,7 @@ def test_the_first_check_is_the_whole_run_of_an_up_to_date_target(site, flags):
     read = {**sh("seq 450; echo x >> read-{{ target.name }}"), "read_only": True, "throttle": 1}
     site.playbook(read, WRITE, health=[LOOK], vars={"value": 1})
     site.write("a", "1\n")
-    output = site.apply("--waves", "1", "--run-id", "first", *flags)
+    output = site.apply("--waves", "1", "--soak", "0", "--run-id", "first", *flags)
     assert "2 to change in 2 waves, 1 up to date" in output
     assert "proves nothing" not in output
     assert site.read("read-a") == "x\n"
@@ -280,9 +295,9 @@ def test_a_handler_that_is_due_waits_for_its_wave_and_survives_a_halt(site):
     restart = {**sh("test -e fixed && echo x >> ran-{{ target.name }}"), "on_change": ["Write"]}
     site.playbook(WRITE, restart, vars={"value": 1})
     site.apply(code=1)
-    assert "untouched: b, c" in site.apply("--waves", "1", code=1)
+    assert "untouched: b, c" in site.apply("--waves", "1", "--soak", "0", code=1)
     site.write("fixed", "")
-    site.apply("--waves", "1")
+    site.apply("--waves", "1", "--soak", "0")
     assert [site.read(f"ran-{name}") for name in "abc"] == ["x\n"] * 3
 
 
@@ -292,7 +307,7 @@ def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
         health=[sh("! grep -q page-b {{ target.name }}")],
         vars={"value": "page-{{ target.name }}"},
     )
-    assert "halted  in wave 2: b is unhealthy" in site.apply("--waves", "1", code=1)
+    assert "halted  in wave 2: b is unhealthy" in site.apply("--waves", "1", "--soak", "0", code=1)
     assert "1 unhealthy" in site.run("status")
     output = site.run("retry", code=1)
     assert "before your edit" not in output
@@ -308,10 +323,10 @@ def test_a_retry_without_a_fix_halts_again_and_names_the_cause_once(site):
 def test_before_the_change_a_check_is_retried_only_once(site):
     check = {**sh("test -e a || ! echo x >> failures"), "retries": 3}
     site.playbook(WRITE, health=[check], vars={"value": 1})
-    site.apply("--waves", "1", "-t", "a")
+    site.apply("--waves", "1", "--soak", "0", "-t", "a")
     assert site.read("failures") == "x\nx\n"
     site.playbook(WRITE, health=[sh("false")], vars={"value": 1})
-    output = site.apply("--waves", "1", "-t", "a", code=1)
+    output = site.apply("--waves", "1", "--soak", "0", "-t", "a", code=1)
     assert "nothing to change, 1 up to date but not passing a health check" in output
 
 
@@ -321,7 +336,7 @@ def test_an_item_that_failed_before_does_not_halt(site):
     hosts = [{"name": name, "transport": "local", "vars": {"room": room}} for room, name in rooms]
     site.write("preflight.yml", json.dumps({"inventory": {"hosts": hosts}}))
     site.playbook(WRITE, health=[check], vars={"value": 1})
-    assert "halted" not in site.apply("--waves", "1,rest", code=1)
+    assert "halted" not in site.apply("--waves", "1,rest", "--soak", "0", code=1)
     assert values(site) == ["1"] * 3
 
 
@@ -331,7 +346,7 @@ def test_bad_options_are_reported_before_any_change(site):
     for part in ("not a size", "not a duration", "not a number of targets", "under a playbook's"):
         assert part in output
     site.playbook(WRITE, vars={"value": 1})
-    assert "wave 'd': " in site.apply("--waves", "1,d", code=2)
+    assert "wave 'd': " in site.apply("--waves", "1,d", "--soak", "0", code=2)
     assert values(site) == ["-"] * 3
 
 
@@ -363,17 +378,19 @@ def test_new_content_of_a_plugin_goes_to_one_target_first(site):
     (site.folder / "plugins/preflight-plugin-feed").chmod(0o755)
     params = {"path": "{{ target.name }}", "feed": str(site.folder / "feed")}
     site.playbook({"module": "feed", "params": params}, health=[LOOK])
-    site.apply("--waves", "1,rest", "--processes", "2", code=1)
+    site.apply("--waves", "1,rest", "--soak", "0", "--processes", "2", code=1)
     assert sorted(value.split()[0] for value in values(site)) == ["-", "bad", "good"]
 
 
 @pytest.mark.tier("full")
 def test_warns_of_dropping_the_waves_after_a_halt(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
-    site.apply("--waves", "1", code=1)
+    site.apply("--waves", "1", "--soak", "0", code=1)
     assert "stopped at a: without --waves" in site.run("check", "site.yml")
-    assert "apply site.yml --waves 1\n" in site.run("check", "site.yml")
-    assert "--reviewed r.json --waves 1\n" in site.run("check", "site.yml", "--save", "r.json")
+    assert "apply site.yml --waves 1 --soak 0\n" in site.run("check", "site.yml")
+    assert "--reviewed r.json --waves 1 --soak 0\n" in site.run(
+        "check", "site.yml", "--save", "r.json"
+    )
     assert "stopped at a: without --waves" in site.apply("-e", "value=good")
     assert "stopped at" not in site.run("check", "site.yml")
 

@@ -22,7 +22,7 @@ def test_advice_after_a_halt_works_and_the_status_has_the_right_ages(tmp_path):
     script = f"echo login kiosk {start.year} >&2; test ! -e {page} || test {{{{ target.name }}}} = "
     playbook = {
         "targets": "all",
-        "rollout": {"waves": [1, "rest"]},
+        "rollout": {"waves": [1, "rest"], "soak": 0},
         "tasks": [{"name": "Page", "file": {"dest": page, "content": "new"}}],
         "health": [{"name": "It shows", "shell": {"script": script + "kiosk-2"}}],
     }

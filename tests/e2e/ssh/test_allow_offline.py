@@ -63,7 +63,7 @@ def test_halt_for_an_offline_target_still_fails(servers, folder, closed_port):
     task, check = {"dest": page, "content": "bad"}, {"cmd": "test", "args": ["!", "-e", page]}
     playbook = {"tasks": [{"file": task}], "health": [{"shell": check}]}
     (folder / "site.yml").write_text(json.dumps(playbook))
-    line = *APPLY, "--waves=late,rest", "--output=json"
+    line = *APPLY, "--waves=late,rest", "--soak=0", "--output=json"
     with sshd(f"Port {closed_port}", f"AuthorizedKeysFile {keys.folder}/authorized_keys"):
         assert preflight(folder, *line).code == 1
     done = preflight(folder, *line)

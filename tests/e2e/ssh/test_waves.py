@@ -84,7 +84,7 @@ def test_an_offline_target_joins_later_or_stays_untouched(servers, folder, close
     script = "true" if is_healthy else f"test ! -e {folder}/early"
     playbook["health"] = [{"shell": {"script": script}}]
     (folder / "site.yml").write_text(json.dumps(playbook))
-    flags = "--waves", "1,rest", "--wait-for-targets", "8h", "--processes", "2"
+    flags = "--waves", "1,rest", "--soak", "0", "--wait-for-targets", "8h", "--processes", "2"
     with RunningCommand(folder, ["apply", "site.yml", *flags], events=True) as command:
         if is_healthy:
             command.wait_for("wave_changed", state="passed", targets=["early"])

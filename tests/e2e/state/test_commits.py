@@ -320,8 +320,8 @@ def test_a_clean_apply_of_all_tasks_ends_the_warning_of_harmless_edits(team):
 
 
 @pytest.mark.tier("full", flags=())
-@pytest.mark.tier("full", flags=("--waves", "1,rest"))
-@pytest.mark.parametrize("flags", [(), ("--waves", "1,rest")])
+@pytest.mark.tier("full", flags=("--waves", "1,rest", "--soak", "0"))
+@pytest.mark.parametrize("flags", [(), ("--waves", "1,rest", "--soak", "0")])
 def test_an_apply_that_changes_nothing_ends_the_warning_of_a_squashed_commit(team, flags):
     office, laptop, _ = team()
     laptop.user = "ben"

@@ -27,14 +27,14 @@ def test_status_follows_a_new_project_through_partial_and_pruned_runs(tmp_path):
     assert {status(folder)[name] for name in ("reachable", "pending")} == {None}
 
     run(tmp_path, "check", f"{folder.name}/site.yml")
-    run(folder, "apply", "site.yml", "--skip-tags", "content")
+    run(folder, "apply", "site.yml", "--skip-tags", "content", "--soak=0")
     run(folder, "exec", "-t", "all", "--", "true")
     target = status(folder)
     assert (target["reachable"], target["pending"]) == (True, 1)
     assert [*target["playbooks"]["site.yml"]["pending"].values()] == ["Write the welcome text"]
     assert target["last_result"]["playbook"] == "site.yml"
 
-    run(folder, "apply", "site.yml")
+    run(folder, "apply", "site.yml", "--soak=0")
     assert (folder / "example-kiosk/welcome.txt").read_text() == "Welcome to this-machine\n"
     heading, row, *_ = run(folder, "status").splitlines()
     assert heading.split() == ["TARGET", "HEALTH", "PLAYBOOKS", "APPLIED", "REASON"]

@@ -160,7 +160,7 @@ def test_halt_spares_the_other_machines_until_the_fix(computer, player, version)
         laptop.playbook(
             {"name": "Write", "file": {"dest": setting, "content": "bad"}},
             targets=["all"],
-            rollout={"waves": 1},
+            rollout={"waves": 1, "soak": 0},
             health=[{"name": "Look", **sh(f"! grep -qs bad {setting}")}],
         )
     old.apply("-t", "b,c", code=1)
@@ -230,7 +230,7 @@ def test_finder_files_release_no_held_change(computer, player, tmp_path, version
     dest = f"{player}/{{{{ target.name }}}}"
     health = [{"name": "Look", **sh(f"! grep -qs bad {dest}/page")}]
     laptop = with_page(
-        computer(version), dest, targets=["all"], rollout={"waves": 1}, health=health
+        computer(version), dest, targets=["all"], rollout={"waves": 1, "soak": 0}, health=health
     )
     laptop.targets("a", "b")
     laptop.apply(code=1)
@@ -238,7 +238,9 @@ def test_finder_files_release_no_held_change(computer, player, tmp_path, version
     (tmp_path / "home").mkdir(exist_ok=True)
     if version == TODAY:
         laptop.write("page/.DS_Store", "looked at")
-    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")  # a rollout may give a held change
+    laptop.edit(
+        "site.yml", '"rollout": {"waves": 1, "soak": 0}, ', ""
+    )  # a rollout may give a held change
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err
     assert not (player / "b").exists(), outcome
@@ -310,11 +312,13 @@ def test_only_a_declared_config_file_is_bundled(computer, player):
 def test_change_with_a_config_file_is_held(computer, player, version):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
     laptop = computer(version)
-    with_config_file(laptop, player, targets=["all"], rollout={"waves": 1}, health=health)
+    with_config_file(
+        laptop, player, targets=["all"], rollout={"waves": 1, "soak": 0}, health=health
+    )
     laptop.targets("a", "b")
     laptop.apply(code=1)
     shutil.rmtree(laptop.folder / ".preflight")
-    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
+    laptop.edit("site.yml", '"rollout": {"waves": 1, "soak": 0}, ', "")
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err
     assert not (player / "b").exists(), outcome
@@ -358,11 +362,13 @@ def test_login_counts_for_no_review_or_status(computer, player, version):
 @pytest.mark.parametrize("version", SINCE_0_10)
 def test_change_with_a_login_is_held(computer, player, version, ignore):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
-    laptop = with_login(computer(version), player, ignore, rollout={"waves": 1}, health=health)
+    laptop = with_login(
+        computer(version), player, ignore, rollout={"waves": 1, "soak": 0}, health=health
+    )
     laptop.targets("a", "b")
     laptop.apply(code=1)
     shutil.rmtree(laptop.folder / ".preflight")
-    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
+    laptop.edit("site.yml", '"rollout": {"waves": 1, "soak": 0}, ', "")
     if version != "0.11.0":  # whose digest includes the login
         laptop.write("token", "renewed")
     outcome = preflight(laptop.folder, "apply", "site.yml")
@@ -378,7 +384,7 @@ def test_change_with_a_login_is_held(computer, player, version, ignore):
 def test_login_may_be_renewed_during_a_rollout(computer, player):
     laptop = computer(TODAY)
     health = [{"name": "Renew", **sh(f"echo renewed >> {laptop.folder}/token")}]
-    with_login(laptop, player, rollout={"waves": 1}, health=health).targets("a", "b")
+    with_login(laptop, player, rollout={"waves": 1, "soak": 0}, health=health).targets("a", "b")
     assert "plugin_config_changed" not in laptop.run("apply", "site.yml")
     assert read_tree(player) == {"a": b"bad", "b": b"bad"}
 
@@ -410,7 +416,9 @@ def test_file_from_outside_is_refused_if_it_looks_confidential(computer, player,
 def with_edit_after_the_first_wave(laptop, player):
     edit = sh(f"test ! -e {player}/a || echo untested > {laptop.folder}/ca.pem")
     health = [{"name": "Edit", **edit}]
-    with_config_file(laptop, player, targets=["all"], rollout={"waves": 1}, health=health)
+    with_config_file(
+        laptop, player, targets=["all"], rollout={"waves": 1, "soak": 0}, health=health
+    )
     laptop.targets("a", "b")
     return laptop
 
@@ -448,7 +456,7 @@ def test_config_file_edited_while_a_task_waits_goes_no_further(computer, player)
     """Only the second wave turns out to need the file, so one machine waits for the other."""
     laptop, name = computer(TODAY), "{{ target.name }}"
     edit = sh(f"test ! -e {player}-{name} || echo untested > {laptop.folder}/ca.pem")
-    health, rollout = [{"name": "Edit", **edit}], {"waves": [1, "rest"]}
+    health, rollout = [{"name": "Edit", **edit}], {"waves": [1, "rest"], "soak": 0}
     with_config_file(laptop, player, targets=["all"], rollout=rollout, health=health)
     lose = {"name": "Lose", **sh(f"test {name} = a || mv {player}/{name} {player}-{name}")}
     laptop.edit("site.yml", '"tasks": [', f'"tasks": [{json.dumps(lose)}, ')
@@ -512,7 +520,7 @@ def with_journal(laptop, player, method, key="cache", **keys):
 def test_plugin_may_write_to_a_path_in_its_config(computer, player, version, method, key):
     health = [{"name": "Look", **sh("true")}]
     laptop = with_journal(
-        computer(version), player, method, key, rollout={"waves": 1}, health=health
+        computer(version), player, method, key, rollout={"waves": 1, "soak": 0}, health=health
     )
     laptop.run("check", "site.yml", "--save", "review.json")
     if version == TODAY:  # the file that it only reads still counts
@@ -539,11 +547,13 @@ def test_config_file_saved_during_the_change_itself_warns(computer, player):
 @pytest.mark.parametrize("method", ["check", "apply"])
 def test_writes_of_a_plugin_release_no_held_change(computer, player, method):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
-    laptop = with_journal(computer(TODAY), player, method, rollout={"waves": 1}, health=health)
+    laptop = with_journal(
+        computer(TODAY), player, method, rollout={"waves": 1, "soak": 0}, health=health
+    )
     laptop.apply(code=1)
     shutil.rmtree(laptop.folder / ".preflight")
     laptop.write("cache/seen", "as in another checkout")
-    laptop.edit("site.yml", '"rollout": {"waves": 1}, ', "")
+    laptop.edit("site.yml", '"rollout": {"waves": 1, "soak": 0}, ', "")
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err
     assert not (player / "b").exists(), outcome

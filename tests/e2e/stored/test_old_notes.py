@@ -38,6 +38,7 @@ def stored(request):
 def site(tmp_path):
     site = Site(tmp_path)
     shutil.copytree(PROJECT, tmp_path, dirs_exist_ok=True)
+    site.edit("site.yml", "{waves: 1}", "{waves: 1, soak: 0}")
     write_tree(tmp_path, {"b": b"bad", "volume": b"5"})
     return site
 

@@ -36,8 +36,8 @@ def test_it_is_replayed(site):
 @pytest.mark.tier("quick", "retry")
 @pytest.mark.parametrize("command", [("retry",), ("apply", "site.yml")], ids=lambda each: each[0])
 def test_it_goes_on_once_its_failed_target_is_healthy(site, command):
-    assert "wave 1 starts: c\n" in site.run(*command, code=1)
+    assert "wave 1 starts: c\n" in site.run(*command, "--soak", "0", code=1)
     assert not site.read("d")
     site.write("mended", "")
-    site.run(*command)
+    site.run(*command, "--soak", "0")
     assert site.read("d") == "new"

@@ -52,7 +52,9 @@ def test_hours_switch_picture_and_sound_across_boots(tmp_path):
         wait_for("Off", "0.70 [MUTED]")
 
         health = [{"screen": {"min_content": "5%", "frames": 10}}]
-        output = apply("--waves", "1,rest", colour="blue", health=health, screen_hours=HOURS)
+        output = apply(
+            "--waves", "1,rest", "--soak", "0", colour="blue", health=health, screen_hours=HOURS
+        )
         assert "health: healthy" in output
         assert machine.run(f"{POWER}; {VOLUME}") == "On\nVolume: 0.70 [MUTED]"
 

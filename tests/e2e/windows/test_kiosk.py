@@ -64,6 +64,7 @@ def test_tutorial_fails_without_its_kiosk(server, tmp_path, user, command_line, 
 def tutorial():
     (text,) = blocks("docs/start/windows-kiosk.md", "yaml")
     text = text.replace("https://example.org/lobby", json.dumps(URL))
+    text = text.replace("25%, rest]}", "25%, rest], soak: 0}")
     return yaml.safe_load(text.replace("secret:kiosk-password", "hunter2"))
 
 

@@ -97,7 +97,7 @@ def test_the_playbook_of_init_works_on_a_machine_without_variables(server, tmp_p
     config = tmp_path / "preflight.yml"
     entry = json.dumps(inventory_entry(server) | {"name": "lobby"})
     config.write_text(config.read_text().replace("  hosts:\n", f"  hosts:\n    - {entry}\n"))
-    for command in (["check"], ["apply"], ["check", "--exit-code"]):
+    for command in (["check"], ["apply", "--soak=0"], ["check", "--exit-code"]):
         result = preflight(tmp_path, *command, "site.yml", "-t", "lobby")
         assert result.code == 0, result
     written = server.folder / "C/Users/operator/example-kiosk/welcome.txt"

@@ -31,7 +31,7 @@ _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instea
 _HELD = "Fix or revert the held change first, unless the halt had another cause."
 _UNTRIED = "If the change is still bad, the command below breaks another machine."
 _UNKNOWN_SOAK = (
-    "The halted rollout's waves and soak are not known here. If it had a soak, add --soak."
+    "The halted rollout's waves and soak are not known here. If its soak was longer, add --soak."
 )
 _SAME_VARIABLES = "If a value of -e caused the halt, correct it or leave it out."
 _UNKNOWN_APPLY = "repeat the apply; if it had --reviewed, first save a new review with check --save"
