@@ -64,6 +64,9 @@ def add_arguments(parser: ArgumentParser) -> None:
     parser.add_argument(
         "--timeout", type=duration, metavar="TIME", help="overall time limit, such as 30s"
     )
+    parser.add_argument(
+        "--values-of-env", action="store_true", help="show the values of environment variables"
+    )
     # The console's menu asks only for the apps, and reads the stored answers.
     parser.add_argument("--for-menu", action="store_true", help=SUPPRESS)
     # The process that refreshes home and the wall takes its orders from the console.
@@ -101,7 +104,9 @@ def run(args: Namespace) -> int:
         results = run_until_signal(with_sudo_questions(args, gathering))
     failed = [(host.name, result) for host, result in results if isinstance(result, PreflightError)]
     facts = {
-        host.name: _mask_environment(result) for host, result in results if isinstance(result, dict)
+        host.name: _mask_environment(result, shows_values=args.values_of_env)
+        for host, result in results
+        if isinstance(result, dict)
     }
     if args.output == "json":
         errors = {name: {"reason": exc.reason, "error": exc.message} for name, exc in failed}
@@ -167,7 +172,8 @@ def _leaves(name: str, value: object) -> Iterator[tuple[str, object]]:
         yield name, value
 
 
-def _mask_environment(facts: dict[str, object]) -> dict[str, object]:
-    """Mask environment variables whose names suggest a secret, such as a CI job's tokens."""
+def _mask_environment(facts: dict[str, object], *, shows_values: bool) -> dict[str, object]:
+    """Mask the environment, because any variable may hold a secret, such as a CI job's key."""
     env = cast("dict[str, str]", facts.get("env", {}))
-    return {**facts, "env": {name: MASK if is_sensitive_name(name) else env[name] for name in env}}
+    shown = {name for name in env if shows_values and not is_sensitive_name(name)}
+    return {**facts, "env": {name: env[name] if name in shown else MASK for name in env}}
