@@ -96,7 +96,7 @@ def _actions() -> Candidates:
     from preflight.engine.queries import find_actions
     from preflight.project.root import project_folder
 
-    return [(name, "") for name in find_actions(project_folder(Path.cwd()))]
+    return [(name, "") for name in find_actions(project_folder(Path.cwd()), Path.cwd())]
 
 
 def _plugins() -> Candidates:

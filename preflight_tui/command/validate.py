@@ -76,7 +76,7 @@ def _validate_file(args: Namespace) -> _Result:
 
 def _validate_action(args: Namespace, name: str, project: Path) -> _Result:
     """Validate an action's structure. Its inputs are validated where it is used."""
-    action = read_action(name, project)
+    action = read_action(name, project, start=args.playbook)
     if args.output != "json":
         print_line(f"{args.playbook}: ok; tasks {len(action.tasks)}")
     return {"action": name, "tasks": len(action.tasks), "description": action.description}, []

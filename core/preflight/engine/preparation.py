@@ -474,7 +474,7 @@ def _load_playbook(
     path: Path, folder: Path, project: Project, plugins: Collection[str], remotes: Remotes
 ) -> tuple[Playbook | None, list[Problem]]:
     """Return the playbook, unless it cannot be read at all, and its problems."""
-    find = partial(find_action, project=project_folder(folder), remotes=remotes)
+    find = partial(find_action, project=project_folder(folder), remotes=remotes, start=folder)
     config_files = [project.folder / CONFIG_NAME, *project.paths]
     try:
         playbook, problems = read_playbook(

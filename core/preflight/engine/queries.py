@@ -95,20 +95,22 @@ async def inspect_plugins(discovery: Discovery, *, project: Path) -> list[Inspec
     return inspections
 
 
-def find_actions(project: Path) -> list[str]:
+def find_actions(project: Path, start: Path | None = None) -> list[str]:
     """List a project's own actions, its pinned remote actions and the built-in ones.
 
     Raises :class:`ConfigError` if the pins cannot be read.
     """
-    return [*project_actions(project), *pins(project), *builtin_actions()]
+    return [*project_actions(project, start), *pins(project), *builtin_actions()]
 
 
-def read_action(ref: str, project: Path, remotes: Remotes = locate) -> RawAction:
+def read_action(
+    ref: str, project: Path, remotes: Remotes = locate, start: Path | None = None
+) -> RawAction:
     """Load an action and those it uses. ``remotes`` resolves actions from Git repositories.
 
     Raises :class:`ConfigError` with all problems.
     """
-    find = partial(find_action, project=project, remotes=remotes)
+    find = partial(find_action, project=project, remotes=remotes, start=start)
     return load_action(ref, builtins=BUILTINS, find_action=find)
 
 

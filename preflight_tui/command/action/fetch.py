@@ -67,9 +67,10 @@ def run(args: Namespace) -> int:
 def _fetch(ref_or_path: str, remotes: Remotes) -> list[Problem]:
     """Fetch everything that an action or playbook uses, and return the playbook's problems."""
     is_playbook = ref_or_path.endswith(_PLAYBOOK_SUFFIXES) and "@" not in ref_or_path
-    project = project_folder(Path(ref_or_path) if is_playbook else Path.cwd())
+    start = Path(ref_or_path) if is_playbook else Path.cwd()
+    project = project_folder(start)
     if is_playbook:
-        find = partial(find_action, project=project, remotes=remotes)
+        find = partial(find_action, project=project, remotes=remotes, start=start)
         return read_playbook(Path(ref_or_path), builtins=BUILTINS, find_action=find)[1]
-    read_action(ref_or_path, project, remotes)
+    read_action(ref_or_path, project, remotes, start)
     return []

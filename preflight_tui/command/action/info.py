@@ -23,7 +23,7 @@ def add_arguments(parser: ArgumentParser) -> None:
 
 def run(args: Namespace) -> int:
     """Show one action."""
-    action = read_action(args.name, project_folder(Path.cwd()))
+    action = read_action(args.name, project_folder(Path.cwd()), start=Path.cwd())
     tasks = task_names(action)
     example = "\n".join(snippet(args.name, action))
     if args.output == "json":

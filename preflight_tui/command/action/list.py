@@ -22,9 +22,9 @@ def run(args: Namespace) -> int:
     project = project_folder(Path.cwd())
     rows: list[dict[str, object]] = []
     problems: list[str] = []
-    for ref in find_actions(project):
+    for ref in find_actions(project, Path.cwd()):
         try:
-            action = read_action(ref, project)
+            action = read_action(ref, project, start=Path.cwd())
         except ConfigError as exc:
             problems += map(str, exc.problems)
         else:

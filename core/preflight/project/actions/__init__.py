@@ -12,6 +12,7 @@ from preflight.errors import ConfigError
 from preflight.parsing.suggest import did_you_mean
 from preflight.parsing.text_file import misnamed
 from preflight.project.actions.remote import ACTION_NAME, is_remote, locate
+from preflight.project.root import marked_folder
 
 BUILTIN_PREFIX = "preflight/"
 _PROJECT_FOLDER = "actions"
@@ -23,12 +24,16 @@ Remotes = Callable[[str, Path], Path]
 """Returns the directory of a project's remote action, or raises :class:`ConfigError`."""
 
 
-def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
+def find_action(
+    ref: str, project: Path, remotes: Remotes = locate, start: Path | None = None
+) -> Path:
     """Return the file that ``uses: ref`` names. Only ``remotes`` may use the network.
 
-    Raises :class:`ConfigError` with suggestions.
+    ``start`` is the playbook or the current folder, which may be in a subfolder with actions of its
+    own. Raises :class:`ConfigError` with suggestions.
     """
-    if is_remote(ref) or _starts_with_host(ref, project):
+    own_folders = _own_folders(project, start)
+    if is_remote(ref) or _starts_with_host(ref, own_folders):
         return remotes(ref, project) / ACTION_NAME
     if not _REF.fullmatch(ref) or not {".", ".."}.isdisjoint(ref.split("/")):
         raise ConfigError(
@@ -36,7 +41,7 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
             "preflight/NAME, or host/org/repo@revision"
         )
     is_builtin = ref.startswith(BUILTIN_PREFIX)
-    roots = BUILTIN_FOLDERS if is_builtin else [project / name for name in _PROJECT_FOLDERS]
+    roots = BUILTIN_FOLDERS if is_builtin else own_folders
     candidates = [root / ref.removeprefix(BUILTIN_PREFIX) / ACTION_NAME for root in roots]
     file = next(filter(os.path.isfile, candidates), candidates[0])
     if not os.path.isfile(file):
@@ -45,7 +50,11 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
                 f"cannot use {_PROJECT_FOLDER}/{ref}: {BUILTIN_PREFIX} is reserved for "
                 "built-in actions; move it to another directory"
             )
-        known = builtin_actions() if is_builtin else [*project_actions(project), *builtin_actions()]
+        known = (
+            builtin_actions()
+            if is_builtin
+            else [*project_actions(project, start), *builtin_actions()]
+        )
         short = re.sub(f"^({'|'.join(_PROJECT_FOLDERS)})/", "", ref).removesuffix(f"/{ACTION_NAME}")
         roles = [each for each in candidates if os.path.isdir(each.parent / "tasks")]
         if short != ref and short in known:
@@ -62,10 +71,16 @@ def find_action(ref: str, project: Path, remotes: Remotes = locate) -> Path:
     return file
 
 
-def _starts_with_host(ref: str, project: Path) -> bool:
+def _own_folders(project: Path, start: Path | None) -> list[Path]:
+    """Return the folders with the project's own actions. Those nearest to ``start`` come first."""
+    parents = dict.fromkeys([marked_folder(start) if start else project, project])
+    return [parent / name for parent in parents for name in _PROJECT_FOLDERS]
+
+
+def _starts_with_host(ref: str, own_folders: list[Path]) -> bool:
     """Return whether a dot in the first part means a host, and not a role such as ``jnv.ntp``."""
     first, slash, _ = ref.partition("/")
-    is_own = any(os.path.isdir(project / folder / first) for folder in _PROJECT_FOLDERS)
+    is_own = any(os.path.isdir(folder / first) for folder in own_folders)
     return bool(slash) and "." in first.strip(".") and not is_own
 
 
@@ -75,15 +90,15 @@ def builtin_actions() -> list[str]:
     return sorted(f"{BUILTIN_PREFIX}{name}" for name in names)
 
 
-def project_actions(project: Path) -> list[str]:
+def project_actions(project: Path, start: Path | None = None) -> list[str]:
     """Return the names of a project's own actions."""
-    return sorted({name for folder in _PROJECT_FOLDERS for name in _actions_in(project / folder)})
+    return sorted({name for folder in _own_folders(project, start) for name in _actions_in(folder)})
 
 
 def name_of(file: Path, project: Path) -> str:
     """Return the name of the project action that ``file`` defines, or an empty string."""
     path = file.resolve()
-    for folder in (project / name for name in _PROJECT_FOLDERS):
+    for folder in _own_folders(project, file):
         if path.name == ACTION_NAME and path.parent.is_relative_to(folder):
             return path.parent.relative_to(folder).as_posix()
     return ""

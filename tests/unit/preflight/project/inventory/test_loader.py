@@ -198,6 +198,9 @@ def test_nearest_enclosing_project_is_found(tmp_path: Path) -> None:
     playbook.touch()
     assert find_project(playbook).folder == tmp_path.resolve()
     (tmp_path / "playbooks" / ".git").mkdir()
+    (deep / "preflight.lock").touch()
+    assert find_project(playbook).project == "outer"
+    (tmp_path / "playbooks" / "preflight.yml").touch()
     actual = find_project(playbook)
     assert (actual.folder, actual.project) == ((tmp_path / "playbooks").resolve(), "")
 
