@@ -91,6 +91,7 @@ def test_new_build_starts_after_a_cancel_at_the_end_of_its_swap(exhibit):
     hang_once = f"[ $1 != renew ] || ! mkdir {REACHED} || exec sleep 600"
     exhibit.program("preflight-app", f'{hang_once}; exec /usr/local/bin/preflight-app "$@"')
     files = {"src": "build", "dest": "/srv/it's a show", "app": "show", "owner": "kiosk"}
-    cancel_when_reached(exhibit, {"sync": files})
+    # The files belong to the action's build, so for a plain sync they were written on the target.
+    cancel_when_reached(exhibit, {"sync": files, "ignore_warnings": ["app_edits_saved"]})
     assert exhibit.status()["state"] != "updating"
     exhibit.has_run("1 2")
