@@ -5,8 +5,8 @@
 
 - A *build* is a plugin's file in the folder of one platform, such as ``linux-arm64/``. A *general*
   file lies directly in the search directory. Each directory supplies one file for a plugin.
-- If two directories supply the same name, neither file may be used. The exceptions are the
-  *fallback* and *last resort* directories (:class:`SearchDirectory`), whose file is left out.
+- If two directories supply the same name, neither file may be used. :class:`SearchDirectory` has
+  the two exceptions.
 - A bad file never fails the search. It becomes a :class:`SkippedFile`, or a plugin with a
   ``problem``, which is reported if a task uses that name.
 """
@@ -35,6 +35,7 @@ FILES_SUFFIX = ".files"
 """A folder with a plugin's name and this suffix holds its other files."""
 LOCK_SUFFIX = ".lock"
 """``uv lock --script`` appends this to the name of a plugin's file."""
+_REQUESTED = "--plugin-dir"
 
 PLATFORM_FOLDERS = [
     f"{system}-{arch}" for system in ("linux", "darwin", "windows") for arch in ("amd64", "arm64")
@@ -91,15 +92,15 @@ class SkippedFile(msgspec.Struct, frozen=True, kw_only=True):
 class SearchDirectory(msgspec.Struct, frozen=True, kw_only=True):
     """A directory on the search path. ``source`` describes it for users.
 
-    A plugin in a fallback directory is left out if an earlier directory has a plugin of that name.
-    A last resort is stricter: its plugin is also left out if a built-in module or an unusable
-    file has the name, so that the directory never changes which plugin a project gets.
+    A plugin in the project's directory is left out if ``--plugin-dir`` has a plugin of that name.
+    A plugin in a last resort is left out if a built-in module or any earlier file has the name, so
+    that the directory never changes which plugin a project gets.
     ``only`` is the name of the one plugin to take from a Git repository.
     """
 
     folder: Path
     source: str
-    is_fallback: bool = False
+    is_project: bool = False
     is_last_resort: bool = False
     only: str = ""
 
@@ -183,9 +184,7 @@ def search_path(
     overrides the :func:`executable_location`.
     """
     # Use absolute paths, because a bare file name would be looked up in PATH.
-    directories = [
-        SearchDirectory(folder=folder.absolute(), source="--plugin-dir") for folder in extra
-    ]
+    directories = [SearchDirectory(folder=folder.absolute(), source=_REQUESTED) for folder in extra]
     if not only_extra:
         # The location is the executable's folder, or else the link that started it. uv installs
         # the command as such a link.
@@ -200,7 +199,7 @@ def search_path(
         ]
         if project is not None and project != Path.cwd():
             folder = project / "plugins"
-            directories.append(SearchDirectory(folder=folder, source="project", is_fallback=True))
+            directories.append(SearchDirectory(folder=folder, source="project", is_project=True))
         if link and link.parent not in [directory.folder for directory in directories]:
             directories.append(
                 SearchDirectory(folder=link.parent, source="beside the link", is_last_resort=True)
@@ -249,14 +248,15 @@ def discover(
     """
     plugins = list(missing)
     skipped: list[SkippedFile] = []
+    unusable: dict[str, Path] = {}  # the project's own files, which no other plugin may replace
     seen: set[tuple[str, int, int]] = set()
     reserved = set(builtins)
     for index, directory in enumerate(directories):
         shadowed: set[str] = set()  # the names that this directory may not supply
-        if directory.is_fallback or directory.is_last_resort:
-            shadowed.update(plugin.name for plugin in plugins)
+        if directory.is_project:
+            shadowed.update(plugin.name for plugin in plugins if plugin.source == _REQUESTED)
         if directory.is_last_resort:
-            shadowed.update(reserved, replaceable)
+            shadowed.update(reserved, replaceable, (plugin.name for plugin in plugins))
             for earlier in directories[:index]:
                 shadowed.update(_claimed_names(earlier))
         builds = _builds(directory)
@@ -271,6 +271,8 @@ def discover(
             reason = _skip_reason(path, status, for_windows)
             if status is None or reason:
                 skipped.append(SkippedFile(path=path, reason=reason))
+                if directory.is_project:
+                    unusable[name] = path
                 continue
             identity = (name, status.st_dev, status.st_ino)
             if identity in seen:
@@ -288,7 +290,7 @@ def discover(
             )
     return Discovery(
         directories=list(directories),
-        plugins=_mark_conflicts(plugins, reserved),
+        plugins=_mark_conflicts(plugins, reserved, unusable),
         skipped=skipped,
     )
 
@@ -377,7 +379,9 @@ def _is_world_writable(path: Path, status: os.stat_result) -> bool:
     )
 
 
-def _mark_conflicts(plugins: list[DiscoveredPlugin], builtins: set[str]) -> list[DiscoveredPlugin]:
+def _mark_conflicts(
+    plugins: list[DiscoveredPlugin], builtins: set[str], unusable: Mapping[str, Path]
+) -> list[DiscoveredPlugin]:
     """Set the ``problem`` of each plugin whose name a built-in module or another file has."""
     result: list[DiscoveredPlugin] = []
     for plugin in plugins:
@@ -385,6 +389,8 @@ def _mark_conflicts(plugins: list[DiscoveredPlugin], builtins: set[str]) -> list
         others = [
             other.path for other in plugins if other.name == plugin.name and other is not plugin
         ]
+        if not others and plugin.name in unusable:
+            others.append(unusable[plugin.name])
         if plugin.name in builtins:
             problem = f"{plugin.path}: {plugin.name} is a built-in module; rename the plugin"
         elif others:

@@ -130,14 +130,30 @@ def test_cancel_ends_the_installation(tmp_path: Path) -> None:
     assert not is_running(int(pid.read_text()))
 
 
-def test_project_plugins_come_after_the_other_places(tmp_path: Path) -> None:
+def test_project_plugin_is_found_from_another_folder(tmp_path: Path) -> None:
     write_plugin(tmp_path / "plugins", "cms", "'project'")
     rooms = tmp_path / "rooms"
     rooms.mkdir()
     assert messages(rooms, "../site.yml") == ["project", "project"]
     assert "ready" in preflight(rooms, "plugin", "list").out
-    write_plugin(rooms / "plugins", "cms", "'nearer'")
-    assert messages(rooms, "../site.yml") == ["nearer", "nearer"]
+    (rooms / "plugins").symlink_to("../plugins")
+    assert messages(rooms, "../site.yml") == ["project", "project"]
+    (rooms / "plugins").unlink()
+    write_plugin(rooms / "new", "cms", "'requested'")
+    assert messages(rooms, "../site.yml", "--plugin-dir", "new") == ["requested", "requested"]
+
+
+@pytest.mark.parametrize(
+    ("place", "mode"), [("plugins", 0o755), ("plugins", 0o644), ("home/.preflight/plugins", 0o755)]
+)
+def test_namesake_never_replaces_the_projects_plugin(tmp_path: Path, place: str, mode: int) -> None:
+    own, other = tmp_path / "plugins", tmp_path / "rooms" / place
+    write_plugin(own, "cms", "'project'")
+    (own / "preflight-plugin-cms").chmod(mode)
+    write_plugin(other, "cms", "'other'")
+    outcome = preflight(tmp_path / "rooms", "apply", "../site.yml")
+    assert outcome.code == 2, outcome
+    assert f"{other}/preflight-plugin-cms and {own}/preflight-plugin-cms" in outcome.err
 
 
 def test_git_plugin_is_fetched_pinned_and_verified(tmp_path: Path) -> None:
