@@ -26,6 +26,7 @@ from preflight.system.cancellation import run_shielded
 from preflight.system.paths import user_folder
 from preflight.system.processes import KILL_S, Process
 
+_PROXY_VARIABLES = ("http_proxy", "https_proxy", "ftp_proxy", "all_proxy")
 _FORWARD_HOST = "127.0.0.1"
 _MAX_WAITING = 16  # limits memory use when many targets are unreachable
 
@@ -172,34 +173,36 @@ def plugin_environment(
         for name, value in environment.items()
         if not any(fnmatchcase(name, pattern) for pattern in hidden)
     }
-    visible |= _proxy_exemptions(visible)
+    visible = _bypassing_proxy(visible)
     inherited = visible.pop("PYTHONPATH", "").split(os.pathsep)
     inherited = [os.path.abspath(entry) if os.path.exists(entry) else entry for entry in inherited]
     entries = [entry for entry in (*inherited, sdk_shim_directory()) if entry]
     return {**visible, "PYTHONPATH": os.pathsep.join(entries)} if entries else visible
 
 
-def _proxy_exemptions(environment: Mapping[str, str]) -> dict[str, str]:
-    """Return ``no_proxy`` with the address of forwards, if the environment names a proxy.
+def _bypassing_proxy(environment: dict[str, str]) -> dict[str, str]:
+    """Return an environment in which no request to a forward goes to a proxy.
 
-    Clients disagree on which spelling wins, so a spelling that is unset starts from the other one.
+    Clients disagree on which spelling of ``no_proxy`` wins, so a spelling that is unset starts from
+    the other one. No value means "every host" to all clients: wget does not know ``*``, and curl
+    knows it only as the whole value. For ``*``, the proxy variables are therefore removed.
     """
     names = {name.lower() for name, value in environment.items() if value}
     if not any(name.endswith("_proxy") for name in names - {"no_proxy"}):
-        return {}
+        return environment
     either = environment.get("no_proxy") or environment.get("NO_PROXY") or ""
-    spellings = ["NO_PROXY"] if os.name == "nt" else ["no_proxy", "NO_PROXY"]
-    exemptions: dict[str, str] = {}
-    for name in spellings:
+    result = {
+        name: value
+        for name, value in environment.items()
+        if either.strip() != "*" or name.lower() not in _PROXY_VARIABLES
+    }
+    for name in ["NO_PROXY"] if os.name == "nt" else ["no_proxy", "NO_PROXY"]:
         value = environment.get(name) or either
-        hosts = [host.strip() for host in value.split(",")]
-        if hosts == ["*"] or _FORWARD_HOST in hosts:
-            exemptions[name] = value
-        elif value.strip():
-            exemptions[name] = f"{value},{_FORWARD_HOST}"
-        else:
-            exemptions[name] = _FORWARD_HOST
-    return exemptions
+        hosts = [host.strip() for host in value.split(",") if host.strip()]
+        if hosts != ["*"] and _FORWARD_HOST not in hosts:
+            hosts.append(_FORWARD_HOST)
+        result[name] = ",".join(hosts)
+    return result
 
 
 @cache
