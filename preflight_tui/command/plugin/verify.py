@@ -23,7 +23,14 @@ from preflight.plugins.inspection import inspect
 from preflight.plugins.verify.driver import kill_all
 from preflight.plugins.verify.inventory_target import connected
 from preflight.plugins.verify.kit import Subject
-from preflight.plugins.verify.report import all_passed, as_data, as_junit, as_text, untested_reason
+from preflight.plugins.verify.report import (
+    all_passed,
+    as_data,
+    as_junit,
+    as_text,
+    incomplete_reason,
+    untested_reason,
+)
 from preflight.plugins.verify.runner import Verdict
 from preflight.plugins.verify.runner import verify as run_kit
 from preflight.plugins.verify.scenarios import SCENARIOS
@@ -107,7 +114,7 @@ def add_arguments(parser: ArgumentParser) -> None:
 
 
 def run(args: Namespace) -> int:
-    """Verify the plugin. Return 1 if a requirement failed."""
+    """Verify the plugin. Return 1 if a requirement failed, or the test is incomplete."""
     plugin = resolve_plugin(args.plugin, args)
     argument, path = plugin.path, plugin.path.absolute()
     problem = not_executable_reason(argument) if path.is_file() else "file not found"
@@ -153,6 +160,9 @@ def run(args: Namespace) -> int:
         case _:
             for line in as_text(verdicts):
                 print(plain(line))
+    if reason := incomplete_reason(verdicts):
+        print_error(f"the plugin is not verified: {plain(reason)}")
+        return 1
     untested = args.strict and untested_reason(verdicts)
     return 1 if untested or not all_passed(verdicts) else 0
 

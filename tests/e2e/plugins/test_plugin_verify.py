@@ -16,7 +16,9 @@ from xml.etree import ElementTree
 import pytest
 
 from preflight.control import Stopped
+from preflight.plugins.verify.report import incomplete_reason
 from preflight.plugins.verify.requirements import REQUIREMENTS
+from preflight.plugins.verify.runner import Verdict
 from preflight.plugins.verify.scenarios import SCENARIOS
 from tests.support.command import HEADLESS, PLUGINS, environment, gone, preflight
 from tests.support.faulty_plugin import PARAMS, SHEBANG, Schema, write_faulty_plugin
@@ -174,6 +176,7 @@ def test_look_script_compares_local_state(tmp_path: Path) -> None:
         }
         assert [id for id, verdict in verdicts.items() if verdict["status"] == "failed"] == failed
     assert "the --look script exited with 3" in verdicts["V2-IM-01"]["seen"]
+    assert completed.returncode == 1
 
 
 @pytest.mark.tier("full")
@@ -406,3 +409,17 @@ def test_real_target_gets_secrets_and_the_report_hides_them(tmp_path: Path) -> N
     assert (tmp_path / "hunter2").exists()
     assert "******" in completed.stdout
     assert "hunter2" not in completed.stdout + completed.stderr
+
+
+@pytest.mark.tier("quick")
+def test_failed_reset_script_is_no_success(tmp_path: Path) -> None:
+    plugin = PLUGINS / "preflight-plugin-marker_file"
+    outcome = preflight(tmp_path, "plugin", "verify", str(plugin), "--local", "--reset", "exit 3")
+    assert outcome.code == 1, outcome
+    assert "not verified: the --reset script exited with 3" in outcome.err
+
+
+def test_run_that_tests_nothing_is_incomplete() -> None:
+    skipped = [Verdict(requirement=requirement, status="n/a") for requirement in REQUIREMENTS]
+    assert incomplete_reason(skipped) == "no requirement could be tested"
+    assert not incomplete_reason([Verdict(requirement=REQUIREMENTS[0], status="passed"), *skipped])

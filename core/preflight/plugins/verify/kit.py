@@ -98,6 +98,10 @@ class NotApplicableError(Exception):
     """The requirement does not apply to this plugin, for the reason in the message."""
 
 
+class ScriptError(NotApplicableError):
+    """The user's ``--reset`` or ``--look`` script failed."""
+
+
 class InconclusiveError(NotApplicableError):
     """The requirement seems to fail, but the simulated target may be the cause."""
 
@@ -245,7 +249,7 @@ class Kit:
         try:
             return self.target.state()
         except OperationError as exc:
-            raise NotApplicableError(str(exc)) from exc
+            raise ScriptError(str(exc)) from exc
 
     @contextlib.contextmanager
     def start(self, *, limit: int = 0, reset: bool = True) -> Generator[Conversation]:
@@ -254,7 +258,7 @@ class Kit:
             try:
                 self.target.reset()
             except OperationError as exc:
-                raise NotApplicableError(str(exc)) from exc
+                raise ScriptError(str(exc)) from exc
         with self.limiter.slot():
             try:
                 driver = Driver(self.subject.command, self.subject.environment)

@@ -25,6 +25,15 @@ def all_passed(verdicts: Sequence[Verdict]) -> bool:
     return not count(verdicts, "failed")
 
 
+def incomplete_reason(verdicts: Sequence[Verdict]) -> str:
+    """Return why the verdicts cannot count as a success even if none failed, or an empty string."""
+    for verdict in verdicts:
+        if verdict.has_failed_script:
+            return verdict.seen.strip()
+    is_tested = any(verdict.status != "n/a" for verdict in verdicts)
+    return "" if is_tested else "no requirement could be tested"
+
+
 def as_text(verdicts: Sequence[Verdict]) -> list[str]:
     """Return the report lines: group scores, failures with frames, then skipped requirements."""
     lines: list[str] = []

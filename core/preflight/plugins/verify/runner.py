@@ -26,6 +26,7 @@ from preflight.plugins.verify.kit import (
     Kit,
     NotApplicableError,
     Scenario,
+    ScriptError,
     Subject,
 )
 from preflight.plugins.verify.requirements import (
@@ -56,6 +57,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     seen: str = ""
     is_inconclusive: bool = False
     blocked_by: str = ""
+    has_failed_script: bool = False  # that of --reset or --look
     frames: list[str] = []
 
 
@@ -203,6 +205,8 @@ def _evaluate(
             scenario(kit)
     except InconclusiveError as exc:
         return Verdict(requirement=requirement, status="n/a", seen=str(exc), is_inconclusive=True)
+    except ScriptError as exc:
+        return Verdict(requirement=requirement, status="n/a", seen=str(exc), has_failed_script=True)
     except NotApplicableError as exc:
         return Verdict(requirement=requirement, status="n/a", seen=f"{exc}{kit.caveat}")
     except ConformanceError as exc:
