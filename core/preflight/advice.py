@@ -70,7 +70,6 @@ class ParamAdvice(Enum):
     SET_MODE = "mode", 'give all files mode: "0644" or ', ""
     SPARE = "exclude", "to exclude, or to keep if it is a default", "with only one of the two tasks"
     KEEP_WRITTEN = "keep", "if a program on the target writes it, list it in the task's keep; ", ""
-    OR_DELETE = "delete", ", or set delete: true", ""
     SINGLE_FILE = "src", "copy a single file with 'file'", "put it into a folder, and name that"
 
     def __str__(self) -> str:

@@ -74,6 +74,7 @@ from preflight.module_support.script_output import assign
 from preflight.module_support.trial import Machine, Trial, ensure_trial
 from preflight.parsing.modes import known_mode, parse_mode
 from preflight.project.playbook.model import OtherModule, TaskSpec
+from preflight.scripting.posix import MOUNTS_IN, mount_refusal
 from preflight.warnings import NamedWarning, Warn
 
 # The target repeats the test, because only it can resolve links in the parents.
@@ -87,9 +88,14 @@ if parent=$(cd -P -- "$parent" 2>/dev/null && pwd -P); then
     case $parent in {guarded}) refuse ;; esac
     case $home/ in "$full"/*) refuse ;; esac
     case $(pwd -P)/ in "$full"/*) refuse ;; esac
+    mounted=$([ ! -d "$full" ] || mounts_in "$full" '.%s\n' | { read -r a; printf %s "$a"; })
+    [ -z "$mounted" ] || {
+      printf '{refusal}' "$full${mounted#.}" >&2; exit {exit_mounted}
+    }
   fi
 fi
 """
+_MOUNTED = 6  # the exit code of the guard if the removal would reach a mount point
 _REMOVE = r"""
 [ -n "$full" ] || exit 0
 if [ -L "$full" ]; then rm -f -- "$full"; else rm -rf -- "$full"; fi
@@ -101,7 +107,7 @@ class DirectoryParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_
     """The directory on the target."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the directory with all its contents. System directories are never
-    removed."""
+    removed. If a disk is mounted at or below `path`, the task fails before it deletes anything."""
     mode: Mode | int | None = None
     """POSIX only: the permissions,
     [in octal or symbolic](file.md#write-symbolic-modes-as-for-chmod)."""
@@ -159,6 +165,8 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         )
 
     def parse(self, params: DirectoryParams, result: ExecResult) -> PathState:
+        if result.exit_code == _MOUNTED:
+            raise ModuleError(result.error_text, obstacle=params.path)
         return parse_path(params.path, result)
 
     def diff(self, params: DirectoryParams, state: PathState) -> Diff:
@@ -235,7 +243,8 @@ def _diff_absent(path: str, state: PathState) -> Diff:
 def _removal_guard(path: str) -> str:
     parent, name = posixpath.split(posixpath.normpath(path))
     guard = _GUARD.replace("{guarded}", "|".join(GUARDED_PARENTS)).replace("{message}", PROTECTED)
-    return assign(parent=parent, name=name, full="") + guard
+    guard = guard.replace("{refusal}", mount_refusal("%s")).replace("{exit_mounted}", str(_MOUNTED))
+    return assign(parent=parent, name=name, full="") + MOUNTS_IN + guard
 
 
 def _lint(task: TaskSpec) -> Iterator[NamedWarning]:

@@ -383,3 +383,33 @@ def find_operation(operation_id: str) -> str:
     The daemons that the operation has started are left out.
     """
     return f"op={shlex.quote(operation_id)}{_FIND_OPERATION}"
+
+
+MOUNT_TABLE = "/proc/self/mounts"
+
+# mounts_in FOLDER FORMAT prints each mount point at or below a real path, without that prefix.
+# Device numbers cannot tell: a bind mount may have its parent's, and a Btrfs subvolume has its own.
+# Linux writes a space as \040, which printf needs as \0040. Other systems have only the command.
+MOUNTS_IN = rf"""
+mount_if_in() {{ case $3/ in "$1"/*) printf "$2" "${{3#"$1"}}" ;; esac; }}
+mounts_in() {{
+  if [ -r {MOUNT_TABLE} ]; then
+    while read -r _ point _; do
+      case $point in *\\*)
+        point=$(printf %b. "$(printf '%s\n' "$point" | sed 's/\\/&0/g')"); point=${{point%.}} ;;
+      esac
+      mount_if_in "$1" "$2" "$point"
+    done <{MOUNT_TABLE}
+  else
+    {{ /sbin/mount || mount; }} 2>/dev/null | while read -r point; do
+      point=${{point#* on }}; point=${{point% (*}}
+      mount_if_in "$1" "$2" "${{point% type *}}"
+    done
+  fi
+}}
+"""
+
+
+def mount_refusal(point: str) -> str:
+    """Return the error message for a task that would delete at or below a mount point."""
+    return f"{point} is a mount point, and preflight never deletes across one: unmount it"

@@ -34,7 +34,7 @@ from preflight.module_support.base import changed
 from preflight.module_support.paths.homes import shown_owner
 from preflight.module_support.paths.permissions import Permissions, executable_mode
 from preflight.redaction import hidden, is_private_mode
-from preflight.scripting.posix import owner_warning
+from preflight.scripting.posix import mount_refusal, owner_warning
 from preflight.sources.finder import described_by
 from preflight.text import format_bytes
 from preflight.transfers.content import ABSENT, Side, content_change
@@ -233,7 +233,7 @@ class SyncPlan:
                     self._record_change(name, entries[name], None)
             elif name in self._conflicts:
                 path = self._display(name)
-                hint = f"remove it{ParamAdvice.OR_DELETE}"
+                hint = f"remove the {entries[name].kind}"
                 if delete:
                     hint = "it contains excluded files, so remove it first"
                 message = f"the {entries[name].kind} {path} is in the way: {hint}"
@@ -241,7 +241,16 @@ class SyncPlan:
             else:  # an entry that stays keeps its folder
                 removable.discard(parent_of(name))
 
+        self._expect_no_other_disk()
         self._record_housekeeping(postponed)
+
+    def _expect_no_other_disk(self) -> None:
+        """Refuse to delete in a mount below the folder, except what an earlier build put there."""
+        deleted = {*self.steps.obstacles, *self.steps.removals} - self._leftovers
+        for name in sorted(deleted.difference(self._owned or ())):
+            if point := self._dest.mount_of(name):
+                path = self._display(point)
+                raise ModuleError(f"{mount_refusal(path)}{ParamAdvice.OR_EXCLUDE}", obstacle=path)
 
     def _removable(
         self, candidates: set[str], in_the_way: set[str], excludes: Excludes
@@ -488,7 +497,7 @@ class SyncPlan:
         if mode is not None:
             return Access(mode, owner, old_owner)
         # Keep the old mode. As with chown, a new owner or group clears the setuid and setgid bits.
-        special_bits = 0 if owner else old.mode & 0o7000
+        special_bits = 0 if _changes_hands(old, self._permissions) else old.mode & 0o7000
         return Access(
             old.mode & 0o777, owner, old_owner, special_bits, keeps_acl=True, is_mode_optional=True
         )
@@ -505,7 +514,11 @@ class SyncPlan:
             changes += changed(path, f"{old.mode:04o}", f"{mode:04o}", attribute="mode")
         if changes:
             self._changes += changes
-            self.steps.access[name] = Access(mode, _owner(permissions.owner, permissions.group))
+            # Even a chown that changes nothing would clear the file's capabilities.
+            owner = _owner(permissions.owner, permissions.group)
+            self.steps.access[name] = Access(
+                mode, owner if _changes_hands(old, permissions) else ""
+            )
 
     def _record_change(self, name: str, old: Entry | None, new: Entry | None) -> None:
         path = self._display(name)
@@ -533,6 +546,10 @@ def files_at_risk(dest: Tree, steps: Commit) -> list[str]:
 
 def _owner(uid: str | None, gid: str | None) -> str:
     return (uid or "") + (f":{gid}" if gid else "")
+
+
+def _changes_hands(old: Entry, wanted: Permissions) -> bool:
+    return wanted.owner not in (None, old.uid) or wanted.group not in (None, old.gid)
 
 
 def _entry_change(path: str, old: Entry | None, new: Entry | None) -> Change:

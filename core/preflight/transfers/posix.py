@@ -43,6 +43,7 @@ from preflight.scripting.posix import (
     FAST_SUM,
     FLUSH,
     FOLLOW,
+    MOUNTS_IN,
     SUM,
     TRY_CHMOD,
     access_warnings,
@@ -81,7 +82,7 @@ PROLOGUE = (
     NEED
     + FLUSH
     + r"""
-unset CDPATH; umask 022
+unset CDPATH with_mounts; umask 022
 die() { printf '%s\n' "$1" >&2; exit 1; }
 enter() { cd -P "$1" || exit; [ "$PWD" = "$1" ] || die "$1 has been replaced by a link"; }
 """
@@ -118,6 +119,7 @@ esac
 { [ $option = -c ] && stat -f -c 'disk=%b %a %S %T' . ||
   df -Pk . | { read -r _; read -r _ all _ free _ && echo "disk=$all $free 1024 -"; }; } 2>/dev/null
 [ "$dir" = "$p" ] || echo "device=$(stat $option %d .)"
+[ "$dir" != "$p" ] || [ -z "$with_mounts" ] || mounts_in "${PWD%/}" '//mount .%s\n'
 [ "$dir" != "$p" ] || LC_ALL=C find . "$@" -exec stat $option "$format" {} +
 """
 )
@@ -227,6 +229,8 @@ class PosixFolders:
     ) -> Tree:
         async def run(tests: str) -> Tree:
             script = f"p={quote_path(path.rstrip('/') or '/')}; set -- {tests}{_SCAN}"
+            if in_use:
+                script = f"with_mounts=yes{MOUNTS_IN}{script}"
             if self._ctx.is_remote:
                 script = f"main() {{ {script}}}{_GZIP_OUTPUT}"
             return self._parse(await self._run(script, f"cannot list {path}", in_use=in_use))
@@ -415,6 +419,9 @@ class PosixFolders:
         for record in records:
             if record.startswith("unreadable "):
                 tree.unreadable.add(record.removeprefix("unreadable ./"))
+                continue
+            if record.startswith("mount "):
+                tree.mounts.add(record.removeprefix("mount .")[1:])
                 continue
             bits, size, uid, gid, device, inode, mtime, ctime, name = record.split(" ", 8)
             mode, identity = int(bits, 16), f"{inode} {size} {mtime}"

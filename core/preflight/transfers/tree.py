@@ -76,6 +76,7 @@ class Tree(msgspec.Struct, kw_only=True):
     heir: str = ""  # see the module homes
     heir_name: str = ""
     unreadable: set[str] = set()  # folders whose entries are missing from the listing
+    mounts: set[str] = set()  # the entries that are mount points, if the listing was ``in_use``
     sent_bytes: int | None = None  # what it took to fill a staging folder, if worth reporting
     places: dict[str, str] = {}  # where a staging folder has the files that are in groups
     joined: dict[str, str] = {}  # the real path of each subfolder, if a source is made of several
@@ -115,6 +116,12 @@ class Tree(msgspec.Struct, kw_only=True):
         folder = self.heir and self.nearest(parent_of(name))
         is_foreign = folder and self.entries[folder].uid != self.heir.partition(":")[0]
         return "" if is_foreign else self.heir
+
+    def mount_of(self, name: str) -> str:
+        """Return the mount point below the root that an entry is, or is in, or else ""."""
+        while name and name not in self.mounts:
+            name = parent_of(name)
+        return name
 
     def expect_readable(self, names: Container[str]) -> None:
         """Raise if one of the named folders could not be listed."""

@@ -299,12 +299,16 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         return self.mode
 
     def apply_script(self, path: str) -> str:
-        """Return a script that sets the permissions, the mode last as chown clears setuid bits."""
+        """Return a script that sets the permissions.
+
+        chown and chgrp clear a file's setuid and setgid bits and its capabilities even if they
+        change nothing, so they run only if they are needed, and before chmod.
+        """
         commands: list[str] = []
-        if self.owner is not None:
-            commands.append(f"chown -- {shlex.quote(self.owner)}")
-        if self.group is not None:
-            commands.append(f"chgrp -- {shlex.quote(self.group)}")
+        for tool, test, name in (("chown", "-user", self.owner), ("chgrp", "-group", self.group)):
+            if name is not None:
+                find = f"find -L {quote_path(path)} -prune {test} {shlex.quote(name)} 2>/dev/null"
+                commands.append(f'[ -n "$({find})" ] || {tool} -- {shlex.quote(name)}')
         if self.mode is not None:
             # With fewer than five digits, GNU chmod keeps the setgid bit of a directory.
             commands.append(f"chmod {self.mode:05o}")
