@@ -52,3 +52,21 @@ async def test_refused_secret_leaves_the_registry_unchanged(bench, machine):
     with pytest.raises(TargetError, match="denied"):
         await bench.apply("automatic_logon", username="kiosk", password="a")
     assert machine["registry"][WINLOGON] == LEFTOVERS
+
+
+async def test_wrong_password_of_a_local_account_changes_nothing(bench, machine):
+    machine["users"] = {name: {"password": name, "member": []} for name in ("kiosk", "guide")}
+    with pytest.raises(TargetError, match="password of kiosk is wrong"):
+        await bench.apply("automatic_logon", username="kiosk", password="typo")
+    assert machine["registry"][WINLOGON] == LEFTOVERS
+    await bench.converge("automatic_logon", username="kiosk", password="kiosk")
+    with pytest.raises(TargetError, match="password of guide is wrong"):
+        await bench.apply("automatic_logon", username="guide", password="kiosk")
+    assert machine["lsa"] == {"DefaultPassword": "kiosk"}
+
+
+async def test_checks_and_domain_accounts_cost_no_login(bench, machine):
+    machine["users"] = {"kiosk": {"password": "a", "member": [], "logon_error": 5}}
+    assert (await bench.check("automatic_logon", username="kiosk", password="b")).needs_change
+    await bench.converge("automatic_logon", username="kiosk", password="b", domain="MUSEUM")
+    assert machine["lsa"] == {"DefaultPassword": "b"}

@@ -8,6 +8,11 @@
 The password is stored as an LSA secret, which only administrators can read. The task removes any
 clear-text `DefaultPassword` from the registry. It also removes `AutoLogonCount`, which would limit
 the number of automatic logins.
+
+Before the task changes anything, it tests the password of an existing local account with one login,
+and fails if the password is wrong or has expired. If a [user](user.md) task sets the password, put
+that task first. A failed test counts towards the account's lockout limit. A dry run does not test
+the password, and the task accepts any password for a domain account or a Microsoft account.
 """
 
 from __future__ import annotations
@@ -33,7 +38,7 @@ class AutomaticLogonParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unk
     username: str = ""
     """The account. It is required unless `enabled` is `false`."""
     password: Scalar = ""
-    """The account's current password. The task does not test whether the password is correct."""
+    """The account's current password."""
     domain: str = "."
     """The account's domain, or `.` for a local account."""
     enabled: bool = True
@@ -89,6 +94,9 @@ def _diff(desired: DesiredLogon, state: LogonState) -> Diff:
         after = "the given one" if desired.password else None
         changes += changed("LSA secret [DefaultPassword]", before, after)
         steps["secret"] = desired.password
+    if name := desired.values.get("DefaultUserName"):
+        domain = desired.values["DefaultDomainName"]
+        steps["login"] = {"name": name, "domain": domain, "password": desired.password}
     return Diff(changes=changes, steps=steps)
 
 

@@ -3,20 +3,7 @@ param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: registry
 # include: win32
-
-function Compare-Password([string]$Name) {
-    $code = (Get-NativeApi).TestLogon($Name, $Params.password)
-    # Windows reports a restriction (hours, workstation, disabled, logon type, account expired) only
-    # after it has accepted the password.
-    if ($code -in 0, 1327, 1328, 1329, 1331, 1385, 1793) {
-        return 'same'
-    }
-    # The password is wrong, has expired, or must be changed.
-    if ($code -in 1326, 1330, 1907) {
-        return 'other'
-    }
-    throw "cannot test the password of ${Name}: LogonUser failed with error $code"
-}
+# include: password
 
 $groups = @(foreach ($name in $Params.groups) {
     $group = Get-LocalGroup | Where-Object { $_.Name -eq $name -or $_.SID.Value -eq $name }
@@ -34,7 +21,7 @@ if ($user) {
     $state.password_expires = [bool]$account.PasswordExpires
     $state.has_profile = [bool](Get-MachineValue "$profileList\$($user.SID.Value)" 'ProfileImagePath')
     if ($Params.password -and -not $state.locked) {
-        $state.password = Compare-Password $user.Name
+        $state.password = Compare-Password $user.Name $Params.password
     }
 }
 $profiles = Get-MachineValue $profileList 'ProfilesDirectory'
