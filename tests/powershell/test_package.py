@@ -228,3 +228,34 @@ async def test_update_reinstalls_an_msi_under_its_first_name(bench, machine, tmp
     first, second = (run["line"] for run in bench.target.programs)
     assert first.endswith('/player-1.msi" /qn /norestart')
     assert second == f"{first} REINSTALL=ALL REINSTALLMODE=vamus"
+
+
+@pytest.mark.parametrize("source", ["setup.exe", r"C:\setup.exe"])
+async def test_changed_installer_runs_by_default(bench, machine, tmp_path, source):
+    file = machine.path(source) if ":" in source else tmp_path / source
+    packages = [{"product_id": GUID, "source": source}]
+    keep_product(bench, machine, 1603)
+    assert not (await bench.check("package", packages=packages)).needs_change  # no installer
+    file.write_bytes(b"first")
+    await bench.apply("package", packages=packages)
+    assert bench.target.programs == []
+    file.write_bytes(b"second")
+    assert not (
+        await bench.check("package", packages=[packages[0] | {"update": False}])
+    ).needs_change
+    with pytest.raises(ModuleError, match="1603"):
+        await bench.apply("package", packages=packages)
+    await bench.converge("package", packages=packages)
+    assert len(bench.target.programs) == 2
+
+
+async def test_patch_is_not_taken_for_a_new_build(bench, machine, tmp_path):
+    for name in ("player.msi", "fix.msp", "extras.msi"):
+        (tmp_path / name).write_text(name)
+    player = {"product_id": GUID, "source": "player.msi"}
+    stand_in_installer(bench, machine)
+    await bench.converge("package", packages=[player])
+    bench.target.program = lambda _request: ExecResult()
+    await bench.converge("package", packages=[player | {"source": "fix.msp", "update": True}])
+    for packages in ([player], [player, player | {"source": "extras.msi"}]):
+        assert not (await bench.check("package", packages=packages)).needs_change

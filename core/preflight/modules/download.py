@@ -11,13 +11,23 @@
     strip_components: 1
 ```
 
-The file appears at `dest` only when it is complete. Give a `checksum` if you can. Without a
-checksum, a file that is already at `dest` is kept, whatever it contains. A
+The file appears at `dest` only when it is complete. Give a `checksum` if you can. A
 [review](../../guides/review.md) covers the file's content only if the task has a checksum.
 
 A dry run does not contact the server. A [bundle](../../guides/bundles.md) does not contain the
 file: the download happens when the bundle is applied. For a target without a network connection,
 use the [file](file.md) module instead.
+
+## Download a new version of a file
+
+With a `checksum`, the task downloads the file whenever `dest` has a different checksum. Without a
+checksum, the task downloads the file again when you change `url`, but it does not notice new
+content at the same URL. A new user name or password in `url` is not a change. A new query is a
+change, so a signed URL that differs in every run needs a `checksum`.
+
+The target records a digest of the URL in a
+[tracking file](../runs.md#where-the-tracking-files-are-stored-on-a-machine). If `dest` exists and
+has no such record, an apply keeps the file, and records the task's current URL.
 
 ## Download on the target or through the controller
 
@@ -62,6 +72,7 @@ the download. If the file does not fit on the disk, the task fails and removes t
 
 from __future__ import annotations
 
+import hashlib
 import math
 import re
 import secrets
@@ -96,6 +107,7 @@ from preflight.module_support.paths.inspection import PathState, expect_file, ex
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
 from preflight.module_support.web.urls import display_url, parse_url
+from preflight.notes.paths import UrlNote
 from preflight.parsing.modes import parse_mode
 from preflight.project.settings import Duration, parse_duration
 from preflight.redaction import is_private_mode
@@ -189,8 +201,17 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         accepts_encoding = "accept-encoding" in map(str.lower, self.headers)
         return Download(self.url, headers, self.sha256, is_compressed or accepts_encoding)
 
+    @property
+    def url_digest(self) -> str:
+        """Identifies the URL, without its credentials."""
+        return hashlib.sha256(str(parse_url(self.url)).encode()).hexdigest()
+
     def is_outdated(self, state: PathState) -> bool:
-        return state.kind == "missing" or self.sha256 not in ("", state.sha256)
+        if state.kind == "missing":
+            return True
+        if self.sha256:
+            return state.sha256 != self.sha256
+        return state.url_digest not in ("", self.url_digest)
 
     def permissions_for(self, state: PathState) -> Permissions:
         """Return the permissions with the number that a relative mode stands for on this target."""
@@ -218,7 +239,15 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
 
     async def inspect(self, params: DownloadParams, ctx: TaskContext) -> PathState:
         guard = params.permissions.guard_script(ctx)
-        return await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard)
+        note = UrlNote(params.url_digest, "read")
+        if ctx.run.is_first_check or not ctx.dry_run:
+            # A file that has the checksum is what the URL delivers, wherever it came from.
+            note = note._replace(mode="replace" if params.sha256 else "adopt")
+        return await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard, url=note)
+
+    def unmet(self, params: DownloadParams, state: PathState) -> list[Change]:
+        """Leave out the URL, because a note that cannot be written fails nothing."""
+        return self.diff(params, msgspec.structs.replace(state, url_digest="")).changes
 
     def diff(self, params: DownloadParams, state: PathState) -> Diff:
         path, missing = params.dest, state.kind == "missing"
@@ -229,10 +258,10 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
             return Diff(changes=changes + diff_leftover(path, state))
         if not state.link:
             expect_writable(path, state)
-        before = ABSENT if missing else display_digest(state.sha256)
+        before = display_digest(state.sha256) if params.sha256 else Side("a file from another URL")
         after = display_digest(params.sha256) if params.sha256 else Side("a downloaded file")
         return Diff(
-            changes=[content_change(path, before, after), *changes],
+            changes=[content_change(path, ABSENT if missing else before, after), *changes],
             implied=permissions.implied_owner(path, state),
             steps={"fetch": True},
             message=f"{path} would be downloaded",
@@ -276,9 +305,11 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
                 raise ModuleError(f"cannot download {url}: {cause.message}", cause.reason) from exc
         script = permissions.apply_script(path)
         hand_over = permissions.hand_over_script(state)
-        if hand_over and not script:
-            after = await inspect_path(path, ctx, sha256=params.sha256, guard=hand_over)
-            return Applied(state=after, message=f"downloaded {path}")
+        if diff.steps:
+            note, guard = UrlNote(params.url_digest, "replace"), "" if script else hand_over
+            after = await inspect_path(path, ctx, sha256=params.sha256, guard=guard, url=note)
+            if not script:
+                return Applied(state=after, message=f"downloaded {path}")
         if script:
             script = hand_over + script
             expect(await ctx.exec(script, short=True), f"cannot set the permissions of {path}")

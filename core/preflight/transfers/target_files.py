@@ -40,6 +40,7 @@ from preflight.transfers.tree import Tree
 
 if TYPE_CHECKING:
     from preflight.module_support.web.http import Request, Response
+    from preflight.notes.paths import UrlNote
 
 _CLEANUP_S = 15
 
@@ -48,7 +49,14 @@ class TargetFiles(Protocol):
     """The operations on single files that depend on the platform."""
 
     async def inspect(
-        self, path: str, sha256: str, known: tuple[str, str] | None, guard: str, ctx: TaskContext, /
+        self,
+        path: str,
+        sha256: str,
+        known: tuple[str, str] | None,
+        guard: str,
+        url: UrlNote | None,
+        ctx: TaskContext,
+        /,
     ) -> PathState:
         """Inspect a path; the arguments are those of :func:`path_script`."""
         ...
@@ -64,10 +72,28 @@ class TargetFiles(Protocol):
 
 class _PosixFiles(TargetFiles):
     async def inspect(
-        self, path: str, sha256: str, known: tuple[str, str] | None, guard: str, ctx: TaskContext, /
+        self,
+        path: str,
+        sha256: str,
+        known: tuple[str, str] | None,
+        guard: str,
+        url: UrlNote | None,
+        ctx: TaskContext,
+        /,
     ) -> PathState:
+        note = ""
+        if url is not None:
+            from preflight.notes.paths import url_script
+
+            note = url_script(path, url)
         script = path_script(
-            path, ctx, sha256=sha256, guard=guard, known=known, staging_folders=True
+            path,
+            ctx,
+            sha256=sha256,
+            guard=guard,
+            known=known,
+            staging_folders=True,
+            after_hash=note,
         )
         state = parse_path(path, await ctx.exec(script, short=True))
         if sha256 and state.kind == "file" and not (state.sha256 or state.unreadable):
@@ -95,11 +121,11 @@ def files_of(ctx: TaskContext) -> TargetFiles:
 
 
 async def inspect_path(
-    path: str, ctx: TaskContext, *, sha256: str = "", guard: str = ""
+    path: str, ctx: TaskContext, *, sha256: str = "", guard: str = "", url: UrlNote | None = None
 ) -> PathState:
     """Inspect a path. If ``sha256`` is expected, also hash it or reuse its remembered digest."""
     known = known_digest(path, ctx) if sha256 else None
-    return await files_of(ctx).inspect(path, sha256, known, guard, ctx)
+    return await files_of(ctx).inspect(path, sha256, known, guard, url, ctx)
 
 
 async def remote_content(path: str, ctx: TaskContext) -> Content:

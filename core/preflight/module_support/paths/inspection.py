@@ -207,6 +207,7 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     unreadable: bool = False  # also for a link whose destination may or may not exist
     sha256: str = ""  # empty if the target has no hashing tool
     signature: str = ""  # changes with the content; only for large files
+    url_digest: str = ""  # of the URL that it was downloaded from; only if asked for, and known
     size: int | None = None
     content: bytes | None = None  # only for a small file without the expected hash
     staging_folders: tuple[str, ...] = ()  # the names of unfinished transfers in its real folder
@@ -253,12 +254,14 @@ def path_script(
     private_folder: bool = False,
     new_folder_mode: bool = False,
     isolated: bool = False,
+    after_hash: str = "",
 ) -> str:
     """Return the script that inspects ``path``, and its content if ``sha256`` is expected.
 
     Without ``stat``, the mode and owner are read only if the content differs, which saves a process
     on the target. ``guard`` runs first, and may exit with ``GUARDED`` or ``NO_NAME``; set
     ``isolated`` if it reads the working directory. ``known`` is a remembered signature and digest.
+    ``after_hash`` can read ``$kind`` and ``$hash``, and ``add`` to the report.
     """
     variables = assign(expected=sha256, max_bytes=MAX_SHOWN_BYTES, stat=stat)
     header = SHARES_SHELL if path.startswith("/") and not isolated else ""
@@ -277,9 +280,9 @@ def path_script(
     if new_folder_mode:
         lines.append('[ $kind != missing ] || add "umask=$(umask)"')
     if sha256:
-        lines += [_HASH, _STAT, _CONTENT]
-    elif stat:
-        lines.append(_STAT)
+        lines += [_HASH + after_hash, _STAT, _CONTENT]
+    else:
+        lines += filter(None, [after_hash, _STAT if stat else ""])
     if free_space:
         lines.append(_FREE_SPACE)
     return "\n".join([*lines, _REAL_PATH])
@@ -332,6 +335,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         unreadable="unreadable" in values,
         sha256=values.get("sha256", ""),
         signature=values.get("signature", ""),
+        url_digest=values.get("url_digest", ""),
         content=content if has_content else None,
         staging_folders=tuple(values.get("staging_folders", "").split("/")),
         free_bytes=int(free_kib) * 1024 if free_kib.isdigit() else None,

@@ -6,23 +6,39 @@ r"""Installs, updates and removes programs with their own MSI or EXE installers.
     packages:
       - product_id: "{23170F69-40C1-2702-2408-000001000000}"
         source: installers/player.msi
-        update: true
 ```
 
-If the product is already installed, the task does nothing. **To install new builds, set
-`update: true`.**
+The task runs the installer if the product is missing, or if the installer's file has changed.
 
 To find `product_id`, install the program by hand on one PC, and run
 `reg query HKLM\SOFTWARE /s /d /f "Player" | findstr Uninstall`.
 
 If the installer exits with 3010 or 1641, the target needs a [reboot](reboot.md).
 
-Exit code 1638 means that another version is installed, and normally fails the task. For an MSI with
-`update: true`, the task installs the MSI over the other version instead.
+Exit code 1638 means that another version is installed, and normally fails the task. When the task
+updates a product from an MSI, it installs the MSI over the other version instead.
 
 An MSI installs silently. For an EXE, pass the `args` that make it silent. If a new build of an MSI
 has a different product code, put the new code in `product_id`. On Linux, use
 [system_package](system_package.md).
+
+## Update a Windows program
+
+To install a new build, replace the installer's file, or change `source`. The target records the
+SHA-256 of the installer in its registry. For a product that is already installed, `update` decides
+what happens:
+
+| `update` | the installer has changed | the target has no record | the installer is missing |
+| --- | --- | --- | --- |
+| not set | the installer runs | an apply only records the installer | nothing happens |
+| `true` | the installer runs | the installer runs | the task fails |
+| `false` | nothing happens | nothing happens | nothing happens |
+
+If a task lists several installers for one `product_id`, only the one with `update: true` is
+compared. If several tasks do so, set `update: false` in all but one of them.
+
+If `source` is an MSI on the target, do not put the version in its file name: Windows updates a
+product only from a file with the name that it was installed from.
 
 ## Uninstall a Windows program
 
@@ -76,6 +92,7 @@ _EXIT_REASONS = {
     1625: "a system policy forbids the installation",
     _OTHER_VERSION: "another version of the product is installed",
 }
+_UNFINISHED = "unfinished"  # recorded while an update runs
 _ProductId = Annotated[str, Meta(min_length=1, description="a product ID")]
 
 
@@ -89,13 +106,22 @@ class Package(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
     args: list[Scalar] = []
     """Additional arguments for the installer. They are added to the command line without
     quoting."""
-    update: bool = False
-    """Runs the installer again whenever its file has changed. When you first set `update`, the
-    installer runs once even if the product is installed. If `source` is an MSI on the target, do
-    not put the version in its file name: Windows updates a product only from a file with the name
-    that it was installed from."""
+    update: bool | None = None
+    """Whether a [changed installer](#update-a-windows-program) runs again, which it does unless
+    this is `false`. With `true`, it also runs once where the target has no record of it."""
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the product."""
+
+    @property
+    def record_names(self) -> list[str]:
+        """The registry values that record the installer. The last one decides about an update.
+
+        The first has the installer's extension, so that a patch in another task does not look like
+        a new build. The bare product ID is for ``update: true``, which never adopts a product.
+        """
+        product = self.product_id.lower()
+        by_type = f"{product}|{ntpath.splitext(self.source)[1].lower()}"
+        return [by_type, product] if self.update else [by_type]
 
 
 class PackageParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -133,8 +159,8 @@ class _Products(msgspec.Struct, frozen=True, kw_only=True):
     installers: list[_Installer]
     missing: list[str]
     temp: str
-    recorded: dict[str, str]  # the SHA-256 of each product's last installer, by lower-case ID
-    digests: dict[str, str] = {}  # the SHA-256 of each source with ``update``
+    recorded: dict[str, str]  # the SHA-256 of each product's last installer, by the record's name
+    digests: dict[str, str] = {}  # the SHA-256 of each source that is compared
 
 
 class PackageModule(InstallerModule[Package, _Products]):
@@ -148,7 +174,13 @@ class PackageModule(InstallerModule[Package, _Products]):
                 raise invalid(f"{package.product_id}: only one of its installers can have update")
             if package.ensure == "present" and not package.source.strip():
                 raise invalid(f"{package.product_id}: source is missing")
-        return packages
+        listed = [it.product_id.lower() for it in packages if it.ensure == "present"]
+        return [
+            msgspec.structs.replace(it, update=False)
+            if it.update is None and listed.count(it.product_id.lower()) != 1
+            else it
+            for it in packages
+        ]
 
     async def inspect(self, packages: list[Package], ctx: TaskContext) -> _Products:
         """List the installed products, and the installers that neither machine has."""
@@ -157,42 +189,77 @@ class PackageModule(InstallerModule[Package, _Products]):
             for package in packages
             if package.ensure == "present" and not await _is_on_controller(package.source, ctx)
         ]
-        query = {"products": [package.product_id for package in packages], "sources": sources}
-        hashed = [it.source for it in packages if it.update and it.ensure == "present"]
-        state = await run_check("package", query | {"hashed": hashed}, _Products, ctx)
-        digests = {found.source: found.sha256 for found in state.installers}
-        for source in set(hashed).difference(sources):
-            digests[source] = (await _content(source, ctx)).sha256
+        compared = [it for it in packages if it.update is not False and it.ensure == "present"]
+        hashed = [package.source for package in compared]
+        digests = {it: (await _content(it, ctx)).sha256 for it in set(hashed).difference(sources)}
+        is_apply = ctx.run.is_first_check or not ctx.dry_run
+        adopt = [
+            {
+                "product_id": package.product_id,
+                "name": package.record_names[0],
+                "source": package.source,
+                "sha256": digests.get(package.source, ""),
+            }
+            for package in compared
+        ]
+        query = {
+            "products": [package.product_id for package in packages],
+            "sources": sources,
+            "hashed": hashed,
+            "records": [name for it in packages for name in _all_record_names(it)],
+            "adopt": adopt if is_apply else [],
+        }
+        state = await run_check("package", query, _Products, ctx)
+        digests |= {found.source: found.sha256 for found in state.installers}
         return msgspec.structs.replace(state, digests=digests)
 
     def compare(self, package: Package, state: _Products) -> list[Change]:
         product = _product(package, state)
         if package.ensure == "absent":
             return changed(package.product_id, product.title if product else None, None)
-        if product and not package.update:
+        recorded = state.recorded.get(package.record_names[-1])
+        is_missing = package.source in state.missing
+        if (
+            product
+            and not package.update
+            and (package.update is False or is_missing or not recorded)
+        ):
             return []
-        if package.source in state.missing:
+        if is_missing:
             where = "on the target" if _ON_TARGET.match(package.source) else "next to the playbook"
             raise ModuleError(f"the installer {package.source} was not found {where}")
-        if not package.update:
+        if not (product or package.update):
             return changed(package.product_id, None, "installed")
-        recorded = state.recorded.get(package.product_id.lower(), "unknown")
-        before = f"installer {recorded}" if product else None
+        before = f"installer {recorded or 'unknown'}" if product else None
         return changed(package.product_id, before, f"installer {state.digests[package.source]}")
 
     async def run_installer(self, package: Package, state: _Products, ctx: TaskContext) -> bool:
-        if package.product_id.lower() in state.recorded:
-            await _record(package, "", ctx)  # a failed installer may leave parts of both builds
-        if package.ensure == "absent" and (product := _product(package, state)):
+        product = _product(package, state)
+        if product and package.ensure == "present":
+            # A failed installer may leave parts of both builds.
+            await _record(package.record_names, _UNFINISHED, ctx)
+        elif outdated := [name for name in _all_record_names(package) if name in state.recorded]:
+            await _record(outdated, "", ctx)
+        if product and package.ensure == "absent":
             return await _uninstall(package, product, ctx) in _RESTART
-        code = await _install(package, state, ctx)
-        if package.update:
-            await _record(package, state.digests[package.source], ctx)
+        if product:  # it is an update, for which an MSI may have to be installed over another
+            code = await _install(msgspec.structs.replace(package, update=True), state, ctx)
+        else:
+            code = await _install(package, state, ctx)
+        if package.update is not False:
+            await _record(package.record_names, state.digests[package.source], ctx)
         return code in _RESTART
 
 
-async def _record(package: Package, sha256: str, ctx: TaskContext) -> None:
-    await ctx.call(script("package-record"), {"product_id": package.product_id, "sha256": sha256})
+def _all_record_names(package: Package) -> list[str]:
+    """Return the records that go with a product, also if the task that removes it has no source."""
+    product = package.product_id.lower()
+    return sorted({product, f"{product}|.msi", f"{product}|.exe", *package.record_names})
+
+
+async def _record(names: list[str], sha256: str, ctx: TaskContext) -> None:
+    records = [{"name": name, "sha256": sha256} for name in names]
+    await ctx.call(script("package-record"), {"records": records})
 
 
 async def _content(source: str, ctx: TaskContext) -> Content:

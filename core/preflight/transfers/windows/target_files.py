@@ -15,6 +15,7 @@ from preflight.module_support.web.http import Request, Response
 from preflight.module_support.windows.access import grants
 from preflight.module_support.windows.loading import convert_result
 from preflight.module_support.windows.processes import run_program
+from preflight.notes.paths import UrlNote
 from preflight.transfers.digests import remember_digest
 from preflight.transfers.windows.scripted import script
 
@@ -26,6 +27,7 @@ class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
     kind: str
     sha256: str = ""
     signature: str = ""
+    url_digest: str = ""
     size: int = 0
     content: bytes | None = None
     private: bool = False
@@ -49,6 +51,7 @@ def inspection_of(
     *,
     only_access: bool = False,
     free_space: bool = False,
+    url: UrlNote | None = None,
 ) -> Call:
     query = {
         "path": path,
@@ -58,6 +61,7 @@ def inspection_of(
         "grants": grants(access or {}),
         "only": only_access,
         "free_space": free_space,
+        "url": url._asdict() if url else None,
     }
     return Call(script("file-check"), query)
 
@@ -70,6 +74,7 @@ def parse_inspection(path: str, answer: dict[str, object], ctx: TaskContext) -> 
         real_path=file.path,
         resources=(path_resource(file.path, windows=True),),
         sha256=file.sha256,
+        url_digest=file.url_digest,
         size=file.size,
         content=file.content,
         private=file.private,
@@ -83,9 +88,17 @@ class WindowsFiles:
     """Implements :class:`TargetFiles` with PowerShell."""
 
     async def inspect(
-        self, path: str, sha256: str, known: tuple[str, str] | None, _: str, ctx: TaskContext, /
+        self,
+        path: str,
+        sha256: str,
+        known: tuple[str, str] | None,
+        _: str,
+        url: UrlNote | None,
+        ctx: TaskContext,
+        /,
     ) -> PathState:
-        return await inspect_file(path, sha256, ctx, known)
+        answer = await ctx.call(*inspection_of(path, sha256, known, url=url))
+        return parse_inspection(path, answer, ctx)
 
     async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
         return await run_program(argv[0], argv[1:], ctx)

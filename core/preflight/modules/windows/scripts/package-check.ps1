@@ -1,7 +1,8 @@
-# Find installed products by uninstall key or ProductID, and locate the installers.
+# Find installed products by uninstall key or ProductID, locate the installers, and read their records.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: registry
+# include: installers
 
 # Windows Installer's key for a product is its code in bytes, with the digits of each byte swapped.
 function Get-MsiName([string]$Code) {
@@ -61,10 +62,20 @@ $installers = @(foreach ($source in $Params.sources) {
 })
 $missing = @($Params.sources | Where-Object { $_ -notin $installers.source })
 $recorded = @{}
-foreach ($productId in $Params.products) {
-    $sha256 = Get-MachineValue 'SOFTWARE\Preflight\Installers' $productId
+foreach ($name in $Params.records) {
+    $sha256 = Get-MachineValue 'SOFTWARE\Preflight\Installers' $name
     if ($sha256) {
-        $recorded[$productId.ToLowerInvariant()] = [string]$sha256
+        $recorded[$name] = [string]$sha256
+    }
+}
+# An installed product without a record is taken to have come from the task's installer.
+foreach ($entry in $Params.adopt) {
+    $sha256 = $entry.sha256
+    foreach ($installer in $installers) {
+        if ($installer.source -eq $entry.source) { $sha256 = $installer.sha256 }
+    }
+    if ($sha256 -and -not $recorded[$entry.name] -and $entry.product_id -in $products.product_id) {
+        Set-InstallerRecord $entry.name $sha256
     }
 }
 Send-PreflightResult @{ recorded = $recorded; products = $products; installers = $installers; missing = $missing; temp = [IO.Path]::GetTempPath() }

@@ -1,14 +1,10 @@
-# Record the SHA-256 of the installer that a product came from. An empty one removes the record.
+# Write or remove the records of a product's installers.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 # include: flush
+# include: installers
 
-$key = (Get-Item -LiteralPath 'Registry::HKEY_LOCAL_MACHINE').CreateSubKey('SOFTWARE\Preflight\Installers')
-if ($Params.sha256) {
-    $key.SetValue($Params.product_id, [string]$Params.sha256, 'String')
+foreach ($record in $Params.records) {
+    Set-InstallerRecord $record.name $record.sha256
 }
-else {
-    $key.DeleteValue($Params.product_id, $false)
-}
-$key.Close()
 Save-MachineHive 'SOFTWARE'

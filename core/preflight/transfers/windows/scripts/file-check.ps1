@@ -4,6 +4,7 @@ $ErrorActionPreference = 'Stop'
 # include: missing
 # include: access
 # include: private
+# include: path-note
 
 $path = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($Params.path)
 $state = @{ path = $path; kind = 'missing'; sha256 = ''; size = 0; content = $null }
@@ -44,6 +45,14 @@ elseif ([IO.File]::Exists($path)) {
 }
 else {
     Assert-Missing $path
+}
+if ($Params.url) {
+    $state.url_digest = [string](Read-PathNote 'url' $path)
+    $mayWrite = $Params.url.mode -eq 'replace' -or ($Params.url.mode -eq 'adopt' -and -not $state.url_digest)
+    if ($mayWrite -and $state.kind -eq 'file' -and $state.sha256 -eq $Params.sha256 -and $state.url_digest -ne $Params.url.digest) {
+        $state.url_digest = $Params.url.digest
+        Write-PathNote 'url' $path $state.url_digest
+    }
 }
 if ($Params.sha256 -and $state.sha256 -ne $Params.sha256) {
     $state.private = Test-Private $path

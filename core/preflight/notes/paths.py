@@ -1,0 +1,61 @@
+"""The *path notes* of a POSIX target: which URL a file came from, and which path is unfinished.
+
+A task's own scripts read and write these notes, so they cost no round trip, and they belong to the
+account that the task runs as. Each note is one line in its own file. A note that cannot be written
+fails nothing. ``lib/path-note.ps1`` does the same on Windows.
+
+The variables have a prefix, because a user's command runs in the same script.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import posixpath
+from typing import Literal, NamedTuple
+
+# Under sudo, HOME may be another account's, which must not get folders that it cannot open.
+_FUNCTIONS = """\
+case ${XDG_STATE_HOME-} in /*) pf_dir=$XDG_STATE_HOME ;; *) pf_dir=${HOME:-/dev/null}/.local/state
+esac
+pf_dir=$pf_dir/preflight-tui/paths
+pf_read() { pf_text=; [ -f "$pf_note" ] && { read -r pf_text <"$pf_note" || :; } 2>/dev/null; }
+pf_write() {
+  pf_up=$pf_dir; while [ -n "$pf_up" ] && [ ! -e "$pf_up/" ]; do pf_up=${pf_up%/*}; done
+  [ -O "$pf_up/" ] && { [ -d "$pf_dir" ] || (umask 077; mkdir -p "$pf_dir"); } &&
+    echo "$1" >"$pf_note" || :
+} 2>/dev/null
+pf_remove() { rm -f "$pf_note" || :; } 2>/dev/null
+"""
+
+
+class UrlNote(NamedTuple):
+    """How an inspection treats the note of the URL that a file came from.
+
+    ``adopt`` writes ``digest`` only if there is no note, and ``replace`` always writes it. Neither
+    writes unless the file exists, and has the checksum that the inspection expects, if any.
+    """
+
+    digest: str
+    mode: Literal["read", "adopt", "replace"]
+
+
+def note_script(kind: Literal["url", "unfinished"], path: str) -> str:
+    """Return the lines that define ``pf_read``, ``pf_write`` and ``pf_remove`` for one note.
+
+    ``pf_read`` sets ``$pf_text``, and fails if there is no note.
+    """
+    name = hashlib.sha256(posixpath.normpath(path).encode(errors="replace")).hexdigest()[:32]
+    script = f"{_FUNCTIONS}pf_note=$pf_dir/{kind}-{name}\n"
+    if not path.startswith("/"):  # local targets of two projects start in different folders
+        script += "pf_text=$(pwd -P | cksum 2>/dev/null) || :; pf_note=$pf_note-${pf_text%% *}\n"
+    return script
+
+
+def url_script(path: str, note: UrlNote) -> str:
+    """Return the lines of ``path_script`` that report the note as ``url_digest``."""
+    script = f"{note_script('url', path)}pf_read || :\n"
+    if note.mode != "read":
+        is_due = '-z "$pf_text"' if note.mode == "adopt" else f'"$pf_text" != {note.digest}'
+        script += f'if [ $kind = file ] && [ "$hash" = "$expected" ] && [ {is_due} ]; then\n'
+        script += f"  pf_text={note.digest}; pf_write $pf_text\nfi\n"
+    return script + 'add "url_digest=$pf_text"'

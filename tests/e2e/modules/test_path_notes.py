@@ -1,0 +1,52 @@
+"""A machine knows which URL a file came from, and which path a command has left unfinished."""
+
+import shutil
+
+import pytest
+
+from tests.support.content import CHECKSUM, FILM, web
+from tests.support.site import Site
+
+__all__ = ["web"]
+
+
+@pytest.fixture
+def site(tmp_path):
+    return Site(tmp_path)
+
+
+def download(site, url, **params):
+    site.playbook({"download": {"url": url, "dest": str(site.folder / "video"), **params}})
+
+
+def as_colleague(site):
+    shutil.rmtree(site.folder / ".preflight")
+
+
+def test_existing_file_is_adopted_and_a_new_url_replaces_it(site, web):
+    site.write("video", "old")
+    download(site, f"{web.url}/0")
+    site.run("check", "site.yml", "--exit-code")  # records nothing
+    download(site, f"{web.url}/1")
+    site.apply()
+    assert (site.read("video"), web.requests) == ("old", [])
+    as_colleague(site)
+    download(site, f"{web.url}/missing")
+    site.apply(code=1)
+    site.run("check", "site.yml", "--exit-code", code=4)
+    download(site, f"{web.url}/2", mode="0600")
+    site.apply()
+    assert (site.folder / "video").read_bytes() == FILM
+    download(site, f"{web.url}/2".replace("//", "//user:rotated@"))
+    site.run("check", "site.yml", "--exit-code")
+
+
+def test_signed_url_with_a_checksum_is_downloaded_once(site, web):
+    for signature in "ab":
+        download(site, f"{web.url}/video?{signature}", checksum=CHECKSUM)
+        site.apply()
+    assert len(web.requests) == 1
+    download(site, f"{web.url}/other", checksum="0" * 64)
+    site.apply(code=1)
+    download(site, f"{web.url}/other")
+    site.run("check", "site.yml", "--exit-code", code=4)
