@@ -49,6 +49,7 @@ class Warn(StrEnum):
     # The project and the inventory
     ANSIBLE_SETTING_LOST = _Declared("ansible_setting_lost", Default.ERROR)
     ANSIBLE_VAULT = _Declared("ansible_vault", Default.ERROR)
+    CONTROLLER_NOT_NAMED = _Declared("controller_not_named", Default.ERROR)
     DUPLICATE_ADDRESS = _Declared("duplicate_address", Default.ERROR)
     HOST_LEFT_OUT = _Declared("host_left_out", Default.WARN)
     HOST_NAMED_LIKE_GROUP = _Declared("host_named_like_group", Default.ERROR)
@@ -60,6 +61,7 @@ class Warn(StrEnum):
     VARS_FILE_IGNORED = _Declared("vars_file_ignored", Default.ERROR)
 
     # Playbooks and templates
+    ACTION_FILE_HIDDEN = _Declared("action_file_hidden", Default.ERROR)
     CONFLICTING_TASKS = _Declared("conflicting_tasks", Default.WARN)
     CONSTANT_CONDITION = _Declared("constant_condition", Default.ERROR)
     HIDDEN_VARIABLE = _Declared("hidden_variable", Default.ERROR)
@@ -104,6 +106,7 @@ class Warn(StrEnum):
     NEWER_COMMIT = _Declared("newer_commit", Default.GUARD)
     OLD_REVIEW = _Declared("old_review", Default.WARN)
     ON_CHANGE_NOT_RUN = _Declared("on_change_not_run", Default.WARN)
+    OTHER_MACHINE = _Declared("other_machine", Default.GUARD)
     OWNER_NOT_KEPT = _Declared("owner_not_kept", Default.GUARD)
     RETRY_DIFFERS = _Declared("retry_differs", Default.WARN)
     REVIEW_ALREADY_APPLIED = _Declared("review_already_applied", Default.GUARD)
