@@ -242,6 +242,7 @@ class Engine:
         """
         prepared, request = self._prepared, self._request
         self._warnings += prepared.warnings()
+        self._warnings += prepared.unnamed_controller()
         for warning in self._warnings:  # as errors, these fail their machines and not the run
             warning.is_advisory |= warning.name in FOR_ONE_MACHINE
         if not request.dry_run:  # a target may get its turn only much later

@@ -304,6 +304,10 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
         warnings += unquoted_secrets(self.plans, self.vault.names, self.playbook)
         warnings += copied_templates(self.playbook, self.plans)
+        if not self.request.bundle and any(task.action for task in self.playbook.tasks):
+            from preflight.validation.hidden_files import hidden_action_files  # few runs need it
+
+            warnings += hidden_action_files(self.playbook, self.plans)
         warnings += unexpanded_paths(self.plans)
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit
             warnings += lost_become(self.playbook, self.project, self.plans)
@@ -325,6 +329,16 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             duplicates = duplicate_addresses(plan.host for plan in self.plans)
             warnings += [warning.with_advisory(only_checks) for warning in duplicates]
         return [*self._confirmed(of_project), *self.retry_warnings, *warnings, *lint_warnings]
+
+    def unnamed_controller(self) -> list[NamedWarning]:
+        """Warn if a run would change the controller by accident. ``stage`` changes nothing."""
+        if self.project.has_inventory or self.is_command:
+            return []
+        tasks = [task for plan in self.plans for task in plan.tasks]
+        targets = PlaybookTargets(self.playbook, self.project)
+        warning = targets.unnamed_controller(self.request.targets, tasks)
+        only_checks = self.request.dry_run and not self.saves_review
+        return [warning.with_advisory(only_checks)] if warning else []
 
     def _confirmed(self, warnings: Iterable[NamedWarning]) -> Iterable[NamedWarning]:
         return confirmed(

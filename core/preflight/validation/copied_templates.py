@@ -14,11 +14,9 @@ from pathlib import Path
 from preflight.module_support.effects import is_absent
 from preflight.modules import BUILTINS
 from preflight.parsing.text_file import decode, read_limited
-from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec, resolve_source
-from preflight.templating.template import has_template
-from preflight.validation.named_sources import source_items
+from preflight.validation.named_sources import source_names
 from preflight.warnings import NamedWarning, Warn
 
 _TEMPLATE_SYNTAX = re.compile(r"\{\{|\{%|#\}")  # "{#" is also in the shell's ${#name}
@@ -32,7 +30,7 @@ def copied_templates(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterato
             continue
         if not (folders := _template_folders(task)):
             continue
-        for name in _source_names(task, plans):
+        for name in source_names(task, "src", plans):
             path = Path(os.path.abspath(resolve_source(name, task.folders(playbook.path))))
             if any(map(path.is_relative_to, folders)) and _has_syntax(path):
                 yield task.warning(
@@ -52,15 +50,6 @@ def _template_folders(task: TaskSpec) -> list[Path]:
         for file, action in zip(files, task.actions, strict=False)
         if action.in_roles
     ]
-
-
-def _source_names(task: TaskSpec, plans: Sequence[TargetPlan]) -> list[str]:
-    """Return the values of ``src`` that are known before the run."""
-    values = [task.params["src"]]
-    if has_template(values):
-        items = source_items(task, ["src"], OfflineRenderer.shared_by(plans)) if plans else ()
-        values = [item.task.params.get("src") for item in items]
-    return list(dict.fromkeys(value for value in values if isinstance(value, str)))
 
 
 def _has_syntax(path: Path) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -10,6 +10,7 @@ from preflight.errors import PreflightError
 from preflight.module_support.effects import is_absent
 from preflight.parsing.nested import as_list
 from preflight.plan.offline import OfflineRenderer
+from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.templating.template import has_template
 from preflight.validation.prerender import failure_counts, prerender_item
@@ -24,6 +25,15 @@ class SourceItem(NamedTuple):
     task: TaskSpec  # with the item's known params rendered
     is_enabled: bool  # the variables make its conditions true; otherwise only the run knows
     is_certain: bool  # a fault in its source would fail the target, so it may stop the run
+
+
+def source_names(task: TaskSpec, param: str, plans: Sequence[TargetPlan]) -> list[str]:
+    """Return the values of a param that are known before the run."""
+    values = [task.params[param]]
+    if has_template(values):
+        items = source_items(task, [param], OfflineRenderer.shared_by(plans)) if plans else ()
+        values = [item.task.params.get(param) for item in items]
+    return list(dict.fromkeys(value for value in values if isinstance(value, str)))
 
 
 def source_items(

@@ -229,6 +229,12 @@ def split_selectors(selectors: Sequence[str]) -> list[str]:
     return names
 
 
+def names_controller(selectors: Sequence[str]) -> bool:
+    """Return whether one of the selectors is a name of the controller, and not just ``all``."""
+    names = split_selectors(selectors)
+    return any(name.lower() in (*_LOCAL_NAMES, _CONTROLLER) for name in names)
+
+
 def host_selector(project: Project, name: str) -> str:
     """Return the selector for exactly one host, even if a group has the same name."""
     is_controller = project.has_inventory and name == LOCALHOST.name

@@ -9,8 +9,15 @@ from typing import NamedTuple
 from preflight.advice import Advice
 from preflight.errors import ConfigError, Problem
 from preflight.project.inventory.hosts import LOCALHOST, Host
-from preflight.project.inventory.loader import Project, parse_selection, select, split_selectors
+from preflight.project.inventory.loader import (
+    Project,
+    names_controller,
+    parse_selection,
+    select,
+    split_selectors,
+)
 from preflight.project.playbook.model import Playbook, PlaybookFile, TaskSpec
+from preflight.project.root import CONFIG_NAME
 from preflight.project.variables import merge_into
 from preflight.warnings import NamedWarning, Warn
 
@@ -73,6 +80,31 @@ class PlaybookTargets:
             if name != "all" and hosts.keys().isdisjoint(self._matching(name)):
                 message = f"-t {name} is left out: it is not among the playbook's targets"
                 yield Warn.TARGET_LEFT_OUT.about(Problem(message, file=str(self._playbook.path)))
+
+    def unnamed_controller(
+        self, selectors: Sequence[str], tasks: Sequence[TaskSpec]
+    ) -> NamedWarning | None:
+        """Warn if ``tasks`` look meant for other machines, and reach the controller by default."""
+        if self._project.has_inventory or names_controller(selectors):
+            return None
+        for_controller: set[Path] = set()
+        for_others: set[Path] = set()
+        for file in reversed(self._playbook.files):  # importers first
+            if names_controller(file.targets) or for_controller.intersection(file.importers):
+                for_controller.add(file.path)
+            elif file.targets or for_others.intersection(file.importers):
+                for_others.add(file.path)
+        if any(task.playbook_file in for_others for task in tasks):
+            sign = "has 'targets'"
+        elif any(t.become is not None and t.playbook_file not in for_controller for t in tasks):
+            sign = "uses 'become'"
+        else:
+            return None
+        return Warn.CONTROLLER_NOT_NAMED.saying(
+            f"the playbook {sign}, but there is no inventory, so it would change this computer: "
+            f"list your machines in {self._project.folder / CONFIG_NAME}"
+            + Advice.CHANGE_CONTROLLER.format(name=LOCALHOST.name)
+        )
 
     def share(self, host: Host) -> Share:
         """Return a host's tasks and variables. Hosts with the same files get the same objects."""
