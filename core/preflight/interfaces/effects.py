@@ -132,6 +132,8 @@ class Effects(NamedTuple):
     """Whether its change can alter nothing that exists, even if that appeared after the check."""
     is_single_file: bool = False
     """Whether its path is a file or a link, so that a deletion takes nothing else with it."""
+    may_delete_in: object = None
+    """A path in which it deletes although no touch says so, such as a registry key."""
     alters_accounts: bool = False
     """Whether it can change what a process gets from its account, such as the groups."""
     task: Planned | None = None
@@ -145,6 +147,11 @@ class Effects(NamedTuple):
     def deletions(self) -> list[Touch]:
         """The touches of the paths at or in which files may be deleted."""
         return [each for each in self.touches if each.path and each.verb in ("replaces", "deletes")]
+
+    @property
+    def deleting_paths(self) -> list[str]:
+        """The paths at or in which it may delete anything, as its params have them."""
+        return [*(each.path for each in self.deletions), *texts_in(self.may_delete_in)]
 
     @property
     def reads(self) -> list[Touch]:

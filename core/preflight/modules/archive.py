@@ -128,6 +128,7 @@ from preflight.system import packed
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
 from preflight.transfers.deletion import (
+    build_folder,
     deletion_claims,
     expect_absolute,
     expect_deletable,
@@ -629,7 +630,9 @@ def _effects(args: Args) -> Effects:
         + on_path("tests", path_in(dest, args.get("creates")))
     )
     claims = claims_on(args, "path", "dest") + deletion_claims(args)
-    return Effects(touches, claims=claims, guard_path=guard_path_of(args))
+    return Effects(
+        touches, claims=claims, guard_path=guard_path_of(args), may_delete_in=build_folder(args)
+    )
 
 
 def _intent(args: Args) -> str:

@@ -84,6 +84,7 @@ from preflight.sources.finder import FINDER_NAMES, has_finder_name, is_finder_fi
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.deletion import (
+    build_folder,
     deletion_claims,
     expect_absolute,
     expect_deletable,
@@ -504,7 +505,8 @@ def _effects(args: Args) -> Effects:
     dest = on_path(verb, args.get("dest"), excludes(args))
     if dest and args.get("backup") is True:
         dest += on_path("edits", dest[0].path.rstrip("/\\") + ".saved")
-    return Effects(dest + on_path("reads", args.get("remote_src")), claims=deletion_claims(args))
+    touches = dest + on_path("reads", args.get("remote_src"))
+    return Effects(touches, claims=deletion_claims(args), may_delete_in=build_folder(args))
 
 
 def _intent(args: Args) -> str:

@@ -123,6 +123,7 @@ class Dialect(ImmutableSandboxedEnvironment):
         filters.clear()
         filters.update(allowed, **FILTERS, bool=truth, string=as_text, _str=str)
         filters.update(_truth=truth, _counted=counted, _metered=metered, _bounded=bounded)
+        filters.update(_if_blank=_if_blank)
         filters.update(CALL_FILTERS, _or_else=or_else, _listed=listed, _chomped=_chomped)
         filters.update(
             ACTION_FILTERS, _piece=_piece, _own_or_builtin=own_or_builtin, **INVENTORY_FILTERS
@@ -250,6 +251,10 @@ def _range(*bounds: int) -> range:
 @pass_context
 def _piece(context: Context, value: object) -> object:
     return metered(context, as_text(value))
+
+
+def _if_blank(value: object, mark: str) -> object:
+    return mark if value is None or (isinstance(value, str) and not value) else value
 
 
 def _chomped(value: object) -> str:

@@ -143,7 +143,7 @@ class Renderer:
         if scope.outer is None:
             variables = scope.vars | scope.results if scope.results else scope.vars
             return LazyMap(variables, "vars", VarResolver(self._var))
-        outer, inputs = Renderer(scope.outer, like_ansible=self._like_ansible), scope.inputs
+        outer, inputs = type(self)(scope.outer, like_ansible=self._like_ansible), scope.inputs
         # Strict, or a `default` inside the action would hide a typo in the caller's `with`.
         given = LazyMap(inputs.given, "with", VarResolver(outer._var, strict=True))
         defaults = LazyMap(inputs.defaults, "vars", VarResolver(self._var, strict=True))
@@ -153,7 +153,7 @@ class Renderer:
         elif scope.results and scope.in_roles and scope.outer.in_roles:
             # The calling role renders its variables, and needs the results of this part for that.
             caller = replace(scope.outer, results=scope.outer.results | scope.results)
-            around = Renderer(caller, like_ansible=self._like_ansible)._own_vars
+            around = type(self)(caller, like_ansible=self._like_ansible)._own_vars
         return ActionVars(inputs, given, defaults, around, scope.results)
 
     def _with_shared(self, scope: Scope) -> Names:
@@ -180,7 +180,7 @@ class Renderer:
         inside = role.own.union(passed)
         shared = scope.shared if scope.in_roles else ()
 
-        outside = Renderer(replace(root, vars=scope.vars), like_ansible=self._like_ansible)
+        outside = type(self)(replace(root, vars=scope.vars), like_ansible=self._like_ansible)
         of_target = outside._own_vars
         routed = RoutedVars(
             of_target,
@@ -210,7 +210,10 @@ class Renderer:
         with wrap_errors(text):
             if self._like_ansible:
                 return with_final_newlines(_compile_role_value(text)(self.names), text)
-            return compile_text(text).evaluate(self.names)
+            return self._evaluate(text)
+
+    def _evaluate(self, text: str) -> object:
+        return compile_text(text).evaluate(self.names)
 
 
 def _uses_secret(scope: Scope, name: str) -> bool:
@@ -264,10 +267,19 @@ def compile_condition(condition: str, loop_names: tuple[str, ...]) -> Callable[[
 
 @lru_cache(maxsize=32_768)  # compiling costs as much as 30 renderings
 def compile_text(
-    text: str, loop_names: tuple[str, ...] = (), *, condition: bool = False
+    text: str,
+    loop_names: tuple[str, ...] = (),
+    *,
+    condition: bool = False,
+    adjust: Callable[[nodes.Template], None] | None = None,
 ) -> Compiled:
-    """Compile one string. Raises :class:`PreflightError` for an invalid template."""
+    """Compile one string, whose tree ``adjust`` may change first.
+
+    Raises :class:`PreflightError` for an invalid template.
+    """
     tree = parse(text, condition=condition, names=loop_names)
+    if adjust:
+        adjust(tree)
     uses_loop_vars = not names_in(tree).isdisjoint(loop_names)
     with wrap_errors(text):
         dialect = INLINE if tree.environment is INLINE else VALUES

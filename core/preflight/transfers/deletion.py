@@ -93,6 +93,11 @@ def check_emptying(goal: Goal, dest: Tree, steps: Commit, ctx: TaskContext) -> N
         )
 
 
+def build_folder(args: Args) -> object:
+    """Return the folder of a build, in which an update deletes the files of the previous build."""
+    return args.get("dest") if args.get("build") is True else None
+
+
 def deletion_claims(args: Args) -> tuple[Claim, ...]:
     """Return the claim of a task that would delete the files of another such task."""
     if args.get("build") is True and not args.get("keep"):

@@ -31,14 +31,18 @@ def prerender(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec:
 
 def later_items(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[tuple[int, Scope]]:
     """Yield the number and scope of each item after a loop's first that is certain to run."""
+    return ((index + 1, scope) for index, scope in certain_items(task, renderer) if index)
+
+
+def certain_items(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[tuple[int, Scope]]:
+    """Yield the index and scope of each item that is certain to run."""
     items = renderer.for_each(task)
     if not items.is_known:
         return
-    scopes = enumerate(renderer.item_scopes(task, items.value), start=1)
-    for number, scope in islice(scopes, 1, _MAX_ITEMS):
+    for index, scope in islice(enumerate(renderer.item_scopes(task, items.value)), _MAX_ITEMS):
         runs = renderer.runs(task, scope)
         if runs.is_known and runs.value:
-            yield number, scope
+            yield index, scope
 
 
 def prerender_item(task: TaskSpec, renderer: OfflineRenderer, scope: Scope) -> TaskSpec:

@@ -57,11 +57,19 @@ from preflight.system.paths import case_hint, expand_user
 from preflight.templating.scope import REFERENCE
 from preflight.templating.template import has_template
 from preflight.validation.named_sources import source_items
-from preflight.validation.prerender import failure_counts, later_items, prerender, prerender_item
+from preflight.validation.prerender import (
+    certain_items,
+    failure_counts,
+    later_items,
+    prerender,
+    prerender_item,
+)
 
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
 _NAME = re.compile(r"\b(?!vars\b)[A-Za-z_]\w*")
 _MAX_MISSING = 10  # sources reported per loop
+
+_DELETING_PARAMS = {"ensure", "delete", "build"}  # a task without these need not be rendered again
 
 
 class _Severity(Enum):
@@ -145,6 +153,7 @@ def known_param_problems(
             # Of a loop, report only the first item with a mistake.
             if is_selected and len(problems) == earlier_problems:
                 problems += islice(_later_item_problems(written, renderer), 1)
+                problems += islice(_blank_path_problems(written, renderer), 1)
 
         if task.key in needs_sources:
             path = playbook.path
@@ -183,6 +192,22 @@ def _later_item_problems(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[
             message = exc.message
         if message:
             yield task.problem(f"item {number}: {message}")
+
+
+def _blank_path_problems(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[Problem]:
+    """Report the items that are certain to delete at a path in which a variable is blank."""
+    if task.tolerates_failure or task.on_change or not _DELETING_PARAMS & task.params.keys():
+        return
+    from preflight.run.inputs.blank_paths import BlankPaths
+
+    paths = BlankPaths(task, renderer.scopes.of(task))
+    for index, scope in certain_items(task, renderer):
+        params = {name: renderer.value(value, scope) for name, value in task.params.items()}
+        args = {name: param.value for name, param in params.items() if param.is_known}
+        try:
+            paths.refuse(index, args, BUILTINS[task.module].effects(args).deleting_paths)
+        except PreflightError as exc:
+            yield task.problem(exc.message)
 
 
 def source_warnings(

@@ -493,7 +493,9 @@ def _effects(args: Args) -> Effects:
     short = [{"name": name, "data": data} for name, data in as_dict(args.get("values")).items()]
     if short:
         args = {**args, "values": short}
-    return Effects(claims=claims_on_each(args, "values", "registry", "name path user", "data"))
+    claims = claims_on_each(args, "values", "registry", "name path user", "data")
+    removed = args.get("path") if args.get("ensure") == "absent" else None
+    return Effects(claims=claims, may_delete_in=removed)
 
 
 BUILTIN = Builtin(

@@ -125,7 +125,9 @@ _MODULE = ScriptedModule(
 
 def _effects(args: Args) -> Effects:
     claims = claims_on(args, "shortcut", "destination", "target args icon working_dir")
-    return Effects(on_path("edits", args.get("destination")), claims=claims)
+    path = args.get("destination")
+    removed = path if args.get("ensure") == "absent" else None
+    return Effects(on_path("edits", path), claims=claims, may_delete_in=removed)
 
 
 BUILTIN = Builtin(

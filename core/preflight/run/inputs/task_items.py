@@ -12,13 +12,16 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property
-from typing import NamedTuple, cast
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.loop_items import LoopItems
 from preflight.templating.scope import Scope
 from preflight.templating.template import render, render_text
+
+if TYPE_CHECKING:
+    from preflight.run.inputs.blank_paths import BlankPaths
 
 _MAX_KEPT_CHARS = 8 * 1024 * 1024
 _ENTRY_CHARS = 200  # roughly the memory that an entry takes besides its values
@@ -75,6 +78,17 @@ class TaskItems:
             if self._reserve(self.size_of(new)):
                 self._args[index] = rendered
         return {name: rendered[name] for name in wanted}
+
+    def expect_whole_paths(self, index: int, args: dict[str, object], paths: Sequence[str]) -> None:
+        """Raise if a blank variable is a part of one of the ``paths`` at which an item deletes."""
+        if paths:
+            self._blank_paths.refuse(index, args, paths)
+
+    @cached_property
+    def _blank_paths(self) -> BlankPaths:
+        from preflight.run.inputs.blank_paths import BlankPaths
+
+        return BlankPaths(self._spec, self._task_scope)
 
     def first_args(self) -> dict[str, object]:
         """Return the params that stand for the task: its first item's, and a loop's list."""

@@ -118,6 +118,7 @@ class ItemScheduler:
                     self._on_disabled(index)
                     continue
                 args = self._items.args(index)
+                self._items.expect_whole_paths(index, args, self._effects_of(args).deleting_paths)
             except PreflightError as exc:
                 report(ItemResult(index=index, failure=exc))
                 continue
