@@ -81,3 +81,11 @@ def _own_state_folder(tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.getbasetemp() / uuid.uuid4().hex))
         yield
+
+
+@pytest.fixture(autouse=True)
+def _no_wait_for_unseen_writers():
+    """Tests write large sources just before they apply, and no other computer adds to them."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("preflight.transfers.listed_files._ALWAYS_WATCHED_BYTES", float("inf"))
+        yield

@@ -6,26 +6,30 @@ same file counts. If it was replaced, removed or merely touched, the copy is of 
 A log is never complete, so its start will do.
 
 An encoder writes in bursts, and a quick upload fits between two. So a file that was just written
-and is still open for writing is watched for a few seconds. A closed file causes no wait.
+is watched for a few seconds, if it is open for writing or large. The writer of a large file may be
+out of sight, on another computer or in another account. The wait is counted from the last write, so
+all the files and targets of a run share it.
 """
 
 from __future__ import annotations
 
 import os
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 from preflight.advice import ParamAdvice
 from preflight.errors import ModuleError
+from preflight.interfaces.transfers import LARGE_BYTES
 from preflight.sources.digests import file_digest
 from preflight.system import packed
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread, stop_if_cancelled
 from preflight.system.writers import OPEN_FILES
 
-_QUIET_S = 5.0  # after this long without a write, an open file counts as complete
+_QUIET_S = 5.0  # after this long without a write, a file counts as complete
+_ALWAYS_WATCHED_BYTES = LARGE_BYTES
 _POLL_S = 0.05
 
 
@@ -48,6 +52,10 @@ class ListedFile(NamedTuple):
     sha256: str
 
     @property
+    def size(self) -> int:
+        return int(self.identity.split()[1])
+
+    @property
     def written_at(self) -> float:
         return int(self.identity.split()[2]) / 1e9
 
@@ -63,26 +71,35 @@ class ListedFile(NamedTuple):
         now = current_identity(self.path)
         return now not in ("", self.identity) and now.split()[0] == self.identity.split()[0]
 
+    def may_have_writer(self) -> bool:
+        """Return whether the file was just written, and more may follow. Blocks."""
+        return self.is_fresh() and (
+            self.size >= _ALWAYS_WATCHED_BYTES or OPEN_FILES.has_writer(self.path, self.written_at)
+        )
+
     def is_written(self) -> bool:
         """Return whether the same file now has other content. Blocks."""
-        if self.is_log:
-            return False
-        if self.is_fresh() and OPEN_FILES.has_writer(self.path, self.written_at):
-            while self.is_fresh() and not self.is_touched():
-                stop_if_cancelled()
-                time.sleep(_POLL_S)
         if not self.is_touched():
             return False
         try:
-            is_resized = packed.stat(self.path).st_size != int(self.identity.split()[1])
+            is_resized = packed.stat(self.path).st_size != self.size
             return is_resized or file_digest(Path(self.path)) != self.sha256
         except OSError:
             return True
 
 
+def _written_among(files: Sequence[ListedFile]) -> list[str]:
+    """Watch the files together, so that their waits never add up. Blocks."""
+    watched = [file for file in files if file.may_have_writer()]
+    while watched := [file for file in watched if file.is_fresh() and not file.is_touched()]:
+        stop_if_cancelled()
+        time.sleep(_POLL_S)
+    return [file.path for file in files if file.is_written()]
+
+
 async def expect_unwritten(files: Iterable[ListedFile]) -> None:
     """Raise if one of these sources was written to after it was listed."""
-    if paths := await run_in_thread(lambda: [file.path for file in files if file.is_written()]):
+    if paths := await run_in_thread(lambda: _written_among([f for f in files if not f.is_log])):
         raise ModuleError(
             f"{first_few(paths)} changed while it was sent, so nothing was replaced: "
             f"try again when it is completely written{ParamAdvice.OR_EXCLUDE}"

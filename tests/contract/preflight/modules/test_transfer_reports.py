@@ -325,7 +325,7 @@ async def test_vanished_files_never_lead_to_deletions(bench, task, before_upload
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 @pytest.mark.parametrize("module", ["sync", "file"])
-async def test_only_an_open_source_is_watched(bench, task, monkeypatch, module):
+async def test_small_source_is_watched_only_while_it_is_open(bench, task, monkeypatch, module):
     dest = bench.folder / "dest/new.mp4"
     if module == "file":
         task = {"src": "src/new.mp4", "dest": str(dest)}
@@ -339,6 +339,50 @@ async def test_only_an_open_source_is_watched(bench, task, monkeypatch, module):
     assert not dest.exists()
     await bench.apply(module, **task)
     assert dest.read_bytes() == (bench.folder / "src/new.mp4").read_bytes()
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    """Watch large sources as outside the tests, on a clock that only the waiting advances."""
+    clock = mock.Mock()
+    clock.time.return_value = 1000.0
+    clock.sleep.side_effect = lambda s: setattr(clock.time, "return_value", clock.time() + s)
+    monkeypatch.setattr(listed_files, "time", clock)
+    monkeypatch.setattr(listed_files, "_ALWAYS_WATCHED_BYTES", transfers.LARGE_BYTES)
+    return clock
+
+
+def write_video(path, written_at):
+    path.write_bytes(os.urandom(transfers.LARGE_BYTES))
+    os.utime(path, (written_at, written_at))
+
+
+@pytest.mark.parametrize("module", ["sync", "file"])
+async def test_large_source_that_grows_unseen_is_held_back(bench, task, clock, monkeypatch, module):
+    source, dest = bench.folder / "src/new.mp4", bench.folder / "dest/new.mp4"
+    if module == "file":
+        task = {"src": "src/new.mp4", "dest": str(dest)}
+    write_video(source, 1000)
+
+    def write_after_a_pause():
+        if clock.time() > 1004:
+            with source.open("ab") as export:
+                export.write(b"more")
+
+    monkeypatch.setattr(listed_files, "stop_if_cancelled", write_after_a_pause)
+    with pytest.raises(ModuleError, match="mp4 changed while it was sent"):
+        await bench.apply(module, **task)
+    assert not dest.exists()
+
+
+@pytest.mark.parametrize(("dates", "wait_s"), [([998, 999, 1000], 5), ([990, 1002, 2000], 0)])
+async def test_finished_videos_share_one_wait(bench, task, clock, dates, wait_s):
+    for date in dates:
+        write_video(bench.folder / f"src/{date}.mp4", date)
+    for dest in (bench.folder / "first", bench.folder / "second"):
+        await bench.apply("sync", src="src", dest=str(dest))
+        assert read_tree(dest) == read_tree(bench.folder / "src")
+    assert clock.time() - 1000 == pytest.approx(wait_s, abs=0.1)
 
 
 async def test_check_tells_new_files_from_changed_ones(bench, task):
