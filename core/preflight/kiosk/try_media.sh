@@ -21,7 +21,30 @@ open_pdf() {
   done
 }
 
+# mpv shows the start of a JPEG that was cut off. The end marker is sought from the start of the
+# image data, because a thumbnail before it has its own, and phones append data after it.
+is_cut_jpeg() {
+  jpeg=$1 at=2 segments=0
+  [ "$(od -An -tx1 -N2 "$jpeg")" = " ff d8" ] || return 1
+  while [ $((segments += 1)) -le 1000 ]; do
+    # shellcheck disable=SC2046 # the four bytes are a marker and its segment's length
+    set -- $(od -An -tu1 -j $at -N4 "$jpeg" 2>/dev/null)
+    case $#:$1:$2 in
+      4:255:255) at=$((at + 1)) ;; # padding
+      4:255:218)
+        tail -c +$((at + 1)) "$jpeg" | LC_ALL=C grep -qaF "$(printf '\377\331')"
+        [ $? = 1 ]
+        return
+        ;;
+      4:255:*) at=$((at + 2 + $3 * 256 + $4)) ;;
+      *) break ;; # the decoder judges a file whose image data is not found
+    esac
+  done
+  return 1
+}
+
 try() {
+  if is_cut_jpeg "$2"; then echo "unplayable $1"; return; fi
   link=$links/$1$3
   chmod a+r "$2" && ln -s /proc/self/fd/0 "$link" || return
   if [ "$3" = .pdf ]; then
