@@ -15,7 +15,7 @@ from shlex import quote
 from preflight.action_rules import FileTrial, Folder, FolderRules, RunScript, Use
 from preflight.kiosk.inputs import is_present
 from preflight.kiosk.places import media_places
-from preflight.kiosk.slide_names import read_brackets
+from preflight.kiosk.slide_names import has_dates_or_times, read_brackets
 from preflight.system.listing import first_few
 from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn
@@ -41,6 +41,10 @@ _VERDICTS = {  # of try_media.sh
 _OTHER_FORMAT = (
     "not a video or image that the player can open: unpack it if it is an archive such as a zip "
     "file, or export as MP4, JPEG or PNG"
+)
+_DATES_OR_TIMES = (
+    "the range in its square brackets could be dates or times: add the year, as in "
+    "[01.03.2027-14.03.2027], or am and pm, as in [10.05am-12.10pm]"
 )
 _VIDEO_OR_IMAGE = lazy_pattern(
     r"\.(avi|flv|m2ts|m4v|mkv|mov|mp4|mpe?g|mts|mxf|ogv|ts|webm|wmv|bmp|gif|jpe?g|png|tiff?|webp)"
@@ -110,7 +114,9 @@ def _format_advice(name: str, folder: Folder) -> str:
         return advice
     if advice in (_EXPORT_PAGES, _EXPORT_SLIDES):
         return f"save it as PDF, or {advice}"
-    return "" if _suffix(name) == ".pdf" else advice
+    if advice and _suffix(name) != ".pdf":
+        return advice
+    return _DATES_OR_TIMES if any(map(has_dates_or_times, name.split("/"))) else ""
 
 
 def _candidates(folder: Folder) -> list[str]:

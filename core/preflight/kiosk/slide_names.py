@@ -42,6 +42,7 @@ _UNIT_SECONDS = {
 _TIME = "([0-9][0-9]?)[.:]([0-5][0-9])"
 _TWELVE_HOUR_TIME = "(0?[1-9]|1[0-2])(?:[.:]([0-5][0-9]))?([ap])m"
 _EITHER_HALF_OF_DAY = "(0?[1-9]|1[0-2])[.:][0-9][0-9]"
+_DAY_AND_MONTH = r"(0?[1-9]|[12][0-9])\.(0[1-9]|1[0-2])"
 _DATE_ADVICE = (
     "a real date in digits, with the whole year, as in [2027-03-14], [until 14.03.2027] "
     "or [from 2027-03-01 until 2027-03-14]"
@@ -74,6 +75,15 @@ def read_brackets(name: str) -> list[Part]:
     parts = list(_parts(deque(text.strip(" ").split(" "))))
     _expect_one_meaning(parts)
     return parts
+
+
+def has_dates_or_times(name: str) -> bool:
+    """Return whether the player takes a range for times that may be dates: ``01.03-14.03``."""
+    try:
+        parts = read_brackets(name)
+    except ValueError:
+        return False
+    return any(re.fullmatch(f"{_DAY_AND_MONTH}-{_DAY_AND_MONTH}", text) for _, text in parts)
 
 
 def _parts(words: deque[str]) -> Iterator[Part]:

@@ -5,6 +5,8 @@ import re
 
 import pytest
 
+from preflight.action_rules import Folder
+from preflight.kiosk.media import RULES
 from preflight.kiosk.slide_names import read_brackets
 from preflight.parsing.written_hours import read_hours
 
@@ -108,3 +110,23 @@ def test_doubtful_brackets_are_refused_with_their_cause(name, cause):
         read_brackets(name)
     for example in re.findall(r"\[\w[^][]*\]", str(refusal.value)):
         assert read_brackets(example)
+
+
+@pytest.mark.parametrize(
+    ("name", "is_refused"),
+    [
+        ("Fair [01.03-14.03].png", True),
+        ("Fair [sat 1.03 to 14.03 20s].pdf", True),
+        ("[20.12-02.01]/Greeting.png", True),
+        ("Fair [01.03.2027-14.03.2027].png", False),
+        ("Talk [10.05am-12.10pm].png", False),
+        ("Talk [10:05-12:10].png", False),
+        ("Talk [10.05-12.15].png", False),
+        ("Open [09.00-17.00].png", False),
+        ("Night [00.05-02.10].png", False),
+    ],
+)
+def test_slide_is_refused_if_its_times_could_be_dates(name, is_refused):
+    refused = RULES.trial.refused_names(Folder("slides", [name], frozenset(["slideshow"])))
+    assert ("could be dates or times" in refused.get(name, "")) is is_refused
+    assert not RULES.trial.refused_names(Folder("videos", [name.replace(".pdf", ".png")]))
