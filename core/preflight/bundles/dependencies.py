@@ -235,7 +235,7 @@ class Dependencies:
             if is_source:
                 self._warn(task, message)
 
-        paths = {lookup.find(name, lambda warning: warn(warning.text))}
+        paths = {lookup.find(name)}
         exists = any(map(packed.exists, paths))
         if bundled_name(name):  # an absolute path, which may mean a file on the target
             if exists:
@@ -243,7 +243,8 @@ class Dependencies:
             return
         if not exists and ":" not in name:  # a name with a colon may be a URL
             warn(f"{keys[0]} {name} was not found: if the plugin reads it, the bundle will fail")
-        if not (is_source or lookup.is_diverted(name)):  # the plugin may open it as written
+        opens_as_written = not is_source or Warn.PLUGIN_PATH_UNDECLARED in task.ignored_warnings
+        if opens_as_written and not lookup.is_diverted(name):
             paths.add(_absolute(name, [self._plugin_folder]))
         is_path = is_declared or "/" in name or any(map(SOURCE_PARAM.search, keys))
         if not is_path and DESTINATION_PARAM.search(keys[-1]):

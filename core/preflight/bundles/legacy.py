@@ -9,7 +9,6 @@ from pathlib import Path
 import msgspec
 
 from preflight.bundles.manifest import (
-    FORMAT_VERSION,
     BundledFile,
     BundledModule,
     Machine,
@@ -56,7 +55,7 @@ def read_legacy_manifest(data: bytes, sizes: Mapping[str, int]) -> Manifest:
     system = old.target_os if old.target_os in _SYSTEMS else ""
     check_names(checksums, windows=system == "windows" or os.name == "nt")
     return Manifest(
-        format_version=FORMAT_VERSION,
+        format_version=2,  # formats 1 and 2 are read alike
         playbook=old.playbook_name,
         target=Machine(
             name=old.target_name,

@@ -21,8 +21,9 @@ FILES_DIR = "files"
 class BundledPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The stored plan. Its field names, and those of the nested structs, are a file format.
 
-    ``playbook``, ``start`` and ``plugin_folder`` are relative to :data:`FILES_DIR`. ``start`` is
-    where ``stage`` was started. Plugins run there unless ``plugin_folder`` names another folder.
+    ``playbook``, ``start`` and ``plugin_folder`` are relative to :data:`FILES_DIR`. Plugins run
+    in ``start``. In a bundle from before 0.17.0, that is where ``stage`` was started, and
+    ``plugin_folder`` may name another folder for them.
     ``facts`` holds the commands of custom facts. ``inventory`` holds what the tasks read through
     ``groups`` and ``hostvars``, and is ``None`` if they use neither name. ``number_keys`` are
     the paths of the keys in this plan that stand for numbers.

@@ -111,24 +111,21 @@ def stage(
     ]
     modules = sorted({task.module for task in tasks})
     playbook = Path(os.path.abspath(config.playbook.path))
-    # Find the files. Plugins run in the project's folder, and their sources may also be relative to
-    # the current folder, so with plugins both folders need a place in the bundle.
-    if config.plugins.keys() & modules:
-        start_folder, plugin_folder = Path.cwd(), project_of(playbook.parent)
-    else:
-        start_folder = plugin_folder = playbook.parent
+    # Find the files. Plugins run in the project's folder, so it needs a place in the bundle.
+    has_plugins = bool(config.plugins.keys() & modules)
+    plugin_folder = project_of(playbook.parent) if has_plugins else playbook.parent
     dependencies = Dependencies(
         plan,
         machine,
         playbook,
         config.sources,
         config.vault.entries,
-        start_folder,
+        plugin_folder,
         plugin_folder,
         config.playbook.plugins,
         config.config_paths,
     )
-    directories = [playbook.parent, start_folder, plugin_folder]
+    directories = [playbook.parent, plugin_folder]
     directories += (file.parent for file in dependencies.files)
     layout = Layout(tasks, config.project.folder, directories)
     # Build the plan, with paths inside the bundle and only the variables that are read.
@@ -145,12 +142,10 @@ def stage(
     relocated = [
         relocate(task, lambda file: layout.name(Path(os.path.abspath(file)))) for task in tasks
     ]
-    has_own_plugin_folder = plugin_folder != start_folder
     bundled_plan = BundledPlan(
         name=config.playbook.name,
         playbook=layout.name(playbook).as_posix(),
-        start=layout.name(start_folder).as_posix(),
-        plugin_folder=layout.name(plugin_folder).as_posix() if has_own_plugin_folder else "",
+        start=layout.name(plugin_folder).as_posix(),
         vars=variables,
         inventory=inventory,
         tasks=[task for task in relocated if not task.is_health],

@@ -38,6 +38,8 @@ from preflight.validation.builtin_names import without_own_keys
 
 _IDENTITY_FILE = "identity.txt"
 
+_PARAMS_AS_WRITTEN_SINCE = 9  # the format of bundles
+
 
 def prepare_bundle(
     request: Request, state: Path, ask: Ask = no_prompt, *, interactive: bool = False
@@ -133,6 +135,8 @@ def _bundled_plugins(bundle: UnpackedBundle) -> Discovery:
         if (path := bundle.content / module.path) in scripts
     ]
     plugins = [as_bundled(plugin, modules.get(plugin.name), bundle.start) for plugin in found]
+    if bundle.manifest.format_version < _PARAMS_AS_WRITTEN_SINCE:
+        plugins = [replace(plugin, is_from_old_bundle=True) for plugin in plugins]
     if problems := [Problem(plugin.problem) for plugin in plugins if plugin.problem]:
         raise ConfigError(problems)
     return replace(discovery, plugins=plugins).running_in(bundle.plugin_folder)

@@ -1,16 +1,17 @@
-"""Validate the params of plugins whose schemas are not cached yet, before a run changes anything.
+"""Start the plugins that a run knows too little about, before the run changes anything.
 
 A plugin normally starts at its first task, when earlier tasks have already made their changes.
 Later runs have the plugin's schemas in a cache, and refuse bad params at once. So that the first
-run does the same, the command line calls :func:`tasks_without_schema` and
-:func:`refuse_bad_params`, which starts each such plugin once, without a target.
+run does the same, the command line calls :func:`early_starts` and :func:`start_early`, which starts
+each such plugin once, without a target. An apply is also refused if that start fails.
 
-This must never refuse a run that could have succeeded. Therefore:
+This must not refuse a run that could have succeeded. Therefore:
 
-- only tasks that are certain to run are validated;
-- a plugin that an earlier task may rebuild is left out, since its schemas may change;
-- a failed start is left for the plugin's task to report, since an earlier task may repair the
-  plugin.
+- only tasks that are certain to run count;
+- the params of a plugin that an earlier task may rebuild are not validated, since its schemas may
+  change;
+- a start that timed out refuses nothing, and a task can waive a failed start, since an earlier task
+  may repair the plugin.
 """
 
 from __future__ import annotations
@@ -19,19 +20,20 @@ import asyncio
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from preflight.engine.preparation import Prepared
 from preflight.engine.warning_scope import refusal_of_run
-from preflight.errors import PreflightError, Problem, sort_problems
+from preflight.errors import PreflightError, Problem, Reason, sort_problems
 from preflight.interfaces.effects import on_path, overlaps
 from preflight.modules import BUILTINS, is_builtin
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plugins import timeouts
-from preflight.plugins.descriptors import DescriptorCache
+from preflight.plugins.descriptors import Descriptor, DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
-from preflight.plugins.inspection import inspect
+from preflight.plugins.inspection import Inspection, inspect
+from preflight.plugins.last_known import last_failure
 from preflight.plugins.own_files import own_files
 from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight.project.playbook.model import TaskSpec
@@ -39,26 +41,71 @@ from preflight.project.playbook.plugin_sources import is_command_line
 from preflight.templating.template import has_template
 from preflight.validation.prerender import later_items, prerender, prerender_item
 from preflight.validation.tasks import is_certain_to_run
+from preflight.warnings import NamedWarning, Warn
 
 if TYPE_CHECKING:
     from preflight.plugins.protocol import Handshake
 
+_STDERR_LINES = 4  # in Python, these have the file and the line of an error
 
-def tasks_without_schema(prepared: Prepared) -> list[TaskSpec]:
-    """Return the tasks of uncached plugins that are certain to run, and whose failure counts."""
-    request, discovery = prepared.request, prepared.discovery
-    if request.health == "only" or is_command_line(prepared.playbook.path.parent):
-        return []  # nothing changes before these tasks
-    cache, used = DescriptorCache(), {task.module for task in prepared.playbook.tasks}
-    uncached = {
-        plugin.name: plugin
-        for plugin in filter(None, map(discovery.get, used))
-        if not plugin.problem and (request.bundle or cache.get(plugin) is None)
-    }
-    if not uncached:
+
+class EarlyStart(NamedTuple):
+    """A plugin to start before the run.
+
+    The params of ``to_validate`` must fit its schema. If it does not start, the run is refused at
+    the task ``needed_by``, if there is one.
+    """
+
+    plugin: DiscoveredPlugin
+    to_validate: list[TaskSpec]
+    needed_by: TaskSpec | None
+
+
+def early_starts(prepared: Prepared) -> list[EarlyStart]:
+    """Return the plugins that the run needs, and that are uncached or failed their last start."""
+    request = prepared.request
+    cache, plugins = DescriptorCache(), _plugins_to_validate(prepared)
+    uncached = {it.name: it for it in plugins if request.bundle or cache.get(it) is None}
+    doubtful = {it.name: it for it in plugins if it.name in uncached or last_failure(it.path)}
+    if not doubtful:
         return []
-    rewritten = set(_rewritten_plugins(prepared, uncached))
-    return certain_tasks(prepared.plans, uncached.keys() - rewritten)
+    rewrites = list(_rewriting_tasks(prepared, doubtful))
+    starts: list[EarlyStart] = []
+    for name, plugin in doubtful.items():
+        rewriting = [task for rewritten, task in rewrites if rewritten == name]
+        is_validated = name in uncached and not rewriting
+        tasks = certain_tasks(prepared.plans, [name]) if is_validated else []
+        # Any command may rebuild a plugin, but few do. A task that names its file is meant to.
+        is_replaced = not all(BUILTINS[task.module].is_command for task in rewriting)
+        needed_by = None if is_replaced else _task_after_a_change(prepared, name)
+        if tasks or needed_by:
+            starts.append(EarlyStart(plugin, tasks, needed_by))
+    return starts
+
+
+def _plugins_to_validate(prepared: Prepared) -> list[DiscoveredPlugin]:
+    if prepared.request.health == "only" or is_command_line(prepared.playbook.path.parent):
+        return []  # nothing changes before these tasks
+    used = dict.fromkeys(task.module for task in prepared.playbook.tasks)
+    return [it for it in map(prepared.discovery.get, used) if it and not it.problem]
+
+
+def _task_after_a_change(prepared: Prepared, plugin: str) -> TaskSpec | None:
+    """Return the first task at which a failed start would leave a machine half changed, if any."""
+    name = Warn.PLUGIN_CANNOT_START
+    if prepared.request.dry_run or not prepared.warning_policy.is_error(name):
+        return None
+    if any(it.module == plugin and name in it.ignored_warnings for it in prepared.playbook.tasks):
+        return None
+
+    def begins_with_plugin(plan: TargetPlan) -> bool:
+        first = next((task for task in plan.all_tasks if task.key not in plan.skipped_by_tag), None)
+        if first is None or first.module != plugin or first.background:
+            return False
+        return is_certain_to_run(first, OfflineRenderer(plan.vars))
+
+    at_risk = [plan for plan in prepared.plans if not begins_with_plugin(plan)]
+    return next(iter(certain_tasks(at_risk, [plugin])), None)
 
 
 def certain_tasks(plans: Sequence[TargetPlan], plugins: Collection[str]) -> list[TaskSpec]:
@@ -73,10 +120,10 @@ def certain_tasks(plans: Sequence[TargetPlan], plugins: Collection[str]) -> list
     return list(found.values())
 
 
-def _rewritten_plugins(
+def _rewriting_tasks(
     prepared: Prepared, plugins: Mapping[str, DiscoveredPlugin]
-) -> Iterator[str]:
-    """Yield the plugins that a task on the controller may rebuild before their first task."""
+) -> Iterator[tuple[str, TaskSpec]]:
+    """Yield each plugin and task on the controller that may rebuild it before its first task."""
     if prepared.request.bundle:  # its plugins are in a temporary folder
         return
     for plan in prepared.plans:
@@ -90,10 +137,9 @@ def _rewritten_plugins(
             not_started.pop(task.module, None)
             if not is_builtin(task.module, prepared.discovery.names):
                 continue
-            for name, plugin in list(not_started.items()):
+            for name, plugin in not_started.items():
                 if _may_write(task, plugin, renderer):
-                    del not_started[name]
-                    yield plugin.name
+                    yield name, task
 
 
 def _may_write(task: TaskSpec, plugin: DiscoveredPlugin, renderer: OfflineRenderer) -> bool:
@@ -122,28 +168,46 @@ def _may_write(task: TaskSpec, plugin: DiscoveredPlugin, renderer: OfflineRender
     return False
 
 
-async def refuse_bad_params(
-    prepared: Prepared, tasks: Sequence[TaskSpec], notify: Callable[[str], None]
+async def start_early(
+    prepared: Prepared, starts: Sequence[EarlyStart], notify: Callable[[str], None]
 ) -> None:
-    """Start the plugins of ``tasks``. Raises :class:`ConfigError` if their schemas reject any.
+    """Start the plugins. Raises :class:`ConfigError` if one fails, or if its schemas reject a task.
 
     ``notify`` is told of a slow start, as when dependencies are installed.
     """
-    names = dict.fromkeys(task.module for task in tasks)
-    waiting = f"waiting for plugins to start, to validate their params: {', '.join(names)}"
+    plugins = [start.plugin for start in starts]
+    names = ", ".join(plugin.name for plugin in plugins)
+    waiting = f"waiting for plugins to start, to validate their params: {names}"
     notice = asyncio.get_running_loop().call_later(timeouts.SLOW_START_S, notify, waiting)
     try:
-        inspections = await inspect(
-            list(filter(None, map(prepared.discovery.get, names))),
-            emit=lambda _: None,
-            settings=prepared.settings,
-            descriptors=None if prepared.request.bundle else DescriptorCache(),
-        )
+        inspections = await inspect(plugins, emit=lambda _: None, settings=prepared.settings)
     finally:
         notice.cancel()
-    # The handshakes are used directly, since the cache may not be writable.
-    handshakes = {each.plugin.name: each.handshake for each in inspections if each.handshake}
+    handshakes: dict[str, Handshake] = {}  # used directly, since the cache may not be writable
+    failures: list[NamedWarning] = []
+    for start, inspection in zip(starts, inspections, strict=True):
+        if inspection.handshake is None:
+            if start.needed_by and inspection.reason != Reason.PLUGIN_INIT_TIMEOUT:
+                failures.append(start.needed_by.warning(_cannot_start(inspection)))
+        elif start.to_validate:
+            handshakes[start.plugin.name] = inspection.handshake
+            if not prepared.request.bundle:
+                DescriptorCache().put(start.plugin, inspection.handshake)
+    tasks = [task for start in starts for task in start.to_validate]
     refuse_violations(prepared, prepared.plans, tasks, handshakes)
+    prepared.warning_policy.sift(failures)
+
+
+def _cannot_start(inspection: Inspection) -> NamedWarning:
+    name = Warn.PLUGIN_CANNOT_START
+    cause = inspection.error_line
+    lines = [line.strip() for line in inspection.stderr_tail[-_STDERR_LINES:]]
+    if lines := [line for line in lines if line.strip("^~") and line not in cause]:
+        cause += f" (stderr: {' | '.join(lines)})"  # a problem is shown on one line
+    return name.saying(
+        f"plugin {inspection.plugin.name} cannot start: {cause}. Fix the plugin. "
+        f"If an earlier task repairs it, add ignore_warnings: [{name}] to this task"
+    )
 
 
 def refuse_violations(
@@ -153,8 +217,32 @@ def refuse_violations(
     handshakes: Mapping[str, Handshake],
 ) -> None:
     """Raise :class:`ConfigError` if a plugin's schemas reject its config or one of ``tasks``."""
-    if problems := schema_violations(prepared, plans, tasks, handshakes):
+    problems = schema_violations(prepared, plans, tasks, handshakes)
+    if problems := problems + _path_errors(prepared, plans, handshakes):
         raise refusal_of_run(prepared, problems)
+
+
+def cached_path_errors(prepared: Prepared) -> list[Problem]:
+    """Return the undeclared paths that refuse the run, for the plugins whose schemas are cached."""
+    cache = DescriptorCache()
+    cached = {it.name: found for it in _plugins_to_validate(prepared) if (found := cache.get(it))}
+    return _path_errors(prepared, prepared.plans, cached)
+
+
+def _path_errors(
+    prepared: Prepared, plans: Sequence[TargetPlan], schemas: Mapping[str, Handshake | Descriptor]
+) -> list[Problem]:
+    if not schemas:
+        return []
+    from preflight.validation.plugin_paths import undeclared_paths  # most runs have no plugin
+
+    warnings: list[NamedWarning] = []
+    for name, of in schemas.items():
+        if plugin := prepared.discovery.get(name):
+            warnings += undeclared_paths(
+                prepared.playbook, plans, plugin, of.params_schema, of.config_schema
+            )
+    return list(prepared.warning_policy.refusal([], warnings).problems)  # the task shows the rest
 
 
 def schema_violations(

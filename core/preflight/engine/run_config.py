@@ -230,7 +230,7 @@ def module_inputs(
     return ModuleInputs(
         executable=plugin.path,
         working_dir=plugin.folder,
-        start=Path(plugin.start or "").absolute(),
+        start=plugin.last_source_folder.absolute(),
         config=configs.get(name, {}),
         config_paths=plugin.config_paths,
         run_began_at=plugin.run_began_at,

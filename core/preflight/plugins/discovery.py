@@ -80,6 +80,13 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     run_began_at: float = float("inf")  # in Unix time
     is_unfetched: bool = False
     """Whether it comes from Git, and only needs ``plugin fetch``."""
+    is_from_old_bundle: bool = False
+    """Whether its bundle is from before 0.17.0, and expects full paths in undeclared params."""
+
+    @property
+    def last_source_folder(self) -> Path:
+        """The folder that is searched for a source after the folders of the task."""
+        return self.folder if self.start is None else Path(self.start)
 
 
 class SkippedFile(msgspec.Struct, frozen=True, kw_only=True):

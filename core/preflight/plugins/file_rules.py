@@ -22,7 +22,6 @@ import re
 from collections import deque
 from collections.abc import AsyncGenerator, Collection, Iterable
 from contextlib import asynccontextmanager
-from functools import partial
 from pathlib import Path
 from typing import cast
 
@@ -40,7 +39,7 @@ from preflight.parsing.modes import known_mode
 from preflight.parsing.nested import as_dict
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.privacy import is_windows, public_files, would_expose_secret
-from preflight.project.playbook.plugin_sources import SourceLookup, namesake_warnings
+from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.redaction import (
     has_secret,
     hidden,
@@ -68,7 +67,7 @@ class FileRules:
 
     def __init__(self) -> None:
         self.is_bundled = False
-        self._start = Path()  # in a bundle, stands for the folder in which it was staged
+        self._start = Path()  # the last folder to search for a source
         self._params: Args | None = None  # those that the plugin's schema declares, if it has one
         self._show_diff: dict[int, bool] = {}  # the param show_diff, by item
         self._modes: dict[int, str] = {}  # the param mode in octal, by item
@@ -90,23 +89,26 @@ class FileRules:
     def prepare(
         self, index: int, args: Args, schema: object, plugin: DiscoveredPlugin, ctx: TaskContext
     ) -> dict[str, object]:
-        """Record an item's params, and return them with the full paths of their source files."""
+        """Record an item's params, and return them with their declared paths in full."""
         self.is_bundled = plugin.start is not None  # only a bundle sets one
-        self._start = Path(plugin.start or "")
+        self._start = plugin.last_source_folder
         self._params = as_dict(as_dict(schema).get("properties")) if schema else None
         if isinstance(show_diff := args.get("show_diff"), bool):
             self._show_diff[index] = show_diff
         if (mode := known_mode(args.get("mode"))) is not None:
             self._modes[index] = f"{mode:04o}"
-        if not self.is_bundled:
-            for warning in namesake_warnings(args, schema, plugin.folder):
+        lookup = self._lookup(ctx)
+        if plugin.is_from_old_bundle:
+            return lookup.with_full_paths(args, schema, guess_from=plugin.folder)
+        for warning in lookup.undeclared_paths(args, schema, plugin.folder):
+            if ctx.run.warning_gate.policy.is_error(warning.name):
+                ctx.warn(warning)  # each time, because an error stops only the item that reports it
+            else:
                 self.warn(warning, ctx)
-        return self._lookup(ctx).with_full_paths(
-            args, schema, plugin.folder, partial(self.warn, ctx=ctx)
-        )
+        return lookup.with_full_paths(args, schema)
 
     def find_source(self, name: str, ctx: TaskContext) -> Path:
-        source = self._lookup(ctx).find(name, partial(self.warn, ctx=ctx))
+        source = self._lookup(ctx).find(name)
         if not packed.exists(source):
             self._missing_sources[ctx.item_index] = source
         return source

@@ -235,5 +235,7 @@ class PluginModule:
 
 def _as_sent(item: Item, plugin: DiscoveredPlugin, session: Session, ctx: TaskContext) -> Item:
     schema = session.handshake.params_schema
-    args = FileRules.of(ctx).prepare(item.index, item.args, schema, plugin, ctx)
+    args = FileRules.of(ctx).prepare(
+        item.index, item.args, schema, plugin, ctx.for_item(item.index)
+    )
     return Item(item.index, session.call_args(args))

@@ -21,10 +21,11 @@ from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.discovery import DiscoveredPlugin
 from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.trace import WireTrace
-from preflight.project.playbook.plugin_sources import SourceLookup, namesake_warnings
+from preflight.project.playbook.plugin_sources import SourceLookup
 from preflight.project.settings import Settings
 from preflight.system.cancellation import run_shielded
 from preflight.warnings import Warn
+from preflight.warnings.policy import error_text
 
 if TYPE_CHECKING:  # imported on first use, since most runs have no plugins
     from preflight.plugins.protocol import Handshake
@@ -177,11 +178,18 @@ class PluginPool:
         if errors:
             message = f"plugins.{plugin.name}.config: " + "; ".join(errors)
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)
-        if plugin.start is None:  # a bundle does not depend on the current folder
-            for warning in namesake_warnings(config, handshake.config_schema, plugin.folder):
-                ctx.warn(warning)
-        lookup = SourceLookup(self._config_folders or [ctx.folder], Path(plugin.start or ""))
-        return lookup.with_full_paths(config, handshake.config_schema, plugin.folder, ctx.warn)
+        lookup = SourceLookup(self._config_folders or [ctx.folder], plugin.last_source_folder)
+        schema = handshake.config_schema
+        if plugin.is_from_old_bundle:
+            return lookup.with_full_paths(config, schema, guess_from=plugin.folder)
+        for warning in lookup.undeclared_paths(config, schema, plugin.folder):
+            is_error = ctx.run.warning_gate.policy.is_error(warning.name)
+            if is_error and warning.name not in ctx.ignored_warnings:
+                # All tasks share the config, so the plugin must not start for any of them.
+                message = f"plugins.{plugin.name}.config: {error_text(warning.text, warning.name)}"
+                raise PluginError(Reason.PLUGIN_CONFIGURE, message)
+            ctx.warn(warning)
+        return lookup.with_full_paths(config, schema)
 
     async def session(self, plugin: DiscoveredPlugin, ctx: TaskContext) -> Session:
         """Return the plugin's session, starting it if necessary. Raises :class:`PluginError`."""

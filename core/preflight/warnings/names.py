@@ -209,6 +209,7 @@ class Warn(StrEnum):
     # Plugins
     FROM_PLUGIN = _Declared("from_plugin", Default.WARN)
     PLUGIN_BAD_SCHEMA = _Declared("plugin_bad_schema", Default.WARN)
+    PLUGIN_CANNOT_START = _Declared("plugin_cannot_start", Default.ERROR)
     PLUGIN_CLEANUP_FAILED = _Declared("plugin_cleanup_failed", Default.WARN)
     PLUGIN_CONFIG_CHANGED = _Declared("plugin_config_changed", Default.GUARD)
     PLUGIN_DATA_UNDELIVERED = _Declared("plugin_data_undelivered", Default.WARN)
@@ -217,13 +218,12 @@ class Warn(StrEnum):
     PLUGIN_LEFT_PROCESSES = _Declared("plugin_left_processes", Default.WARN)
     PLUGIN_LOGIN_BUNDLED = _Declared("plugin_login_bundled", Default.ERROR)
     PLUGIN_NEEDS_UV = _Declared("plugin_needs_uv", Default.WARN)
-    PLUGIN_PATH_UNDECLARED = _Declared("plugin_path_undeclared", Default.WARN)
+    PLUGIN_PATH_UNDECLARED = _Declared("plugin_path_undeclared", Default.GUARD)
     PLUGIN_PROTOCOL_VIOLATION = _Declared("plugin_protocol_violation", Default.WARN)
     PLUGIN_SLOW_START = _Declared("plugin_slow_start", Default.WARN)
     PLUGIN_STDOUT_NOISE = _Declared("plugin_stdout_noise", Default.WARN)
     PLUGIN_WORLD_WRITABLE = _Declared("plugin_world_writable", Default.WARN)
     PLUGIN_WROTE_IN_CHECK = _Declared("plugin_wrote_in_check", Default.ERROR)
-    SOURCE_IN_CURRENT_FOLDER = _Declared("source_in_current_folder", Default.WARN)
     WIRE_TRACE_INCOMPLETE = _Declared("wire_trace_incomplete", Default.WARN)
 
     def saying(self, text: str, *, is_advisory: bool = False) -> NamedWarning:
@@ -245,6 +245,7 @@ RETIRED = frozenset(
         "never_tag",
         "script_error_ignored",
         "shebang_ignored",
+        "source_in_current_folder",
     }
 )
 """The names of warnings that no longer exist. A project may still list them.

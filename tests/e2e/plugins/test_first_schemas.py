@@ -23,7 +23,7 @@ def folder(tmp_path):
 def project(folder, *tasks, declarations=SCHEMA, **keys):
     """Write a playbook that makes a change before ``tasks``, and a plugin that counts starts."""
     change = {"file": {"dest": str(folder / "changed"), "content": "yes"}}
-    counting = f"open('{folder}/starts', 'a').write('.'); {declarations}"
+    counting = f"(f := open('{folder}/starts', 'a')).write('.'); f.close(); {declarations}"
     write(folder, change, *tasks, declarations=counting, **keys)
 
 
@@ -85,14 +85,46 @@ def test_other_commands_start_no_more_than_before(folder):
     assert (outcome.code, starts(folder)) == (1, 1), outcome  # the check finds a needed change
 
 
-def test_failed_start_is_left_to_the_task(folder):
-    project(folder, GOOD, declarations="raise SystemExit(3)")
-    outcome = run(folder)
-    assert [end["status"] for end in events(outcome, "task_finished")] == ["changed", "failed"]
+WAIVER = {"ignore_warnings": ["plugin_cannot_start"]}
+
+
+@pytest.mark.parametrize("earlier", [[], [{"shell": {"cmd": "true"}}]], ids=["file", "command"])
+def test_failed_start_refuses_the_apply(folder, earlier):
+    project(folder, *earlier, GOOD, declarations="raise SystemExit('no licence')")
+    outcome = preflight(folder, "apply", "site.yml")
+    assert outcome.code == 2, outcome
+    assert "no licence" in outcome.err
+    assert "add ignore_warnings: [plugin_cannot_start]" in outcome.err
+    assert not (folder / "changed").exists()
+
+
+def test_cached_plugin_that_failed_its_last_start_is_tried_again(folder):
+    project(folder, GOOD, declarations=f"open('{folder}/library')")
+    (folder / "library").touch()
+    assert preflight(folder, "plugin", "list").code == 0
+    (folder / "library").unlink()
+    preflight(folder, "plugin", "list")
+    assert (run(folder).code, (folder / "changed").exists()) == (2, False)
+    (folder / "library").touch()
+    assert run(folder).code == 0
+
+
+@pytest.mark.parametrize(("command", "keys"), [("check", {}), ("apply", WAIVER)])
+def test_failed_start_is_left_to_the_task(folder, command, keys):
+    project(folder, GOOD | keys, declarations="raise SystemExit(3)")
+    outcome = run(folder, command)
+    assert (outcome.code, events(outcome, "task_finished")[1]["status"]) == (1, "failed")
+
+
+def test_start_that_times_out_refuses_nothing(folder):
+    with (folder / "preflight.yml").open("a") as config:
+        config.write("\nsettings: {init_timeout: 100ms}")
+    project(folder, GOOD, declarations="import signal; signal.pause()")
+    assert (run(folder).code, (folder / "changed").exists()) == (1, True)
 
 
 def test_earlier_task_may_repair_the_start(folder):
-    project(folder, GOOD, declarations=f"open('{folder}/changed')")
+    project(folder, GOOD | WAIVER, GOOD | {"name": "b"}, declarations=f"open('{folder}/changed')")
     assert run(folder).code == 0
 
 
@@ -106,7 +138,8 @@ def test_earlier_task_may_rebuild_the_plugin(folder, module):
     }
     project(folder, {module: params[module]}, BAD)
     outcome = run(folder)
-    assert (outcome.code, starts(folder)) == (0, 0), outcome
+    # A command may leave the plugin as it is, so the old plugin is tested, but not its schema.
+    assert (outcome.code, starts(folder)) == (0, int(module == "shell")), outcome
 
 
 @pytest.mark.parametrize("wrong", ["params", "config", "one host"])

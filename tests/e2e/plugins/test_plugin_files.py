@@ -45,7 +45,6 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         task(f"handle.put_file('{out}/data', args['v']['src'].encode())", v={"src": "film"}),
         {**opening("looped", "args['src']", src="{{ item }}"), "for_each": ["film", "film"]},
         opening("configured", "ctx.config['source']"),
-        task(f"handle.copy('{out}/fallback', args['src'])", src="only-here"),
         task(f"handle.copy('{out}/copied', args['logo'])", logo="logo"),
         {"module": "signage_sync", "params": {"source": "media", "dest": f"{out}/media"}},
         {**task(f"handle.copy('{tmp_path}/built', 'un' + 'named')"), "ignore_errors": True},
@@ -57,19 +56,20 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
     action = {"name": "own/show", "tasks": [opening("action", "args['src']", src="film")]}
     files |= {
         "preflight.yml": {},
-        "other/only-here": "other",
         "actions/own/show/action.yml": action,
         "actions/own/show/film": "action",
         "lobby/site.yml": {"plugins": {"probe": {"config": {"source": "film"}}}, "tasks": tasks},
     }
     create(project, files)
     (project / "lobby/media/empty").mkdir()
-    write(project)
+    declared = '{"properties": {"%s": {"format": "controller-path"}}}'
+    schemas = f"params_schema = {declared % 'src'}; config_schema = {declared % 'source'}"
+    write(project, declarations=schemas)
     shutil.copy(
         Path(__file__).parents[3] / "plugins/preflight-plugin-signage_sync", project / "plugins"
     )
     expected = dict.fromkeys(("opened", "nested", "looped", "configured", "copied"), "lobby")
-    expected |= {"synced": "lobby", "fallback": "other", "action": "action", "data": "film"}
+    expected |= {"synced": "lobby", "action": "action", "data": "film"}
 
     def apply(folder, *args):
         outcome = preflight(folder, "apply", *args, "--output", "json")
@@ -80,12 +80,7 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
         return outcome
 
     start, playbook = project / "other", "../lobby/site.yml"
-    assert {text.partition(":")[0] for text in warnings(apply(start, playbook))} == {
-        "the source only-here was found only in the current folder",
-        "source film reaches the plugin as a full path on the controller",
-        "src film reaches the plugin as a full path on the controller",
-        "src media reaches the plugin as a full path on the controller",
-    }
+    assert not warnings(apply(start, playbook))
 
     assert preflight(start, "stage", playbook, "--bundle-output-dir", str(tmp_path)).code == 0
     assert preflight(start, "check", playbook, "--save", "review").code == 0
@@ -95,7 +90,7 @@ def test_sources_are_those_beside_the_task_in_a_run_a_review_and_a_bundle(tmp_pa
 
     params = json.dumps({"src": "site.yml", "check": "CheckResult(False, 'got ' + args['src'])"})
     typed = preflight(project / "lobby", "plugin", "run", "probe", "--params", params)
-    assert "got site.yml" in typed.out
+    assert f"got {project}/lobby/site.yml" in typed.out
 
     shutil.rmtree(project)
     bundled = apply(tmp_path, "--bundle", str(next(tmp_path.glob("*.zip"))))
@@ -122,7 +117,7 @@ serve(Reader)
 
 
 def test_source_beside_the_playbook_opens_wherever_the_run_began(tmp_path):
-    calls = [{"source": "a"}, {"film": "a"}, {"source": "a", "logo": "b"}]
+    calls = [{"source": "room/a"}, {"film": "a"}, {"film": "a", "logo": "b"}]
     tasks = [{"module": "reader", "params": params} for params in calls]
     files = {"preflight.yml": {}, "room/site.yml": {"tasks": tasks}, "room/a": "room"}
     files |= {"a": "project", "b": "logo", "other/a": "other", "other/b": "other"}
@@ -133,10 +128,8 @@ def test_source_beside_the_playbook_opens_wherever_the_run_began(tmp_path):
             tmp_path / start, "check", str(tmp_path / "room/site.yml"), "--output", "json"
         )
         messages = [event["message"] for event in events(outcome, "task_finished")]
-        assert messages == [full, full, f"{full} b=logo"]
-        namesakes = ["if the plugin opens logo b"] if start == "other" else []
-        starts = [text.partition(" on the")[0].partition(",")[0] for text in warnings(outcome)]
-        assert sorted(starts) == namesakes + ["source a reaches the plugin as a full path"] * 2
+        assert messages == ["room/a=room", full, f"{full} b=logo"]
+        assert not warnings(outcome)
 
 
 def test_token_among_the_params_hides_only_the_diffs_that_have_it(tmp_path):

@@ -4,6 +4,7 @@ import json
 import shutil
 import zipfile
 from hashlib import sha256
+from pathlib import Path
 
 import pytest
 
@@ -34,6 +35,7 @@ serve(Cms)
 OPENS = 'Path(args["source"]).read_text()'
 CONVERTS = 'subprocess.check_output(["cat", args["source"]], cwd=tempfile.gettempdir(), text=True)'
 DECLARED = {"source": {"format": "controller-path"}, "theme_source": {"format": "text"}}
+ALLOWED = {"ignore_warnings": ["plugin_path_undeclared"]}
 
 
 def create(folder, files):
@@ -66,9 +68,9 @@ def test_plugins_of_earlier_releases_publish_what_they_collected(tmp_path, room,
     # In 0.5.0, a relative path started in the current folder, which was usually the project's.
     files = plugin("v5", 'Path(args["slide"]).read_text()')
     tasks = tasks_of("v5", {"slide": "media/logo"})
-    # Release 0.6.0 also found a source beside the playbook, and sent its full path.
-    files |= plugin("v6", OPENS if room == "." else CONVERTS)
-    tasks += tasks_of("v6", {"source": "slide"})
+    # An undeclared source opens if it is written from the project's folder.
+    files |= plugin("v6", OPENS)
+    tasks += tasks_of("v6", {"source": f"{room}/slide"})
     # Release 0.7.0 added declared paths, and left text alone.
     files |= plugin("v7", f'{CONVERTS} + " " + args["theme_source"]', DECLARED)
     tasks += tasks_of("v7", {"source": "slide", "theme_source": "slide"})
@@ -79,21 +81,55 @@ def test_plugins_of_earlier_releases_publish_what_they_collected(tmp_path, room,
 
     playlists, warnings = apply(tmp_path / start, tmp_path / "project" / room / "site.yml")
     assert playlists == ["settings logo", "settings welcome", "settings welcome slide"]
-    has_full_path, has_namesake = room != ".", start == "elsewhere"
-    assert warnings == ["plugin_path_undeclared"] * (has_full_path + has_namesake)
+    assert not warnings
 
 
 def test_undeclared_text_arrives_the_same_wherever_the_run_began(tmp_path):
     names = ("nowhere", "in-project", "in-room", "in-other")
     tasks = tasks_of("cms", *({"source": name} for name in names))
+    tasks[2] |= ALLOWED
     files = {"preflight.yml": {}, "cms.ini": "settings", "room/site.yml": {"tasks": tasks}}
     files |= dict.fromkeys(("in-project", "room/in-room", "other/in-other"), "")
     create(tmp_path, files | plugin("cms", 'args["source"]'))
     for start in (".", "room", "other"):
         playlists, warnings = apply(tmp_path / start, tmp_path / "room/site.yml")
-        assert playlists == [f"settings nowhere in-project {tmp_path}/room/in-room in-other"]
-        only_here = ["source_in_current_folder"] if start == "other" else []
-        assert warnings == ["plugin_path_undeclared", *only_here]
+        assert (playlists, warnings) == (["settings nowhere in-project in-room in-other"], [])
+
+
+@pytest.mark.parametrize("place", ["params", "loop", "config"])
+def test_undeclared_source_is_refused_before_any_change(tmp_path, place):
+    task = {"module": "cms", "params": {"source": "videos" if place == "params" else "none"}}
+    if place == "loop":
+        task |= {"params": {"source": "{{ item }}"}, "for_each": ["none", "videos"]}
+    config = {"source": "videos"} if place == "config" else {}
+    change = {"file": {"dest": str(tmp_path / "changed"), "content": ""}}
+    playbook = {"plugins": {"cms": {"config": config}}, "tasks": [change, task]}
+    files = {"preflight.yml": {}, "room/site.yml": playbook, "room/videos/a": ""}
+    create(tmp_path, files | plugin("cms", '""'))
+    for _ in ("without a cached schema", "with one"):
+        outcome = preflight(tmp_path, "apply", "room/site.yml")
+        assert (outcome.code, "or write room/videos" in outcome.err) == (2, True), outcome
+    assert not (tmp_path / "changed").exists()
+
+
+@pytest.mark.parametrize("place", ["params", "loop", "config"])
+def test_undeclared_source_of_an_uncertain_task_never_reaches_the_apply(tmp_path, place):
+    params = {} if place == "config" else {"source": "videos"}
+    task = {"module": "cms", "params": params, "ignore_errors": True}
+    task |= {"for_each": [1, 2, 3]} if place == "loop" else {}
+    config = {"source": "videos"} if place == "config" else {}
+    playbook = {"plugins": {"cms": {"config": config}}, "tasks": [task, task | {"name": "again"}]}
+    files = {"preflight.yml": {}, "room/site.yml": playbook, "room/videos/a": ""}
+    create(tmp_path, files | plugin("cms", 'Path("applied").touch()'))
+    assert "plugin_path_undeclared" in preflight(tmp_path, "apply", "room/site.yml").out
+    assert not (tmp_path / "applied").exists()
+
+
+def test_declared_path_is_not_looked_up_in_the_current_folder(tmp_path):
+    tasks = tasks_of("cms", {"source": "a"})
+    files = {"preflight.yml": {}, "site.yml": {"tasks": tasks}, "other/a": ""}
+    create(tmp_path, files | plugin("cms", 'args["source"]', DECLARED))
+    assert apply(tmp_path / "other", "../site.yml") == ([f"fallback {tmp_path}/a"], [])
 
 
 def test_project_behind_a_link_needs_no_full_path(tmp_path):
@@ -107,7 +143,7 @@ def test_project_behind_a_link_needs_no_full_path(tmp_path):
 def room(tmp_path):
     """The folder of a playbook whose plugin opens ``logo``, which is also in the project's."""
     files = {"preflight.yml": {}, "logo": "project", "room/logo": "room"}
-    files["room/site.yml"] = {"tasks": tasks_of("cms", {"slide": "logo"})}
+    files["room/site.yml"] = {"tasks": [it | ALLOWED for it in tasks_of("cms", {"slide": "logo"})]}
     create(tmp_path / "project", files | plugin("cms", 'Path(args["slide"]).read_text()'))
     return tmp_path / "project/room"
 
@@ -120,7 +156,9 @@ def test_worker_runs_the_plugin_in_the_projects_folder(room):
     assert playlists == ["fallback project"] * 2
 
 
-def test_review_covers_the_file_in_the_projects_folder(room):
+@pytest.mark.parametrize("param", ["slide", "source"])
+def test_review_covers_the_file_in_the_projects_folder(room, param):
+    (room / "site.yml").write_text((room / "site.yml").read_text().replace("slide", param))
     assert preflight(room, "check", "site.yml", "--save", "review").code == 0
     (room.parent / "logo").write_text("edited")
     assert preflight(room, "apply", "--reviewed", "review").code == 3
@@ -132,13 +170,26 @@ def test_bundle_runs_the_plugin_in_its_copy_of_the_projects_folder(tmp_path, roo
     assert apply(tmp_path, "--bundle", next(tmp_path.glob("*.zip"))) == (["fallback project"], [])
 
 
+def test_stage_refuses_an_undeclared_source(room):
+    create(room, {"site.yml": {"tasks": tasks_of("cms", {"source": "logo"})}})
+    outcome = preflight(room, "stage", "site.yml")
+    assert (outcome.code, "[plugin_path_undeclared]" in outcome.err) == (2, True), outcome
+
+
 def stage_as(release, tmp_path, start, playbook):
     """Write ``old.zip`` as a release without ``plugin_folder`` would."""
-    assert preflight(start, "stage", playbook, "--bundle-output-dir", str(tmp_path)).code == 0
+    flags = "--bundle-output-dir", str(tmp_path), "--ignore-warning", "plugin_path_undeclared"
+    assert preflight(start, "stage", playbook, *flags).code == 0
     with zipfile.ZipFile(next(tmp_path.glob("*.zip"))) as bundle:
         entries = {name: bundle.read(name) for name in bundle.namelist()}
     plan, manifest = json.loads(entries["plan.json"]), json.loads(entries["manifest.json"])
     plan.pop("plugin_folder", None)
+    project = next(it for it in (start, *start.parents) if (it / "preflight.yml").exists())
+    plan["start"] = (Path(plan["start"]) / start.relative_to(project)).as_posix()
+    for file in start.iterdir() if start != project else ():  # it also bundled files from here
+        name, data = f"files/{plan['start']}/{file.name}", file.read_bytes()
+        entry = {"sha256": sha256(data).hexdigest(), "size": len(data)}
+        entries[name], manifest["files"][name] = data, manifest["files"]["plan.json"] | entry
     manifest["made_by"] = f"preflight-tui {release}"
     manifest["format_version"] = 3
     data = entries["plan.json"] = json.dumps(plan).encode()
@@ -204,20 +255,23 @@ def test_only_a_bundle_of_0_7_0_runs_the_plugin_where_its_params_open(
 
 
 @pytest.mark.parametrize(
-    ("value", "schema", "warns"),
+    ("value", "schema", "is_refused"),
     [
         ("logo", {}, True),
         ([{"src": "logo"}], {}, True),
         ([{"src": "logo"}], {"format": "text"}, False),
         (["logo"], {"format": "controller-path"}, False),
-        ([".", "site.yml", "preflight.yml", "link"], {}, False),
+        ([".", "site.yml", "preflight.yml", "link", "plugins"], {}, False),
     ],
 )
-def test_namesake_in_the_current_folder_is_pointed_out(room, value, schema, warns):
+def test_namesake_in_the_projects_folder_is_refused(room, value, schema, is_refused):
     files = {"room/site.yml": {"tasks": tasks_of("cms", {"slide": value})}, "link": ""}
     create(room.parent, files | plugin("cms", '"slide"', {"slide": schema}))
     (room / "link").symlink_to("../link")
-    assert apply(room, "site.yml")[1] == ["plugin_path_undeclared"] * warns
+    (room / "plugins").mkdir()
+    outcome = preflight(room.parent, "apply", "room/site.yml")
+    assert outcome.code == 2 * is_refused, outcome
+    assert ("[plugin_path_undeclared]" in outcome.err) == is_refused
 
 
 def test_bundle_ignores_a_namesake_in_the_current_folder(tmp_path, room):

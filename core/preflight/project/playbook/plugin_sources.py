@@ -4,9 +4,8 @@ A param is text, and reaches the plugin as it was written. There are three ways 
 
 - The plugin hands the text to the host as the source of a copy. The host then looks it up.
 - The plugin's schema gives the param the format ``controller-path``. It gets the full path.
-- The plugin opens an undeclared param such as ``src`` itself, which earlier releases allowed. The
-  plugin runs in the project's folder, and gets the full path only of a file that is beside the task
-  instead. What is in the current folder never turns a text into a path.
+- The plugin opens an undeclared param itself, from the project's folder. If it would then miss the
+  file beside the task, the task is refused: see :meth:`SourceLookup.undeclared_paths`.
 
 The host, reviews and bundles all look a name up here, so that they mean the same file.
 """
@@ -14,7 +13,7 @@ The host, reviews and bundles all look a name up here, so that they mean the sam
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeGuard
 
@@ -40,7 +39,6 @@ PATH_FORMAT = "controller-path"
 """The ``format`` with which a schema declares a path on the controller."""
 
 _MAX_PATH_CHARS = 1024
-_FIX = f'give the param the format "{PATH_FORMAT}" or "text" in the plugin'
 
 
 def may_be_path(text: str) -> bool:
@@ -79,22 +77,6 @@ def _holds_paths(schema: Mapping[str, object]) -> bool:
     return schema.get("format") == PATH_FORMAT or (bool(items) and _holds_paths(items))
 
 
-def namesake_warnings(
-    args: Mapping[str, object], schema: object, runs_in: Path
-) -> Iterator[NamedWarning]:
-    """Warn of each text that names one file in the current folder, and another in ``runs_in``."""
-    if os.path.exists(runs_in) and os.path.samefile(runs_in, os.curdir):
-        return
-    for keys, name in _undeclared_names((), dict(args), as_dict(schema)):
-        is_looked_up = len(keys) == 1 and PATH_PARAM.match(keys[0])
-        is_in_both = os.path.exists(name) and os.path.exists(runs_in / name)
-        if is_in_both and not is_looked_up and not os.path.samefile(name, runs_in / name):
-            yield Warn.PLUGIN_PATH_UNDECLARED.saying(
-                f"if the plugin opens {'.'.join(keys)} {name}, it gets the one in the project's "
-                f"folder, not the one in the current folder: {_FIX}"
-            )
-
-
 def _undeclared_names(
     keys: tuple[str, ...], value: object, schema: Mapping[str, object]
 ) -> Iterator[tuple[tuple[str, ...], str]]:
@@ -111,12 +93,16 @@ def _undeclared_names(
 
 
 class SourceLookup(NamedTuple):
-    """Looks in the ``folders`` of a built-in module's task, and then where the run was started."""
+    """Looks in the ``folders`` of a built-in module's task, and then in ``start``.
+
+    ``start`` is the folder in which the plugin runs. In a bundle from before 0.17.0, it stands for
+    the folder in which the bundle was staged.
+    """
 
     folders: Sequence[Path]
     start: Path
 
-    def find(self, name: str, warn: Callable[[NamedWarning], None] = lambda _: None) -> Path:
+    def find(self, name: str) -> Path:
         """Return the absolute path of a source, which may be missing."""
         fallback = Path(os.path.abspath(self.start / os.path.expanduser(name)))
         is_typed = is_command_line(self.folders[0])
@@ -124,35 +110,53 @@ class SourceLookup(NamedTuple):
             return fallback
         if self.is_diverted(name):
             return Path(os.path.abspath(resolve_source(name, self.folders)))
-        # The current folder comes before the folders that 0.6.0 did not search.
+        # ``start`` comes before the folders that 0.6.0 did not search.
         folders = without_role_folders(self.folders) if packed.exists(fallback) else self.folders
         found = Path(os.path.abspath(resolve_source(name, folders)))
         if packed.exists(found):
             return found
-        if not packed.exists(fallback):
-            return fallback if is_typed else found
-        warn(
-            Warn.SOURCE_IN_CURRENT_FOLDER.saying(
-                f"the source {name} was found only in the current folder: "
-                "move it next to the playbook"
-            )
-        )
-        return fallback
+        return fallback if is_typed or packed.exists(fallback) else found
 
     def is_diverted(self, name: str) -> bool:
         """Return whether ``name`` is kept from a file of the project, such as the inventory."""
         return folders_for(name, self.folders) != self.folders
 
-    def with_full_paths(
-        self,
-        args: Mapping[str, object],
-        schema: object,
-        runs_in: Path,
-        warn: Callable[[NamedWarning], None],
-    ) -> dict[str, object]:
-        """Replace each declared path, and each source that cannot be opened from ``runs_in``.
+    def undeclared_paths(
+        self, args: Mapping[str, object], schema: object, runs_in: Path
+    ) -> Iterator[NamedWarning]:
+        """Refuse each undeclared text whose file a plugin in ``runs_in`` would not open.
 
-        A map in a param stays as it is: it may be data for the target, such as a playlist.
+        A name such as ``src`` suggests a path. Any other text is taken for a path only if it also
+        leads to another file from ``runs_in``.
+        """
+        for keys, name in _undeclared_names((), dict(args), as_dict(schema)):
+            is_source = len(keys) == 1 and PATH_PARAM.match(keys[0])
+            may_be_folder = "/" in name or any(map(SOURCE_PARAM.search, keys))
+            exists = packed.exists if may_be_folder else packed.isfile
+            if not (is_source or exists(runs_in / name)):
+                continue
+            if meant := self._missed_from(runs_in, name):
+                written = Path(os.path.relpath(meant, runs_in)).as_posix()
+                yield Warn.PLUGIN_PATH_UNDECLARED.saying(
+                    f"if the plugin opens {'.'.join(keys)} {name}, it does not get {written}: "
+                    f'give the param the format "{PATH_FORMAT}" or "text" in the plugin, '
+                    f"or write {written}"
+                )
+
+    def _missed_from(self, folder: Path, name: str) -> Path | None:
+        """Return the file beside the task, if ``name`` does not lead to it from ``folder``."""
+        if not packed.exists(resolve_source(name, self.folders)):
+            return None
+        path = self.find(name)
+        return None if os.path.realpath(folder / name) == os.path.realpath(path) else path
+
+    def with_full_paths(
+        self, args: Mapping[str, object], schema: object, guess_from: Path | None = None
+    ) -> dict[str, object]:
+        """Replace each declared path. A map in a param stays as it is.
+
+        A bundle from before 0.17.0 also relies on the full path of each undeclared source that
+        cannot be opened from its plugin's folder, which is ``guess_from``.
         """
 
         def located(key: str, value: object, schema: dict[str, object]) -> object:
@@ -161,19 +165,11 @@ class SourceLookup(NamedTuple):
             if not _is_relative_path(value):
                 return value
             if schema.get("format") == PATH_FORMAT:
-                return _as_text(self.find(value, warn), value)
-            if _is_text(schema) or not PATH_PARAM.match(key):
+                return _as_text(self.find(value), value)
+            if guess_from is None or _is_text(schema) or not PATH_PARAM.match(key):
                 return value
-            path = self.find(value, warn)
-            opens_as_written = os.path.realpath(runs_in / value) == os.path.realpath(path)
-            if opens_as_written or not packed.exists(resolve_source(value, self.folders)):
-                return value
-            warn(
-                Warn.PLUGIN_PATH_UNDECLARED.saying(
-                    f"{key} {value} reaches the plugin as a full path on the controller: {_FIX}"
-                )
-            )
-            return _as_text(path, value)
+            path = self._missed_from(guess_from, value)
+            return _as_text(path, value) if path else value
 
         properties = as_dict(as_dict(schema).get("properties"))
         return {

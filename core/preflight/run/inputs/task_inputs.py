@@ -46,6 +46,7 @@ from preflight.sources.finder import is_finder_file
 from preflight.system import packed
 from preflight.templating.scope import Scope, has_template
 from preflight.templating.template import render
+from preflight.warnings import Warn
 
 _IN_CONFIG = "config:"  # before a key of a plugin's config, where it is listed among params
 _MAX_NAMED_FILES = 1000  # beyond it, a refusal names only the source folder
@@ -59,7 +60,7 @@ class ModuleInputs(NamedTuple):
     """A module's inputs besides its params.
 
     The first three fields list param names, as a built-in declares them. The next describe a
-    plugin: its executable, its working directory, the folder in which the run was started, its
+    plugin: its executable, its working directory, the last folder to search for a source, its
     unrendered configuration, the keys in it that are paths, and a function that hashes its other
     files. The rest is as a built-in declares it.
     """
@@ -152,8 +153,12 @@ class TaskInputs:
             for name in filter(None, texts_in(value)):
                 if param in self.module.sources or self._exists(name, is_source=is_source):
                     yield param, name
-                    if self.is_plugin and not PATH_PARAM.match(param):
+                    if self.is_plugin and self._may_open_as_written(param):
                         yield from ((param, other) for other in self._namesakes(name))
+
+    def _may_open_as_written(self, param: str) -> bool:
+        is_allowed = Warn.PLUGIN_PATH_UNDECLARED in self.spec.ignored_warnings
+        return is_allowed or not PATH_PARAM.match(param)
 
     def _namesakes(self, name: str) -> list[str]:
         """Return the other file that a plugin gets if it opens ``name`` itself, if there is one."""

@@ -11,7 +11,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from preflight.engine.first_schemas import refuse_bad_params, tasks_without_schema
+from preflight.engine.first_schemas import cached_path_errors, early_starts, start_early
 from preflight.engine.preparation import Prepared
 from preflight.engine.validation import PluginStartNeededError, blocking_errors
 from preflight.engine.warning_scope import refusal_of_run
@@ -29,23 +29,26 @@ class TwoStepValidation:
 
     def before_claim(self, prepared: Prepared) -> list[Problem]:
         """Return the errors that prevent the run, or none if finding them needs a plugin."""
+        paths = cached_path_errors(prepared)
         try:
-            return blocking_errors(prepared, may_start_plugins=False)
+            return [*blocking_errors(prepared, may_start_plugins=False), *paths]
         except PluginStartNeededError:
             self._is_postponed = True
-            return []
+            return paths
 
     def after_claim(self, prepared: Prepared) -> Callable[[], Awaitable[None]] | None:
         """Return the second step, if the run needs one. The step raises :class:`ConfigError`."""
-        if not self._is_postponed and not tasks_without_schema(prepared):
+        if not self._is_postponed and not early_starts(prepared):
             return None
         return lambda: cancel_on_signal(self._ask_plugins(prepared))
 
     async def _ask_plugins(self, prepared: Prepared) -> None:
         if self._is_postponed and (problems := await _blocking_errors_in_thread(prepared)):
             raise refusal_of_run(prepared, sort_problems(problems))
-        if tasks := tasks_without_schema(prepared):  # the step above may have cached some
-            await refuse_bad_params(prepared, tasks, self._notify)
+        if paths := cached_path_errors(prepared):  # the step above may have cached some schemas
+            raise refusal_of_run(prepared, paths)
+        if starts := early_starts(prepared):
+            await start_early(prepared, starts, self._notify)
 
 
 async def _blocking_errors_in_thread(prepared: Prepared) -> list[Problem]:
