@@ -19,6 +19,7 @@ import msgspec
 
 from preflight.advice import ParamAdvice
 from preflight.errors import ModuleError
+from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.sources.digests import BUNDLED_LINKS, DIGESTS
 from preflight.sources.finder import is_finder_file
 from preflight.sources.lfs import Identity
@@ -26,6 +27,7 @@ from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.listed_files import ListedFile, identity_of
+from preflight.transfers.project_files import project_files
 from preflight.transfers.tree import MAX_DEPTH, Entry, Tree, parent_of, stays_inside
 
 _MAX_LINK_CHAIN = 40
@@ -39,13 +41,25 @@ class Found(NamedTuple):
     link: str = ""
 
 
-def walk_source(
-    root: str, excludes: Excludes, *, is_build: bool, prefix: str = ""
-) -> Iterator[Found]:
+def walk_source(root: str, excludes: Excludes, *, is_build: bool) -> Iterator[Found]:
     """Yield the entries to copy from the controller. Blocks, and raises ``OSError``."""
-    for entry in packed.scandir(os.path.join(root, prefix)):
+    withheld = project_files(project_folder(Path(os.path.abspath(root))))
+    return _walk(root, "", excludes, withheld, is_build=is_build)
+
+
+def _walk(
+    root: str, prefix: str, excludes: Excludes, withheld: frozenset[str], *, is_build: bool
+) -> Iterator[Found]:
+    """Walk the subfolder ``prefix``, without the entries whose real paths are ``withheld``."""
+    entries = packed.scandir(folder := os.path.join(root, prefix))
+    real_folder = os.path.realpath(folder)
+    if any(entry.name == CONFIG_NAME for entry in entries):  # the source may contain the project
+        withheld |= project_files(Path(real_folder))
+    for entry in entries:
         name, is_folder = prefix + entry.name, entry.is_dir()
-        if excludes.match(name, is_folder=is_folder):
+        real = os.path.join(real_folder, entry.name)
+        is_withheld = (os.path.realpath(real) if entry.is_symlink() else real) in withheld
+        if is_withheld or excludes.match(name, is_folder=is_folder):
             continue
         if name.count("/") >= MAX_DEPTH:
             top = os.path.join(root, name.partition("/")[0])
@@ -61,7 +75,7 @@ def walk_source(
             raise unsupported_entry(entry.path, "link to a folder" if is_folder else "special file")
         yield Found(name, status)
         if is_folder:
-            yield from walk_source(root, excludes, is_build=is_build, prefix=f"{name}/")
+            yield from _walk(root, f"{name}/", excludes, withheld, is_build=is_build)
 
 
 def _link_to_keep(path: str, name: str, excludes: Excludes) -> str:
