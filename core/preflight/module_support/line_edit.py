@@ -76,7 +76,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     that section is searched. With another anchor, matches in its stanza take precedence, and a line
     elsewhere gets a warning. ``match`` chooses other matches than the last.
 
-    With ``absent``, all lines that equal ``line`` or match ``like`` are removed from the section.
+    With ``absent``, all lines that equal ``line`` or match ``like`` are removed from the section,
+    or from the lines above ``before``. A ``match`` of one among several lines is refused.
 
     ``regex`` selects lines instead of ``like``, or with ``replace`` any text. With ``marker``, the
     lines between two markers become ``block``.
@@ -292,6 +293,14 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return
         selected = self._matching(lines)
         removed = [i for i in section if lines[i] in selected or self._equals(lines[i])]
+        # A missing anchor that is a comment was a default, which the line itself has replaced.
+        if removed and self.before and (_is_active(self.before) or self._stanza(lines)):
+            anchor = self._anchor(lines)
+            removed = [index for index in removed if index <= anchor]
+        if len(removed) > 1 and self.match in ("first", "last"):
+            problem = f"match: {self.match} would remove another one on every run"
+            hint = "narrow the pattern, or write match: all"
+            raise ValueError(f"has {len(removed)} matching lines, so {problem}: {hint}")
         warnings += self._anchor_warnings(lines, removed)
         is_removed = set(removed)
         lines[:] = [line for index, line in enumerate(lines) if index not in is_removed]
@@ -483,7 +492,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     def _first_in_other_stanza(self, lines: list[str], outside: list[int]) -> int | None:
         """Return the first of the ``outside`` lines that is in a stanza of the anchor's kind."""
-        if self.match == "all" or (self.absent and self.before):
+        if self.match == "all":
             return None  # the task asks for every match
         anchor, candidates = self._anchor(lines), set(outside)
         keyword = _first_word(lines[anchor])

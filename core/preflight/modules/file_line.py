@@ -34,7 +34,7 @@ near that position. With `before`, that means anywhere above the position. With
 `after: interface eth0`, it means from that line down to the next line that begins with the same
 word, `interface`, or to the end of the block indented below it. If the only match is under
 another such heading, as in `interface wlan0`, the task fails. If the match is elsewhere in the
-file, the task changes or removes that line and warns you.
+file, the task changes that line and warns you. With `after`, the same applies to a removal.
 
 ## Edit one section of an INI file or sshd_config
 
@@ -174,7 +174,9 @@ class FileLineParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     ensure: Literal["present", "absent"] = "present"
     """`absent` removes the block, or every line that equals `line` or matches the pattern. To
     remove lines from one [section](#edit-one-section-of-an-ini-file-or-sshd_config) only, put that
-    section's heading in `after`. `match` and `before` do not limit what is removed."""
+    section's heading in `after`. With `before`, the lines below that position stay. With
+    `match: first` or `last`, the task fails if several lines match, because each run would remove
+    another one."""
     line: Scalar | None = None
     """The line that the file must contain."""
     like: _Pattern | None = None

@@ -237,3 +237,31 @@ OTHER = b"# BEGIN other\nC no\n" + MATCH + b"# END other\n"
 )
 def test_global_settings_of_sshd_go_above_the_first_match(text, edit, after):
     assert LineEdit(**{"marker": "# {mark}", **edit}).apply(text).content == after
+
+
+@pytest.mark.parametrize(
+    ("text", "edit", "expected"),
+    [
+        (b"x=1\nx=2\nexit\nx=3\n", {"before": "exit"}, b"exit\nx=3\n"),
+        (b"x=1\ny\n", {"before": "*", "match": "first"}, b"y\n"),
+        (b"x=1\ny\n", {"before": "#x=0"}, b"y\n"),
+        (b"y\n", {"before": "exit"}, b"y\n"),
+        (b"y\nx=1\n", {"match": "first"}, b"y\n"),
+        (b"x=1\nx=2\n", {"match": "all"}, b""),
+    ],
+)
+def test_removal_honours_before_and_match(text, edit, expected):
+    assert LineEdit(like="x=*", absent=True, **edit).apply(text).content == expected
+
+
+@pytest.mark.parametrize(
+    ("edit", "error"),
+    [
+        ({"match": "first"}, "has 2 matching lines"),
+        ({"match": "last"}, "has 2 matching lines"),
+        ({"before": "exit"}, "has no line matching 'exit'"),
+    ],
+)
+def test_removal_that_cannot_honour_its_params_is_refused(edit, error):
+    with pytest.raises(ValueError, match=error):
+        LineEdit(like="x=*", absent=True, **edit).apply(b"x=1\nx=2\n")
