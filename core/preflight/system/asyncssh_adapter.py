@@ -7,12 +7,15 @@ from __future__ import annotations
 
 import gc
 import warnings
+from collections.abc import Callable
+from typing import cast
 
 # asyncssh imports cryptography's deprecated DSA classes, which users can do nothing about.
 warnings.filterwarnings("ignore", module=r"asyncssh(\.|$)")
 
 import asyncssh  # noqa: E402
 from asyncssh.constants import OPEN_ADMINISTRATIVELY_PROHIBITED  # noqa: E402
+from asyncssh.public_key import SSHOpenSSHCertificate  # noqa: E402
 
 # The import creates no garbage, and scanning its objects would stall each full collection 25 ms.
 gc.freeze()
@@ -20,10 +23,34 @@ gc.freeze()
 __all__ = [
     "OPEN_ADMINISTRATIVELY_PROHIBITED",
     "asyncssh",
+    "authority_of",
+    "inspect_host_key",
     "ping",
     "prefer_rsa_sha512",
     "send_window",
 ]
+
+
+def authority_of(certificate: asyncssh.SSHCertificate) -> asyncssh.SSHKey:
+    """Return the key that has signed an OpenSSH certificate."""
+    return cast("SSHOpenSSHCertificate", certificate).signing_key
+
+
+def inspect_host_key(
+    connection: asyncssh.SSHClientConnection, inspect: Callable[[bytes], None]
+) -> None:
+    """Pass the server's key or certificate, as it was sent, to ``inspect`` before it is validated.
+
+    asyncssh's callbacks get only the authority of a certificate. ``inspect`` may raise
+    ``HostKeyNotVerifiable``.
+    """
+    validate = connection.validate_server_host_key
+
+    def inspect_and_validate(key_data: bytes) -> asyncssh.SSHKey:
+        inspect(key_data)
+        return validate(key_data)
+
+    connection.validate_server_host_key = inspect_and_validate
 
 
 async def ping(connection: asyncssh.SSHClientConnection) -> None:

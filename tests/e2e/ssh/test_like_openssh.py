@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 import base64
 import shutil
+import subprocess
 from collections.abc import Generator
 from pathlib import Path
 
 import asyncssh
 import pytest
 
+from preflight.errors import TargetUnreachable
 from preflight.project.inventory.hosts import Host
 from preflight.targets.ssh import config as ssh_config
 from preflight.targets.ssh.target import SshTarget
@@ -289,3 +291,46 @@ async def test_asyncssh_does_not_read_the_config(server: Sshd, home: Path) -> No
     async with ssh_target(server, known_hosts_file=str(home / "known")) as target:
         assert (await target.exec("echo in")).text == "in\n"
     assert not (home / "ran").exists()
+
+
+async def assert_both_refuse(server: Sshd, home: Path, line: str, known: str, cause: str) -> None:
+    """Add ``line`` to a configuration that works. Neither client may log in, or save a key."""
+    await assert_both_log_in(server, home, known=known, policy=NEW)
+    config, known_hosts = home / ".ssh" / "config", home / ".ssh" / "known_hosts"
+    config.write_text(f"{line}\n{config.read_text()}")
+    before = known_hosts.read_text() if known else ""
+    known_hosts.write_text(before)
+    assert run_ssh(home, "-o", "BatchMode=yes", "there", "true").returncode == 255
+    with pytest.raises(TargetUnreachable, match=cause):
+        async with SshTarget(Host(name="there", address="there")):
+            pass
+    assert known_hosts.read_text() == before
+
+
+def revocation(home: Path, key: asyncssh.SSHKey, form: str) -> str:
+    """Return the option for a file that revokes ``key``."""
+    (home / "list").write_text(f"# stolen\n\n{public_key(key)} comment\n")
+    subprocess.run(["ssh-keygen", "-qkf", home / "krl", home / "list"], check=True)
+    return f"RevokedHostKeys {home / form}"
+
+
+@pytest.mark.parametrize("form", ["list", "krl"])
+@pytest.mark.parametrize("revoked", ["key", "key in a certificate", "authority"])
+async def test_revoked_host_keys(server: Sshd, home: Path, form: str, revoked: str) -> None:
+    known = "" if revoked == "key" else "@cert-authority <host> <authority>\n"
+    unrelated = revocation(home, new_key(home / "unrelated"), form)
+    await assert_both_log_in(server, home, config=f"{CLIENT}\n{unrelated}", known=known, policy=NEW)
+    authority = asyncssh.read_private_key(server.folder / "authority")
+    line = revocation(home, authority if revoked == "authority" else server.host_key, form)
+    await assert_both_refuse(server, home, line, known, "is revoked in")
+
+
+async def test_a_missing_file_of_revoked_keys_refuses_every_key(server: Sshd, home: Path) -> None:
+    await assert_both_refuse(server, home, f"RevokedHostKeys {home}/no", "", "can't be compared")
+
+
+async def test_a_known_hosts_command_allows_no_new_key(server: Sshd, home: Path) -> None:
+    line = f"KnownHostsCommand /bin/echo [127.0.0.1]:{server.port}"
+    await assert_both_log_in(server, home, config=f"{CLIENT}\n{line} <key>", policy=NEW)
+    other = public_key(new_key(home / "expected"))
+    await assert_both_refuse(server, home, f"{line} {other}", "", "KnownHostsCommand")

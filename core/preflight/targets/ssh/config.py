@@ -55,6 +55,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     jumps: tuple[Jump, ...] | None = None
     command: ProxyCommand | None = None
     known_hosts_files: tuple[str, ...] = ()
+    revoked_keys_file: str = ""
+    has_keys_command: bool = False  # KnownHostsCommand, which is not run
     hashed: bool = False
     host_key_alias: str = ""
     policy: str = ""
@@ -140,6 +142,8 @@ class _Interpreter:
             jumps=self._expanded_jumps(),
             command=self._command(),
             known_hosts_files=self._known_hosts(),
+            revoked_keys_file=self._revoked_keys_file(),
+            has_keys_command=self._is_set("knownhostscommand"),
             hashed=self._flag("hashknownhosts"),
             host_key_alias=self._text("hostkeyalias"),
             policy=_POLICIES.get(self._text("stricthostkeychecking").lower(), ""),
@@ -228,6 +232,14 @@ class _Interpreter:
                 paths.append(os.devnull)  # trust no key, and save none
         return tuple(paths)
 
+    def _revoked_keys_file(self) -> str:
+        if not self._is_set("revokedhostkeys"):
+            return ""
+        return self._path(self._text("revokedhostkeys"), self._options["revokedhostkeys"].location)
+
+    def _is_set(self, name: str) -> bool:
+        return self._text(name).lower() not in ("", "none")
+
     def _flag(self, name: str) -> bool:
         return self._text(name).lower() in ("yes", "true")
 
@@ -279,7 +291,7 @@ _HANDLED = {
     *("hostname", "port", "user", "identitiesonly", "identityagent", *REPEATABLE, *_PROXIES),
     *("hostkeyalias", "stricthostkeychecking", "connecttimeout", "addressfamily", *_KNOWN_HOSTS),
     *("proxyusefdpass", "tag", "bindaddress", "pubkeyauthentication", "preferredauthentications"),
-    *("hashknownhosts", *_ALGORITHMS),
+    *("hashknownhosts", "revokedhostkeys", "knownhostscommand", *_ALGORITHMS),
 }
 
 

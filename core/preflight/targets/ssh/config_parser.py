@@ -97,7 +97,7 @@ def _parse(
         if parts is None:
             raise ValueError(f"{location}: {text!r} is not a valid option")
         name = parts[1].lower()
-        if name == "proxycommand" and parts[2]:
+        if name in ("proxycommand", "knownhostscommand") and parts[2]:
             args = [parts[2]]  # a shell will split it
         else:
             args = _split_args(parts[2], location)

@@ -14,6 +14,7 @@ import random
 import socket
 from collections.abc import AsyncGenerator, Iterator
 from contextlib import asynccontextmanager, nullcontext, suppress
+from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -26,6 +27,7 @@ from preflight.project.untemplated import password_hint
 from preflight.system.asyncssh_adapter import (
     OPEN_ADMINISTRATIVELY_PROHIBITED,
     asyncssh,
+    inspect_host_key,
     prefer_rsa_sha512,
 )
 from preflight.targets.connect_steps import begin_step
@@ -407,6 +409,15 @@ class Client(asyncssh.SSHClient):
 
     def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
         self._connection = conn
+        if self.endpoint.revoked_keys_file:
+            inspect_host_key(conn, self._refuse_if_revoked)
+
+    def _refuse_if_revoked(self, key_data: bytes) -> None:
+        from preflight.targets.ssh.revoked_keys import revocation_problem  # few hosts need it
+
+        if problem := revocation_problem(Path(self.endpoint.revoked_keys_file), key_data):
+            self._record(HostKeyResult(accepted=False, problem=problem))
+            raise asyncssh.HostKeyNotVerifiable(problem)
 
     def connection_lost(self, exc: Exception | None) -> None:
         """Store the reason for later error messages."""
@@ -430,9 +441,15 @@ class Client(asyncssh.SSHClient):
         """Check the server's key against ``known_hosts``."""
         self._fingerprint = key.get_fingerprint()
         name, port = self.endpoint.known_name, self.endpoint.known_port
-        return self._record(
-            self.endpoint.known_hosts.check_key(name, port, key, self.endpoint.policy)
-        )
+        result = self.endpoint.known_hosts.check_key(name, port, key, self.endpoint.policy)
+        if result.is_new and self.endpoint.has_keys_command:
+            problem = (
+                f"the host key of {self.endpoint} is unknown, and preflight does not run the "
+                f"KnownHostsCommand of ssh_config: verify the fingerprint {self._fingerprint}, "
+                f"then add the key to {self.endpoint.known_hosts.path}"
+            )
+            result = msgspec.structs.replace(result, problem=problem)
+        return self._record(result)
 
     def validate_host_ca_key(self, host: str, addr: str, port: int, key: asyncssh.SSHKey) -> bool:
         """Check the authority of the server's certificate against ``known_hosts``."""

@@ -86,6 +86,8 @@ class Endpoint(msgspec.Struct, frozen=True, kw_only=True):
     auth: AuthConfig
     known_hosts: KnownHosts
     policy: str = _DEFAULT_POLICY
+    revoked_keys_file: str = ""
+    has_keys_command: bool = False  # which makes the policy strict, unless the inventory has one
     host_key_algorithms: list[str] = []
     algorithms: Mapping[str, str] = {}
     timeout: float = DEFAULT_TIMEOUT_S
@@ -193,13 +195,18 @@ def _endpoint(
     )
     auth.check()
     timeout = host.timeout if is_host else 0
+    # The command may know another key for this host, so a key that our files lack is not new.
+    has_keys_command = settings.has_keys_command and not host.host_key_policy
+    policy = "strict" if has_keys_command else settings.policy
     return Endpoint(
         address=settings.address or host.address,
         port=host.port or settings.port or _SSH_PORT,
         username=host.username or settings.username or getpass.getuser(),
         auth=auth,
         known_hosts=open_known_hosts(*files, hashed=settings.hashed),
-        policy=host.host_key_policy or settings.policy or _DEFAULT_POLICY,
+        policy=host.host_key_policy or policy or _DEFAULT_POLICY,
+        revoked_keys_file=settings.revoked_keys_file,
+        has_keys_command=has_keys_command,
         host_key_algorithms=host.host_key_algorithms if is_host else [],
         timeout=timeout or DEFAULT_TIMEOUT_S,
         connect_timeout=0 if timeout else settings.connect_timeout,
