@@ -6,6 +6,8 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
+from pathlib import Path
 from unittest import mock
 
 import pytest
@@ -18,6 +20,7 @@ from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.target import UNCONFIRMED, KillReport
 from preflight.transfers import listed_files, saved_source, staging
 from preflight.transfers.posix import PosixFolders
+from preflight.warnings import WarningPolicy
 from tests.support.folders import read_tree, write_tree
 
 MIB = 2**20
@@ -508,7 +511,13 @@ async def test_private_file_stays_so_in_an_archive_or_as_advised(bench, task):
     assert not bench.lines
 
 
-async def test_warns_of_private_files_that_become_readable(bench, task):
+async def test_warns_of_private_files_that_become_readable(bench, task, request):
+    public = tempfile.TemporaryDirectory(dir="/tmp")  # no other account can enter tmp_path
+    request.addfinalizer(public.cleanup)
+    Path(public.name).chmod(0o755)
+    dest = Path(public.name, "dest")
+    task["dest"] = str(dest)
+    bench.ctx.run.warning_gate.policy = WarningPolicy({"private_source": "warn"})
     src = write_tree(bench.folder / "src", {".env": b"1", "keys/k.pem": b"2"})
     (src / ".env").chmod(0o600)
     (src / "keys").chmod(0o700)
@@ -516,16 +525,18 @@ async def test_warns_of_private_files_that_become_readable(bench, task):
     for run in (bench.check, bench.apply):
         assert not bench.lines
         await run("sync", **task)
-        assert f"can read the copy in {task['dest']}: .env, keys/k.pem;" in bench.lines.pop()[1]
-    assert (bench.folder / "dest/.env").stat().st_mode & 0o777 == 0o644
+        assert f"could read the copy in {dest}: .env, keys/k.pem;" in bench.lines.pop()[1]
+    assert (dest / ".env").stat().st_mode & 0o777 == 0o644
 
-    (bench.folder / "dest/.env").chmod(0o600)
+    (dest / ".env").chmod(0o600)
     (src / ".env").write_text("3")
     await bench.check("sync", **task)
-    for name in ("new.mp4", "keys/k.pem"):  # as with umask 077
-        (src / name).chmod(0o600)
-    await bench.check("sync", src="src", dest=str(bench.folder / "other"))
     assert not bench.lines
+
+    for name in ("new.mp4", "keys/k.pem"):  # a wholly private folder counts too
+        (src / name).chmod(0o600)
+    await bench.check("sync", src="src", dest=str(dest.with_name("other")))
+    assert ".env, keys/k.pem, new.mp4;" in bench.lines.pop()[1]
 
 
 @pytest.mark.parametrize(("size", "to_send"), [(64_000, 0), (63_999, 63_999)])
