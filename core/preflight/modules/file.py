@@ -39,7 +39,8 @@ If you run `chmod +x` on the source of a `#!` script or a Linux program, the nex
 [makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.
 
 Changing a file's `owner` or `group` clears its setuid and setgid bits, as `chown` does. To keep
-these bits, include them in `mode`.
+these bits, include them in `mode`. A file that already has that owner and group keeps these bits,
+and also keeps its capabilities from `setcap` unless its content changes.
 
 A new file [in an account's home folder](directory.md#who-owns-new-folders-and-their-parents)
 belongs to that account.

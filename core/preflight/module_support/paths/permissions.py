@@ -304,12 +304,19 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         chown and chgrp clear a file's setuid and setgid bits and its capabilities even if they
         change nothing, so they run only if they are needed, and before chmod.
         """
-        commands: list[str] = []
-        for tool, test, name in (("chown", "-user", self.owner), ("chgrp", "-group", self.group)):
+        target, script = quote_path(path), ""
+        # stat_of prints mode:uid:gid:owner:group, and a task may give the ID or the name.
+        for tool, name, places in (
+            ("chown", self.owner, "*:{0}:*:*:* | *:*:*:{0}:*"),
+            ("chgrp", self.group, "*:*:{0}:*:* | *:*:*:*:{0}"),
+        ):
             if name is not None:
-                find = f"find -L {quote_path(path)} -prune {test} {shlex.quote(name)} 2>/dev/null"
-                commands.append(f'[ -n "$({find})" ] || {tool} -- {shlex.quote(name)}')
+                quoted = shlex.quote(name)
+                change = f"{tool} -- {quoted} {target} || exit 1"
+                script += f"case $now in {places.format(quoted)}) ;; *) {change} ;; esac\n"
+        if script:
+            script = f"{STAT}\nnow=$(stat_of {target} 2>/dev/null)\n{script}"
         if self.mode is not None:
             # With fewer than five digits, GNU chmod keeps the setgid bit of a directory.
-            commands.append(f"chmod {self.mode:05o}")
-        return "".join(f"{command} {quote_path(path)} || exit 1\n" for command in commands)
+            script += f"chmod {self.mode:05o} {target} || exit 1\n"
+        return script

@@ -11,6 +11,7 @@ import pytest
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.scripting.posix import MOUNT_TABLE, MOUNTS_IN
+from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import read_tree, write_tree
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
@@ -128,6 +129,14 @@ async def test_new_mode_with_the_same_owner_keeps_capabilities(bench, dest, modu
     before = os.getxattr(dest / "helper", CAPABILITY)
     await bench.converge(module, **copying(module, dest), owner="root", group="root", mode="0750")
     assert os.getxattr(dest / "helper", CAPABILITY) == before
+
+
+@needs_busybox
+async def test_owner_is_compared_without_find(bench, dest, monkeypatch):
+    monkeypatch.setenv("PATH", bare_path(bench.folder / "bin"))
+    (dest / "helper").chmod(0o4755)
+    await bench.converge("file", **copying("file", dest), owner=os.getuid())
+    assert stat.S_IMODE((dest / "helper").stat().st_mode) == 0o4755
 
 
 async def test_link_in_the_way_is_no_reason_to_delete_everything(bench, tmp_path, dest):
