@@ -125,3 +125,9 @@ def has_file_syntax(text: str) -> bool:
 
 def template_error(message: str) -> PreflightError:
     return PreflightError(Reason.TEMPLATE_ERROR, message)
+
+
+def secret_hint(name: str) -> str:
+    """Return the end of an error about an undefined variable such as ``secret.db``, or ""."""
+    root, *keys = name.split(".")
+    return f": write secret('{keys[0]}') for that secret" if root == "secret" and keys else ""

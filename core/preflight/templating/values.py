@@ -15,6 +15,7 @@ from preflight.parsing.booleans import parse_boolean
 from preflight.parsing.number_keys import as_key
 from preflight.parsing.suggest import did_you_mean
 from preflight.templating.ansible_names import hint_for
+from preflight.templating.scope import secret_hint
 
 MAX_TEXT = 16 * 1024 * 1024
 """The maximum length of a rendered string, in characters."""
@@ -97,8 +98,7 @@ def _undefined_error(
     path: str, candidates: Iterable[str], cause: str, advice: str, *_: object
 ) -> UndefinedError:
     hint = did_you_mean(path.rpartition(".")[2], candidates) or advice
-    if path.startswith("vars.secret."):
-        hint = f": write secret('{path.split('.')[2]}') for that secret"
+    hint = secret_hint(path.removeprefix("vars.")) or hint
     if not hint and path.startswith("vars."):
         hint = hint_for(path.split(".")[1:])
     if not hint and path.startswith("env."):

@@ -55,7 +55,7 @@ from preflight.project.variables import value_at
 from preflight.system.listing import first_few
 from preflight.templating import ansible_names
 from preflight.templating.inventory import INVENTORY_NAMES
-from preflight.templating.scope import LOOP_NAMES, WITH_TAGS
+from preflight.templating.scope import LOOP_NAMES, WITH_TAGS, secret_hint
 from preflight.templating.tags import has_tags
 from preflight.templating.template import check_template, has_template, required_vars
 from preflight.validation.enabled import is_enabled, role_values_read
@@ -208,6 +208,7 @@ def _undefined_message(
         _role_hint(playbook, step, name)
         or _result_hint(playbook, step, name)
         or for_some
+        or secret_hint(name)
         or _spelling_hint(plans, name, _local_names(step))
         or _quoting_hint(step.when, name)
     )

@@ -20,7 +20,8 @@ def test_runs_distinguishes_running_cancelled_and_dead_runs(tmp_path: Path) -> N
     (tmp_path / "wait.yml").write_text(WAITING, encoding="utf-8")
 
     def start(name: str) -> RunningCommand:
-        running = RunningCommand(tmp_path, ["apply", "wait.yml", "-v", "--run-id", name])
+        flags = "-v", "--run-id", name, "--if-busy", "go"
+        running = RunningCommand(tmp_path, ["apply", "wait.yml", *flags])
         running.until("begun")
         return running
 

@@ -59,5 +59,5 @@ def test_login_variable_without_effect_is_named(tmp_path, file, text, advice):
     (tmp_path / "preflight.yml").write_text(f"inventory: {{hosts_file: {file}}}")
     (tmp_path / "site.yml").write_text("tasks: [assert: {that: target.name}]")
     result = preflight(tmp_path, "validate", "site.yml")
-    assert result.code == 0, result
+    assert result.code == (0 if "local" in text else 2), result  # a local host needs no login
     assert f"Ansible_User has no effect on the login: {advice}" in result.err

@@ -118,10 +118,10 @@ def test_warns_about_value_parsed_as_comment(tmp_path: Path) -> None:
     ]
 
 
-def test_warns_about_glob_in_creates(tmp_path: Path) -> None:
+def test_refuses_a_glob_in_creates(tmp_path: Path) -> None:
     (tmp_path / "play.yml").write_text("tasks:\n  - shell: {cmd: 'true', creates: /opt/a-*/b}\n")
     result = preflight(tmp_path, "validate", "play.yml")
-    assert (result.code, "write 'unless' for a pattern" in result.err) == (0, True)
+    assert (result.code, "write 'unless' for a pattern" in result.err) == (2, True)
 
 
 def test_warns_about_duplicate_addresses(tmp_path: Path) -> None:
