@@ -347,7 +347,8 @@ async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskCon
                 finally:
                     with suppress(OSError):
                         unfinished.unlink()
-        content = await content_at(file)
+        # The download is complete, so it need not be watched for further writes.
+        content = msgspec.structs.replace(await content_at(file), listed=None)
         _expect_checksum(params, content.sha256, state)
         if not content.is_staged:
             await remove_leftover(state, ctx)
