@@ -21,6 +21,7 @@ _BY_TYPE: dict[type[msgspec.Struct], tuple[str, ...]] = {
     types.Basis: ("login", "variables", "sources"),
     types.CancelFinished: ("path",),
     types.CancelRequested: ("path",),
+    types.CheckOutcome: ("digest",),
     types.HaltNotice: ("broke", "flags"),
     types.HealthChecked: ("changed_by",),
     types.LastChange: ("at", "playbook"),

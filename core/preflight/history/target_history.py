@@ -157,6 +157,9 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     ``applied_with`` the groups that its applies were started for, and ``halts`` what the target's
     note last said of halted rollouts. ``loops_to_restart`` is keyed by task instead: it has the
     run in which an item of that unfinished loop has asked for a restart.
+
+    ``trusted_checks`` has, by playbook and key, the digest with which each health check last suited
+    the target. With another digest, the check may expect a change that the target has not got.
     """
 
     results: list[Result] = []
@@ -165,6 +168,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     health: dict[str, Health] = {}
     started_checks: dict[str, list[str]] = {}
     last_healthy: dict[str, Health] = {}
+    trusted_checks: dict[str, dict[str, str]] = {}
     applied_with: dict[str, list[str]] = {}
     halts: dict[str, list[HaltNotice]] = {}
     loops_to_restart: dict[str, str] = {}
@@ -451,6 +455,7 @@ class _Summary:
             self._history(event.target).loops_to_restart[event.task] = run.run_id
         elif isinstance(event, HealthChecked):
             self._set_health(run, event)
+            self._trust_checks(reader, event)
         elif isinstance(event, TargetStarted):
             if event.health:
                 self._begin_health(run, event)
@@ -485,7 +490,12 @@ class _Summary:
         history = self._history(event.target)
         health = history.health
         if event.phase == "before":
-            return  # the checks had values that the target has not been given yet
+            from preflight.run.target.doubted_health import trusting_only  # only for a rollout
+
+            event = trusting_only(event, history.trusted_checks.get(run.playbook, {}).values())
+            was_unhealthy = run.playbook in health and health[run.playbook].verdict == "unhealthy"
+            if event.verdict in ("healthy", None) or (event.verdict == "unknown" and was_unhealthy):
+                return
         if event.partial and event.verdict in ("healthy", None):
             return  # the checks that were left out may still fail
         keys = history.started_checks.get(run.playbook)
@@ -507,6 +517,25 @@ class _Summary:
             )
             if event.verdict == "healthy":
                 history.last_healthy[run.playbook] = health[run.playbook]
+
+    def _trust_checks(self, reader: _Reader, event: HealthChecked) -> None:
+        """Note the checks that have passed, and those that failed although no change was missing.
+
+        ``watch`` reports a fault only in the second case, or with a check that is trusted already.
+        """
+        if not any(check.digest for check in event.checks):
+            return
+        run, history = reader.run, self._history(event.target)
+        is_whole = (run.mode == "apply" or run.is_pass) and not run.has_tags
+        lacks_nothing = is_whole and event.phase != "before" and not reader.started.health_only
+        trusted = history.trusted_checks.get(run.playbook, {}) | {
+            check.key: check.digest
+            for check in event.checks
+            if check.verdict == "healthy" or (check.verdict == "unhealthy" and lacks_nothing)
+        }
+        keys = history.started_checks.get(run.playbook, ())
+        if trusted or event.phase == "before":  # even an empty entry puts other checks in doubt
+            history.trusted_checks[run.playbook] = {k: trusted[k] for k in keys if k in trusted}
 
     def _begin_health(self, run: Run, event: TargetStarted) -> None:
         """Note the run's checks. A first verdict is unknown, in case the run dies before it."""

@@ -90,6 +90,7 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
     review_applied_by: str = ""  # the run that has already run the review's commands on this target
     runs_all_checks: bool = False  # and not only those up to the first unhealthy one
     in_pass: bool = False  # of watch: its health checks come first, and no barrier waits for it
+    trusted_checks: list[str] | None = None  # in a pass; see TargetHistory.trusted_checks
     watch_hours: list[Hours] = []  # set in the runs that may find a screen dark
     inventory: Inventory | None = None  # for groups and hostvars; all plans of a run share it
 

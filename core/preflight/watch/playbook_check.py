@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
 
 from msgspec.structs import replace
 
@@ -23,6 +23,7 @@ from preflight.events import (
     TargetUnreachableEvent,
     TaskFinished,
 )
+from preflight.history.target_history import TargetHistory
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.pins import pin_problems
 from preflight.project.inventory.loader import Project, host_selector
@@ -39,14 +40,26 @@ _POLL_S = 0.25
 
 def as_pass(
     prepared: Prepared,
-    targets: Collection[str],
+    targets: Mapping[str, TargetHistory],
     settings: Mapping[str, float | int | bool],
     *,
     with_tasks: bool,
 ) -> Prepared:
     """Return a playbook's run as a check of ``targets``. Raises :class:`ConfigError`."""
+    playbook = prepared.playbook_name
+    # A target without earlier results has no entry, so that a new watcher reports a black screen.
+    trusted = {
+        name: [*history.trusted_checks[playbook].values()]
+        for name, history in targets.items()
+        if playbook in history.trusted_checks
+    }
     plans = [
-        replace(with_hours(plan, prepared.project), runs_all_checks=True, in_pass=True)
+        replace(
+            with_hours(plan, prepared.project),
+            runs_all_checks=True,
+            in_pass=True,
+            trusted_checks=trusted.get(plan.host.name),
+        )
         for plan in prepared.plans
         if plan.host.name in targets
     ]

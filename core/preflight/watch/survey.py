@@ -29,6 +29,7 @@ from preflight import debug_log
 from preflight.engine.lifecycle import Engine
 from preflight.engine.queries import connect, mask_credentials
 from preflight.errors import ConfigError, NoNetworkError, PreflightError, TargetOfflineError
+from preflight.history.target_history import TargetHistory
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project
@@ -143,6 +144,7 @@ class Survey:
         self._queues: list[_Queue] = []
         self._with_problems: list[tuple[LoadedPlaybook | BrokenPlaybook, list[str]]] = []
         self._lost: dict[str, list[str]] = {}
+        self._histories: dict[str, TargetHistory] = {}
         self.applies = Applies(self._project.folder)
         self.visits = {
             host.name: Visit(host.name, self.applies, is_health_only=is_health_only)
@@ -156,6 +158,7 @@ class Survey:
     async def run(self) -> None:
         folder, options = self._project.folder, self._options
         statuses = fleet_status(folder, self._hosts, list_runs(folder))
+        self._histories = {status.host.name: status.history for status in statuses}
         library = Playbooks(self._project, options.plugins)
         meant = meant_playbooks(library, statuses, options.playbooks)
         meant.sort(key=lambda each: import_count(each[0]), reverse=True)  # importers first
@@ -331,7 +334,7 @@ class Survey:
             return
         options, shared = self._options, self._shared
         self.applies.update()
-        available = set(filter(self._may_contact, targets))
+        available = {name: self._histories[name] for name in targets if self._may_contact(name)}
         prepared = replace(playbook.prepared, vault=options.vault)
         prepared = as_pass(prepared, available, options.settings, with_tasks=with_tasks)
         for target in set(targets) - {plan.host.name for plan in prepared.plans}:

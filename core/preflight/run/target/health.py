@@ -20,12 +20,13 @@ import hashlib
 import time
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import cast
 
 from msgspec.structs import replace
 
-from preflight.errors import NotStartedError, Reason
+from preflight.errors import NotStartedError, PreflightError, Reason
 from preflight.events import (
     CheckOutcome,
     Diagnostic,
@@ -41,8 +42,10 @@ from preflight.events import (
 from preflight.events.masking import truncate
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
+from preflight.project.playbook.scopes import Scopes
 from preflight.project.watch import Hours
 from preflight.run.context import TargetContext, discard_lines
+from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import canonical_json
 from preflight.run.sudo.asker import postpone_timeout
 from preflight.run.task.results import absent_results
@@ -76,6 +79,7 @@ async def evaluate_health(
     start, name = time.monotonic(), plan.host.name
     context.emit(HealthStarted(target=name, phase=phase))
     checks = [spec for spec in plan.health if spec.key not in plan.skipped_by_tag]
+    digests = await _digests(checks, context)
     if phase == "before":
         checks = [replace(spec, retries=min(spec.retries, _MAX_RETRIES_BEFORE)) for spec in checks]
     pictures = deque([b""], maxlen=1)  # the latest screenshot that a check has taken
@@ -103,7 +107,7 @@ async def evaluate_health(
             return None
         if outcome is not None:
             outcome = judge_darkness(outcome, plan.watch_hours, time.time())
-            outcomes.append(outcome)
+            outcomes.append(replace(outcome, digest=digests.get(spec.key, "")))
             if outcome.verdict == "unhealthy" and not outcome.ignored and not runs_all:
                 break
             has_result = spec.key in context.results and not outcome.is_closed
@@ -121,6 +125,21 @@ async def evaluate_health(
         partial=any(spec.key in plan.left_out_by_flags for spec in plan.health),
         elapsed_ms=round((time.monotonic() - start) * 1000, 1),
     )
+
+
+async def _digests(checks: Sequence[TaskSpec], context: TargetContext) -> dict[str, str]:
+    """Identify each check by its definition and the values that it reads. A bundle has no key."""
+    if context.bases is None:
+        return {}
+    digests: dict[str, str] = {}
+    scopes = Scopes(context.scope)
+    for spec in checks:
+        with suppress(PreflightError):  # the check reports it
+            module = context.module_inputs(spec.module)
+            inputs = TaskInputs(spec, scopes.of(spec), module, context.playbook)
+            basis = await context.bases.of(inputs, context.host, {})
+            digests[spec.key] = basis.task + basis.variables
+    return digests
 
 
 def judge_darkness(outcome: CheckOutcome, hours: Sequence[Hours], now: float) -> CheckOutcome:

@@ -66,6 +66,7 @@ class TargetReport:
         """What ``run_finished`` may count it as, beside its status, such as ``unhealthy``."""
         self.has_edits = False
         """Whether the target has stored this run as one with uncommitted edits."""
+        self._undoubted: HealthChecked | None = None  # in a pass, the health as it was found
         self._was_connected = False
         self._may_be_off = False
 
@@ -159,6 +160,7 @@ class TargetReport:
 
     def completed(self) -> str:
         """Report the end of the tasks. A target with health checks is ok only if they passed."""
+        self._end_doubt()
         status, health = self.outcomes.status, self.health.get("after")
         is_unhealthy_or_unknown = health is not None and health.verdict in ("unhealthy", "unknown")
         if self.outcomes.fails_only_for_review and not is_unhealthy_or_unknown:
@@ -203,9 +205,26 @@ class TargetReport:
         )
 
     def report_health(self, health: HealthChecked) -> HealthChecked:
+        if self._plan.trusted_checks is not None:
+            from preflight.run.target.doubted_health import trusting_only  # only for watch
+
+            self._undoubted = health
+            health = trusting_only(health, self._plan.trusted_checks)
         self.health[health.phase] = health
         self._context.emit(health)
         return health
+
+    def _end_doubt(self) -> None:
+        """Report the faults that a pass has doubted, if its tasks show that no change is missing.
+
+        A pass of the health checks alone has no ``health_of_apply``, and cannot show that.
+        """
+        found, counts = self._undoubted, self.outcomes.counts
+        if found is None or found == self.health[found.phase]:
+            return
+        if self._plan.health_of_apply and not (counts.changed or counts.failed):
+            self.health[found.phase] = found
+            self._context.emit(found)
 
     def emit_notices(self, target: Target) -> None:
         """Emit the target's connection notices: warnings once for it, the others once per run."""

@@ -39,6 +39,11 @@ FACTS = [
         outlook=t.Outlook(waits_for=NAMES, builds_on=NAMES, needs=NAMES),
     ),
     t.HealthChecked(phase="soak", verdict="unknown", changed_by=ID),
+    t.HealthChecked(
+        phase="after",
+        verdict="healthy",
+        checks=[t.CheckOutcome(key=NAME, name="", verdict="healthy", digest=ID)],
+    ),
     t.TargetFinished(
         status="ok",
         counts=t.Counts(),
