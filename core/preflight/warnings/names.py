@@ -95,7 +95,7 @@ class Warn(StrEnum):
     BUNDLED_PLUGIN_MAY_FAIL = _Declared("bundled_plugin_may_fail", Default.WARN)
     CHANGES_NOT_KEPT = _Declared("changes_not_kept", Default.ERROR)
     CHECKOUT_OUTDATED = _Declared("checkout_outdated", Default.GUARD)
-    CLUSTER_UNENCRYPTED = "cluster_unencrypted", Default.ERROR
+    CLUSTER_UNENCRYPTED = _Declared("cluster_unencrypted", Default.ERROR)
     CLUSTER_WORKER_MISSING = _Declared("cluster_worker_missing", Default.WARN)
     CUSTOM_FACT_FAILED = _Declared("custom_fact_failed", Default.ERROR)
     EARLIER_RESULT_DIFFERS = _Declared("earlier_result_differs", Default.WARN)
@@ -195,7 +195,7 @@ class Warn(StrEnum):
     BROWSER_MISSING = _Declared("browser_missing", Default.WARN)
     BROWSER_NOT_CLOSED = _Declared("browser_not_closed", Default.WARN)
     BROWSER_PAGE_MISSING = _Declared("browser_page_missing", Default.WARN)
-    BROWSER_REPLACED = "browser_replaced", Default.ERROR
+    BROWSER_REPLACED = _Declared("browser_replaced", Default.ERROR)
     DESKTOP_MISSING = _Declared("desktop_missing", Default.WARN)
     DESKTOP_WILL_CLOSE = _Declared("desktop_will_close", Default.WARN)
     KIOSK_CONTENT_EMPTY = _Declared("kiosk_content_empty", Default.ERROR)
@@ -203,7 +203,7 @@ class Warn(StrEnum):
     KIOSK_HOURS_AMBIGUOUS = _Declared("kiosk_hours_ambiguous", Default.ERROR)
     KIOSK_OUTPUT_MISSING = _Declared("kiosk_output_missing", Default.WARN)
     KIOSK_OWNS_SCREEN = _Declared("kiosk_owns_screen", Default.ERROR)
-    KIOSK_PAGE_NEEDS_SERVER = "kiosk_page_needs_server", Default.ERROR
+    KIOSK_PAGE_NEEDS_SERVER = _Declared("kiosk_page_needs_server", Default.ERROR)
     KIOSK_URL_IS_FILE = _Declared("kiosk_url_is_file", Default.ERROR)
     MEDIA_UNPLAYABLE = _Declared("media_unplayable", Default.GUARD)
     POINTER_STAYS_VISIBLE = _Declared("pointer_stays_visible", Default.WARN)
