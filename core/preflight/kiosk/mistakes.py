@@ -1,4 +1,4 @@
-"""Find the uses of ``linux-kiosk`` that succeed, but leave a screen blank or unlocked.
+"""Find the uses of the kiosk and the browser that succeed, but leave a screen blank or unlocked.
 
 Validation calls :func:`find_mistakes` for each machine, without connecting. A *use* is one task
 that calls an action, with the inputs that it gives; see ``action_rules.py``. A mistake holds a
@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from functools import partial
+from itertools import pairwise
 
 from preflight.action_rules import Mistake, Use
 from preflight.kiosk.inputs import CONTENT, KIOSK, is_present, screen_periods
@@ -19,14 +20,16 @@ from preflight.parsing.written_hours import is_from_door_sign, without_days_afte
 from preflight.warnings import NamedWarning, Warn
 
 NAMES = (
+    Warn.BROWSER_REPLACED,
     Warn.KIOSK_CONTENT_EMPTY,
     Warn.KIOSK_HOURS_AMBIGUOUS,
     Warn.KIOSK_OWNS_SCREEN,
     Warn.KIOSK_URL_IS_FILE,
 )
 
+_BROWSER = "preflight/linux-browser"
 _RIVALS = {  # what goes wrong, and the kiosk's input for that job
-    "preflight/linux-browser": ("sets up a browser without the kiosk's locks", "url"),
+    _BROWSER: ("sets up a browser without the kiosk's locks", "url"),
     "preflight/linux-screen": (
         "and the kiosk overwrite each other's settings in every apply",
         "rotate or hide_pointer",
@@ -50,6 +53,20 @@ def find_mistakes(uses: Sequence[Use]) -> Iterator[Mistake]:
         for use in uses:
             if use.ref in _RIVALS and use.tasks and use.runs:
                 yield Mistake(use, partial(_rival, use.ref))
+    else:
+        yield from _replaced_browsers(uses)
+
+
+def _replaced_browsers(uses: Sequence[Use]) -> Iterator[Mistake]:
+    """A machine has one set of the browser's files, whichever account a call names."""
+    browsers = [use for use in uses if use.ref == _BROWSER and use.tasks and use.runs]
+    for earlier, use in pairwise(browsers):
+        if _inputs(use) != _inputs(earlier):
+            yield Mistake(use, _second_browser)
+
+
+def _inputs(use: Use) -> dict[str, object]:
+    return {name: each.value for name, each in use.given.items()}
 
 
 def _content_mistakes(kiosk: Use, uses: Sequence[Use]) -> Iterator[Mistake]:
@@ -122,6 +139,14 @@ def _is_daily(hours: str, machines: str, place: str) -> NamedWarning:
     return Warn.KIOSK_HOURS_AMBIGUOUS.saying(
         f"on {machines}, {hours!r} names no days, so it applies to every day: "
         f"in {place or 'screen_hours'}, begin it with its days, such as 'mon-fri' or 'daily'"
+    )
+
+
+def _second_browser(machines: str, _place: str) -> NamedWarning:
+    return Warn.BROWSER_REPLACED.saying(
+        f"on {machines}, this task replaces the page of an earlier linux-browser task, because a "
+        "machine has only one such browser: remove one task, "
+        "or start a second browser with linux-app"
     )
 
 

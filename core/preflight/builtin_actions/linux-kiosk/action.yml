@@ -49,6 +49,11 @@ tasks:
       env:
         ACCOUNT: "{{ username }}"
         HAS_PAGE: "{{ url ~ site_folder != '' }}"
+        # With either flag, Chromium loads a file's module scripts.
+        PAGE_FILE: >-
+          {{ url | regex_replace('^file://|[?#].*', '') if url is match('(file://)?/')
+          and args | join(' ') is not search('--allow-file-access-from-files|--disable-web-security') else '' }}
+        PREFLIGHT_GUARDS: kiosk_page_needs_server
         SLIDESHOW: "{{ slideshow }}"
         APP: &app "{{ 'player' if media_folder else 'kiosk-site' if site_folder else '' }}"
       args: [-c, {_inline: steps/look.sh}]

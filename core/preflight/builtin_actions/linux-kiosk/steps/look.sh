@@ -38,6 +38,18 @@ if ! systemctl -q is-active preflight-kiosk; then
   done
 fi
 
+# Chromium runs an inline module in a file:// page, but does not load one from another file.
+has_module_file() {
+  tr '\n\r\t' '   ' <"$1" | sed 's/-->/\n/g' | sed 's/<!--.*//' | grep -aoiE '<script [^>]*>' |
+    grep -iE " type *= *[\"']?module" | grep -iE ' src *=' | grep -qviE " src *= *[\"']?(https?|data):"
+}
+if [ -f "$PAGE_FILE" ] && has_module_file "$PAGE_FILE"; then
+  # As an error, it waits in a check for the earlier tasks, which may replace the page.
+  if [ -n "$PREFLIGHT_GUARDS" ]; then kind=missing; else kind=warning; fi
+  printf 'preflight-%s: kiosk_page_needs_server: %s %s\n' $kind "$PAGE_FILE has a module script, which loads only" \
+    "from a web server: replace url with site_folder, and name the project's folder that holds the site" >&2
+fi
+
 id -g "$ACCOUNT" 2>/dev/null || echo "$ACCOUNT"
 [ -e /etc/systemd/system/multi-user.target.wants/preflight-kiosk.service ] || echo no-kiosk-yet
 
