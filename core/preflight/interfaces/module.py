@@ -208,6 +208,7 @@ class PipelineHooks(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     before_change: Callable[[], Awaitable[None]] = _do_nothing  # see Builtin.stages
     after_upload: Callable[[], Awaitable[None]] = _do_nothing  # the same, but maybe hours later
     on_changed: Callable[[], None] = lambda: None  # call if the task may still fail after a change
+    on_still_pending: Callable[[], None] = lambda: None  # the next check will find work again
     seconds_left: Callable[[], float] = lambda: float("inf")  # until the task's timeout
     item_output: Callable[[int], Output] | None = None
     has_own_timeout: bool = False  # from the playbook, unlike the default of a health check
@@ -249,6 +250,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     item_index: int = 0
     render: Callable[[str], str] | None = None  # renders a template with the item's variables
     after_failure: bool = False  # an earlier attempt may have left partial results
+    trusts_guard_path: bool = False  # even if the target has marked it as unfinished
     checked_state: object = None  # see CheckResult.state
     loop_notes: dict[str, object] = {}  # shared by all items
     # From the batching of checks
@@ -259,6 +261,7 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     is_for_plugin: bool = False  # a built-in module does a part of a plugin's work
     on_result: OnPluginResult = lambda _index, _message, _data: None
     on_command: Callable[[ExecResult], None] = lambda _: None  # receives the user's command result
+    accepts_result: Callable[[ExecResult], bool] | None = None  # if not just exit code 0
     on_lost_command: Callable[[str], None] = lambda _: None  # receives its operation id
     on_sent: Callable[[int], None] = lambda _: None  # receives the bytes of each upload
     on_unconfirmed: Callable[[KillReport], None] | None = None  # if set, replaces their reporting

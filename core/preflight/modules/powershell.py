@@ -207,8 +207,10 @@ class PowershellModule(CommandModule):
         is_builtin_step = ctx.builtin_inputs is not None
         if is_builtin_step and args.get("stop_on_error") is None:
             params = replace(params, stop_on_error=False)  # those scripts set their own preference
-        result = await self.run_script(params, ctx)
-        self.record(result, ctx)
+        path = None if params.has_check else params.creates
+        async with self.marking(path, params.working_dir, ctx) as inner:
+            result = await self.run_script(params, inner)
+            self.record(result, inner)
         return result_of_run(result, _quoted(params))
 
     async def run_script(self, params: PowershellParams, ctx: TaskContext) -> ExecResult:

@@ -78,12 +78,16 @@ A command that fails or is interrupted may leave a half-written file at its `cre
 reason, and unlike in Ansible, the next run repeats the command even though the path exists. Once
 the command has succeeded, the task again skips it if the path exists.
 
+The machine marks the path as unfinished in a
+[tracking file](../runs.md#where-the-tracking-files-are-stored-on-a-machine), so a colleague's run
+or a CI job repeats the command too, even if the task was renamed or moved. If you repair the file
+by hand, the command still runs once more.
+
 A command that restarts the machine can look interrupted, and would then run again. Use the
 param `unless` for such a command, instead of `creates`.
 
-In a few cases, the next run does not repeat a failed command if its `creates` path exists: for
-example, if the task has `ignore_errors`, or if you have renamed the task since the failure. It is
-therefore safest if your command writes to a temporary name, and renames the file on success.
+A failure that `ignore_errors` or `failed_when` accepts counts as a success, so the next run trusts
+the path. If a command succeeds without creating its path, the task stays pending in `status`.
 
 ## Keep a background process running
 
@@ -119,15 +123,16 @@ import posixpath
 import re
 import shlex
 import signal
-from collections.abc import Iterator
-from typing import Annotated, cast
+from collections.abc import AsyncGenerator, Iterator
+from contextlib import asynccontextmanager, suppress
+from typing import Annotated, Literal, cast
 
 import msgspec
 from msgspec import Meta
 from msgspec.structs import replace
 
 from preflight.advice import Advice
-from preflight.errors import ErrorParts, ModuleError, NotStartedError
+from preflight.errors import ErrorParts, ModuleError, NotStartedError, TargetError
 from preflight.events import NO_FACTS, Change, MessageFacts
 from preflight.events.masking import truncate
 from preflight.events.masking.excerpts import excerpt
@@ -187,8 +192,9 @@ _NO_INTERPRETER_IN_BASH = (
 NO_FOLDER = "preflight: no such working_dir"
 _CANNOT_START = "preflight: cannot start: "  # on Windows, followed by the cause
 _PATH_EXISTS = """
-if [ -e "$path" ] || [ -L "$path" ]; then echo exists
-elif ! is_missing "$path"; then echo "$cause" >&2; exit 1
+if pf_exists; then
+  if pf_is_unfinished; then echo unfinished; else echo exists; fi
+elif ! is_missing "$pf_path"; then echo "$cause" >&2; exit 1
 fi
 """
 CREATE_MARKER = "[void][IO.Directory]::CreateDirectory($env:MARKER)"
@@ -209,6 +215,8 @@ _PATTERN = re.compile(r"^~/|\*")
 _TEMPLATE = re.compile(r"\{\{.*?\}\}", re.DOTALL)
 
 
+Created = Literal["missing", "exists", "unfinished"]
+MarkStep = Literal["", "begin", "failed", "done"]
 Script = Annotated[str, Meta(min_length=1, description="a non-empty script")]
 _Executable = Annotated[
     str, Meta(pattern=rf"^(?!{MISTYPED}|{UNEXPANDED}|$)", description="an executable")
@@ -249,26 +257,66 @@ class CommandModule:
     ) -> CheckResult:
         """Test for ``path``, unless a failed attempt may have left it incomplete."""
         resources = [(COMMAND, posixpath.join(folder or "", path))]
-        # A review binds that it runs, but not why: only one controller knows of a failed attempt.
+        # A review binds that it runs, but not why: maybe only one controller knows of a failure.
         essential = [Change(path=path, after="created")]
         check = replace(would_run, resources=resources, essential=essential)
-        if ctx.after_failure:
+        found = "unfinished" if ctx.after_failure else await self.inspect_created(path, folder, ctx)
+        if found == "unfinished" and not ctx.trusts_guard_path:
             return replace(check, message=f"{check.message}: an earlier attempt did not finish")
-        if not await self.path_exists(path, folder, ctx):
+        if found == "missing":
             return replace(check, message=f"{check.message}: {path} is not there")
         return replace(check, needs_change=False, message=f"{path} exists", message_facts=NO_FACTS)
 
-    async def path_exists(self, path: str, folder: str | None, ctx: TaskContext) -> bool:
-        """Return whether ``path`` exists, resolving a relative one in ``folder``.
+    async def inspect_created(
+        self, path: str, folder: str | None, ctx: TaskContext, step: MarkStep = ""
+    ) -> Created:
+        """Inspect ``path``, resolving a relative one in ``folder``. A ``step`` updates its mark.
 
         Raises :class:`ModuleError` if the target cannot tell.
         """
+        from preflight.modules.unfinished import mark_functions
+
         path = posixpath.join(folder or "", path)
-        header = SHARES_SHELL if path.startswith("/") else ""
-        script = f"{header}path={quote_path(path)}\n\n{IS_MISSING}{_PATH_EXISTS}"
-        result = await ctx.exec(script, short=True)
+        header = SHARES_SHELL if path.startswith("/") and not step else ""
+        update = f"pf_{step}\n" if step else ""
+        script = f"{header}\n{mark_functions(path)}{update}{IS_MISSING}{_PATH_EXISTS}"
+        result = await ctx.exec(script, short=True, is_change=step == "done")
         expect(result, f"cannot tell whether {path} exists")
-        return result.stdout.endswith(b"exists\n")
+        if result.stdout.endswith(b"unfinished\n"):
+            return "unfinished"
+        return "exists" if result.stdout.endswith(b"exists\n") else "missing"
+
+    @asynccontextmanager
+    async def marking(
+        self, path: str | None, folder: str | None, ctx: TaskContext
+    ) -> AsyncGenerator[TaskContext]:
+        """Mark ``path`` as unfinished, until the command in the block has succeeded."""
+        if path is None or ctx.dry_run:
+            yield ctx
+            return
+        results: list[ExecResult] = []
+
+        def on_command(result: ExecResult) -> None:
+            results.append(result)
+            ctx.on_command(result)
+
+        async def end(*, has_run: bool) -> None:
+            is_done = has_run and _is_accepted(results[0], ctx)
+            with suppress(ModuleError, TargetError):  # the command's own result is what counts
+                found = await self.inspect_created(
+                    path, folder, ctx, "done" if is_done else "failed"
+                )
+                if is_done and found == "missing":
+                    ctx.pipeline.on_still_pending()
+
+        early = replace(ctx, next_checks=None)  # they travel with the last request
+        await self.inspect_created(path, folder, early, "begin")
+        try:
+            yield replace(early, on_command=on_command)
+        except ModuleError as exc:
+            await end(has_run=bool(results) and not isinstance(exc, NotStartedError))
+            raise
+        await end(has_run=True)
 
     def relay_warnings(self, result: ExecResult, ctx: TaskContext) -> None:
         """Report the warnings that the script of a built-in action has printed.
@@ -313,6 +361,8 @@ class CommandModule:
 class ShellModule(CommandModule):
     """Runs a program, except when ``unless`` or ``creates`` shows that it is not needed."""
 
+    can_mark_in_script = True  # which saves two round trips
+
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Run ``unless`` or test ``creates``. With neither, the command always runs."""
         params = bind_shell(args)
@@ -343,12 +393,19 @@ class ShellModule(CommandModule):
         """Run the command, streaming its output. A non-zero exit code fails the task."""
         params = bind_shell(args)
         params = replace(params, env=self.with_guards(params.env, ctx))
-        result = await self.run(params, _env(params), ctx)
-        self.record(result, ctx)
-        if problem := _start_failure(params, result):
-            raise NotStartedError(problem)
-        if result.exit_code != 0:
-            raise _failure(params, result, ctx)
+        path = params.creates if params.unless is None else None
+        # The script knows only the exit code, and not what the task's conditions make of it.
+        if self.can_mark_in_script and ctx.accepts_result is None and not ctx.dry_run:
+            path = None
+        else:
+            params = replace(params, creates=None)
+        async with self.marking(path, params.working_dir, ctx) as inner:
+            result = await self.run(params, _env(params), inner)
+            self.record(result, inner)
+            if problem := _start_failure(params, result):
+                raise NotStartedError(problem)
+            if result.exit_code != 0:
+                raise _failure(params, result, ctx)
         lines = len((params.script or "").strip().splitlines())
         if lines > 1:
             return result_of_run(result, NO_FACTS, unquoted=f"a script of {lines} lines")
@@ -356,15 +413,20 @@ class ShellModule(CommandModule):
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""
-        shebang = read_shebang(params.script or "")
+        shebang, stdin = read_shebang(params.script or ""), b""
         if shebang and not shebang.is_plain_sh:
             text, *args = _words(params)
             launch, stdin = launch_script(shebang, text, args)
             script = in_session(_enter(params.working_dir) + launch, ctx.become)
-            return await ctx.exec(script, stdin=stdin, env=env, stream=True)
-        script = in_session(_script(params), ctx.become)
+        else:
+            script = in_session(_script(params), ctx.become)
+        if params.creates is not None and params.unless is None:
+            from preflight.modules.unfinished import exec_marked
+
+            path = posixpath.join(params.working_dir or "", params.creates)
+            return await exec_marked(script, path, ctx, stdin=stdin, env=env)
         # Only the guard of a built-in action gets here with a batch. A NUL must fail it alone.
-        if ctx.batch is not None and "\0" not in "".join(env.values()):
+        if ctx.batch is not None and not stdin and "\0" not in "".join(env.values()):
             exports = "".join(f"export {name}={shlex.quote(text)}\n" for name, text in env.items())
             if isinstance(answer := await ctx.batch.join(exports + script), ExecResult):
                 for line in answer.text.splitlines():
@@ -372,7 +434,11 @@ class ShellModule(CommandModule):
                 for line in answer.error_text.splitlines():
                     ctx.output("err", line)
                 return answer
-        return await ctx.exec(script, env=env, stream=True)
+        return await ctx.exec(script, stdin=stdin, env=env, stream=True)
+
+
+def _is_accepted(result: ExecResult, ctx: TaskContext) -> bool:
+    return ctx.accepts_result(result) if ctx.accepts_result else result.exit_code == 0
 
 
 def validate_env(env: dict[str, Scalar]) -> None:

@@ -13,10 +13,12 @@ import hashlib
 import posixpath
 from typing import Literal, NamedTuple
 
-# Under sudo, HOME may be another account's, which must not get folders that it cannot open.
+# Under sudo, HOME may be another account's, which must not get folders that it cannot open. Root
+# then uses its own home folder.
 _FUNCTIONS = """\
-case ${XDG_STATE_HOME-} in /*) pf_dir=$XDG_STATE_HOME ;; *) pf_dir=${HOME:-/dev/null}/.local/state
-esac
+pf_dir=${HOME:-/dev/null}
+if [ -d "$pf_dir" ] && [ ! -O "$pf_dir" ] && [ -O ~root ]; then pf_dir=~root; fi
+case ${XDG_STATE_HOME-} in /*) pf_dir=$XDG_STATE_HOME ;; *) pf_dir=$pf_dir/.local/state ;; esac
 pf_dir=$pf_dir/preflight-tui/paths
 pf_read() { pf_text=; [ -f "$pf_note" ] && { read -r pf_text <"$pf_note" || :; } 2>/dev/null; }
 pf_write() {

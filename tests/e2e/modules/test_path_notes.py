@@ -50,3 +50,40 @@ def test_signed_url_with_a_checksum_is_downloaded_once(site, web):
     site.apply(code=1)
     download(site, f"{web.url}/other")
     site.run("check", "site.yml", "--exit-code", code=4)
+
+
+MAKE = "echo try >>log; echo half >video; test -e works; echo whole >video"
+
+
+def make(script=MAKE, env=None, **keys):
+    return {"shell": {"script": script, "creates": "video", "env": env or {}}, **keys}
+
+
+@pytest.mark.parametrize("keys", [{}, {"register": "r", "failed_when": "r.rc != 0"}])
+def test_half_made_path_is_unfinished_for_a_colleague(site, keys):
+    site.playbook(make(env={"HOME": "/none", "XDG_STATE_HOME": "/none"}, **keys))
+    site.apply(code=1)
+    as_colleague(site)
+    site.write("works", "")
+    site.playbook(make(name="Renamed", **keys))
+    site.apply()
+    site.apply()
+    assert (site.read("video"), site.read("log")) == ("whole\n", "try\n" * 2)
+
+
+@pytest.mark.parametrize(
+    "keys", [{"ignore_errors": True}, {"register": "r", "failed_when": "r.rc > 1"}]
+)
+def test_accepted_failure_runs_once(site, keys):
+    site.playbook(make(**keys))
+    site.apply()
+    site.apply()
+    assert site.read("log") == "try\n"
+
+
+def test_failure_that_made_nothing_leaves_no_mark(site):
+    site.playbook(make("false"))
+    site.apply(code=1)
+    as_colleague(site)
+    site.write("video", "copied by hand")
+    site.apply()

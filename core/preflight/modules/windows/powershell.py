@@ -15,15 +15,18 @@ from preflight.modules.powershell import (
     error_reporter,
     start_script,
 )
+from preflight.modules.shell import Created, MarkStep
 from preflight.modules.windows.support import scripted
-from preflight.modules.windows.support.programs import path_exists
+from preflight.modules.windows.support.programs import inspect_created
 
 
 class WindowsPowershell(PowershellModule):
     """Runs a user's script in a new PowerShell process."""
 
-    async def path_exists(self, path: str, folder: str | None, ctx: TaskContext) -> bool:
-        return await path_exists(path, folder, ctx)
+    async def inspect_created(
+        self, path: str, folder: str | None, ctx: TaskContext, step: MarkStep = ""
+    ) -> Created:
+        return await inspect_created(path, folder, ctx, step)
 
     async def expect_shell(self, params: PowershellParams, ctx: TaskContext) -> None:
         """Do nothing, because a Windows target always has PowerShell."""

@@ -10,14 +10,16 @@ from preflight.interfaces.target import ExecResult
 from preflight.module_support.params import as_text, invalid
 from preflight.module_support.windows.processes import run_program
 from preflight.modules.powershell import PowershellParams
-from preflight.modules.shell import ShellModule, ShellParams, bind_shell
+from preflight.modules.shell import Created, MarkStep, ShellModule, ShellParams, bind_shell
 from preflight.modules.windows.powershell import WindowsPowershell
-from preflight.modules.windows.support.programs import path_exists
+from preflight.modules.windows.support.programs import inspect_created
 from preflight.scripting.shebang import read_shebang
 
 
 class WindowsShell(ShellModule):
     """Runs a program with Windows argument quoting."""
+
+    can_mark_in_script = False
 
     async def check(self, args: Args, ctx: TaskContext) -> CheckResult:
         """Refuse a script that is written for another program than PowerShell."""
@@ -29,8 +31,10 @@ class WindowsShell(ShellModule):
             )
         return await super().check(args, ctx)
 
-    async def path_exists(self, path: str, folder: str | None, ctx: TaskContext) -> bool:
-        return await path_exists(path, folder, ctx)
+    async def inspect_created(
+        self, path: str, folder: str | None, ctx: TaskContext, step: MarkStep = ""
+    ) -> Created:
+        return await inspect_created(path, folder, ctx, step)
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the program, or the script in PowerShell."""

@@ -4,7 +4,10 @@ A *guard path*, such as that of ``creates``, shows by its existence that a task 
 interrupted command may leave it half made. So the path is saved in a *mark* before the change, and
 later runs do not trust it until the task has succeeded.
 
-In these cases, the next run trusts ``creates`` although the command did not succeed:
+A command also leaves a mark on the target, for other checkouts: see ``modules/unfinished.py``. The
+marks here cover every module, a target that cannot store one, and the state of earlier releases.
+
+In these cases, the marks here do not count although the command did not succeed:
 
 - the command never started, because its program or ``working_dir`` was missing;
 - the failure was ignored;

@@ -191,7 +191,9 @@ class TaskJournal:
     async def _is_unchanged(self, index: int, ctx: TaskContext) -> bool:
         """Return whether an item still needs exactly the changes that it needed at first."""
         module = self._context.modules.get(self._inputs.spec.module)
-        quiet = replace(ctx, output=_discard, on_result=_discard, after_failure=False)
+        quiet = replace(
+            ctx, output=_discard, on_result=_discard, after_failure=False, trusts_guard_path=True
+        )
         with suppress(PreflightError):
             check = await module.check(self._inputs.items.args(index), quiet)
             return check.needs_change and hash(tuple(check.changes)) == self._needed_changes[index]

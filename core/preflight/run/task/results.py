@@ -229,6 +229,8 @@ class CommandModule:
         spec, results, index = self._spec, self._results, ctx.item_index
         finished: list[ExecResult] = []
         results.commands.pop(index, None)  # from an earlier attempt
+        if spec.tolerates_failure or spec.failed_when is not None:
+            ctx = replace(ctx, accepts_result=lambda command: self._accepts(index, command))
         try:
             applied = await self._module.apply(args, replace(ctx, on_command=finished.append))
         except ModuleError as exc:
@@ -247,6 +249,15 @@ class CommandModule:
         if spec.changed_when is None:
             return applied
         return replace(applied, changed=results.evaluate(spec.changed_when, index, finished[0]))
+
+    def _accepts(self, index: int, command: ExecResult) -> bool:
+        """Return whether the run goes on after this result, so that the command counts as done."""
+        if self._spec.tolerates_failure or (condition := self._spec.failed_when) is None:
+            return True
+        try:
+            return not self._results.evaluate(condition, index, command)
+        except PreflightError:  # reported by the apply
+            return False
 
     def _reports_change(self, index: int, command: ExecResult) -> bool:
         """Evaluate ``changed_when`` even for a failed command, whose repetition may not say so."""

@@ -315,7 +315,8 @@ class TaskRun:
         module = self._context.modules.get(spec.module)
         if spec.is_health and self._context.modules.is_plugin(spec.module):
             module = HealthCheckPlugin(module)
-        if spec.handles_result and self._inputs.module.is_command:
+        may_accept_failure = spec.tolerates_failure and "creates" in spec.params
+        if (spec.handles_result or may_accept_failure) and self._inputs.module.is_command:
             module = CommandModule(module, self._results)
         elif spec.read_only:
             module = ReadingModule(module, self._results)

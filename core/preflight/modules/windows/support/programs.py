@@ -16,7 +16,9 @@ import msgspec
 from preflight.errors import ModuleError
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.windows.accounts import SYSTEM_SID
-from preflight.modules.windows.support.scripted import run_check, script
+from preflight.module_support.windows.loading import convert_result
+from preflight.modules.shell import Created, MarkStep
+from preflight.modules.windows.support.scripted import script
 from preflight.modules.windows.support.task_xml import Task, write_task
 
 _POWERSHELL_OPTIONS = ("-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass", "-File")
@@ -66,9 +68,14 @@ def temporary_script(temp: str) -> str:
 
 
 class _Path(msgspec.Struct, frozen=True, kw_only=True):
-    exists: bool
+    state: Created
 
 
-async def path_exists(path: str, folder: str | None, ctx: TaskContext) -> bool:
-    """Return whether ``path`` exists. A relative path is resolved against ``folder``."""
-    return (await run_check("path", {"path": path, "folder": folder or ""}, _Path, ctx)).exists
+async def inspect_created(
+    path: str, folder: str | None, ctx: TaskContext, step: MarkStep
+) -> Created:
+    """Inspect ``path``, resolving a relative one in ``folder``. A ``step`` updates its mark."""
+    query = {"path": path, "folder": folder or "", "step": step}
+    # Only a streamed call takes the next checks along.
+    answer = await ctx.call(script("path-check"), query, stream=step == "done")
+    return convert_result("path", answer, _Path).state

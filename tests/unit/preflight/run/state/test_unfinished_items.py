@@ -73,12 +73,20 @@ async def test_half_made_path_is_recognised_from_another_working_dir(museum):
     assert await run(museum, {"name": "make", "shell": absolute}) == "a"
 
 
+@pytest.fixture
+def no_marks_on_target(monkeypatch):
+    """Leave only the controller's state, which is all that earlier releases have stored."""
+    monkeypatch.setenv("XDG_STATE_HOME", "/dev/null/state")
+
+
+@pytest.mark.usefixtures("no_marks_on_target")
 async def test_path_that_a_check_finds_in_order_is_trusted_again(museum):
     await run(museum, make("a"), failing="a")
     await run(museum, {"name": "make", "shell": {**make("a")["shell"], "unless": ["true"]}})
     assert await run(museum, make("a")) == ""
 
 
+@pytest.mark.usefixtures("no_marks_on_target")
 async def test_oldest_of_too_many_paths_that_left_the_task_is_forgotten(museum, monkeypatch):
     monkeypatch.setattr(progress, "MAX_ABSENT", 2)
     for path in "abcd":

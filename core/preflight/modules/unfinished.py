@@ -1,0 +1,71 @@
+"""Mark a ``creates`` path on a POSIX target as unfinished while its command makes it.
+
+The mark is a path note, which every checkout finds. While the command runs, the mark names its
+process, so that another run does not start the command a second time. A failure keeps the mark
+only if the path exists, because otherwise nothing is half made.
+"""
+
+from __future__ import annotations
+
+import secrets
+import shlex
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from preflight.events import Stream
+from preflight.events.whole_lines import edited
+from preflight.interfaces.module import TaskContext
+from preflight.interfaces.target import ExecResult
+from preflight.module_support.params import quote_path
+from preflight.notes.paths import note_script
+
+# Only the command gets the task's values of these, or the check would not find the mark.
+_OWN_VARIABLES = ("HOME", "XDG_STATE_HOME", "PATH")
+# Process IDs start again at each boot.
+_FUNCTIONS = """\
+pf_boot=; { read -r pf_boot </proc/sys/kernel/random/boot_id || :; } 2>/dev/null
+pf_exists() { [ -e "$pf_path" ] || [ -L "$pf_path" ]; }
+pf_is_running() { [ "${pf_text#*:}" = "$pf_boot" ] && kill -0 "${pf_text%%:*}" 2>/dev/null; }
+pf_is_unfinished() { pf_read && ! pf_is_running; }
+pf_begin() { pf_write "$$:$pf_boot"; }
+pf_failed() { if pf_exists; then pf_write failed; else pf_remove; fi; }
+pf_done() { pf_remove; }
+"""
+
+
+def mark_functions(path: str) -> str:
+    """Return the shell functions that read and write the mark of ``path``."""
+    return f"{note_script('unfinished', path)}pf_path={quote_path(path)}\n{_FUNCTIONS}"
+
+
+async def exec_marked(
+    script: str, path: str, ctx: TaskContext, *, stdin: bytes, env: Mapping[str, str]
+) -> ExecResult:
+    """Run a command and keep the mark of its path, in one round trip."""
+    marker = f"preflight-not-created-{secrets.token_hex(8)}"
+
+    def output(name: Stream, line: str) -> None:
+        text, at_marker, _ = line.partition(marker)
+        if at_marker:
+            ctx.pipeline.on_still_pending()
+        if text or not at_marker:
+            ctx.output(name, edited(line, text))
+
+    own = [name for name in _OWN_VARIABLES if name in env]
+    exports = "".join(f"export {name}={shlex.quote(env[name])}\n" for name in own)
+    # The outer shell has no stderr while it waits, or it would report a command that was killed.
+    # Its trap runs only when the command has ended, so a cancel waits for the command's cleanup.
+    whole = f"""{mark_functions(path)}\
+trap 'pf_failed; exit 143' TERM
+pf_begin
+{{ (exec 2>&9 9>&-
+{exports}{script}
+); pf_code=$?; }} 9>&2 2>/dev/null
+if [ $pf_code != 0 ]; then pf_failed; exit $pf_code; fi
+pf_done
+pf_exists || echo {marker} >&2
+"""
+    others = {name: value for name, value in env.items() if name not in own}
+    result = await replace(ctx, output=output).exec(whole, stdin=stdin, env=others, stream=True)
+    return replace(result, stderr=result.stderr.replace(f"{marker}\n".encode(), b""))
