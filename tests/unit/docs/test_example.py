@@ -69,7 +69,7 @@ def test_clone_without_films_cannot_empty_a_desktops_player(tmp_path):
     (tmp_path / "films.yml").write_text(yaml.safe_dump({"tasks": [films]}))
     outcome = preflight(tmp_path, "apply", "films.yml", "-t", "cinema")
     assert outcome.code == 1
-    assert "has no files" in outcome.out
+    assert "has only placeholders" in outcome.out
     assert (tmp_path / "player/day.mp4").exists()
 
 
