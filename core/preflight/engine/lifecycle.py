@@ -501,6 +501,7 @@ class Engine:
     async def _read_checkout(self) -> None:
         """Complete the configuration with the project's commit, before workers get it."""
         settings = await change_settings(self._prepared, self.run_id, _user())
+        settings = settings and replace(settings, places=self._prepared.project.places)
         self._config = replace(self._config, change_settings=settings)
         self._context = replace(self._context, change_settings=settings)
 

@@ -112,6 +112,8 @@ class Account(msgspec.Struct, frozen=True, kw_only=True):
     unelevated: bool = False  # a local Windows run without administrator rights
     change_notes: tuple[str, ...] = ()  # see preflight.notes.changes
     note: str = ""  # the content of the target's ``note_file``
+    machine_id: str = ""  # of the installation; a careless clone has that of its original
+    identity_note: str = ""  # see preflight.notes.identity
 
 
 class Source(Protocol):

@@ -1,7 +1,7 @@
 """The tracking files, or *notes*, that preflight keeps on a target.
 
 A controller's *record* is the event log of its own runs. Notes tell a controller what its record
-cannot, for example in a fresh CI checkout or after a colleague's apply. There are four kinds:
+cannot, for example in a fresh CI checkout or after a colleague's apply. There are five kinds:
 
 - The *note*, or pending-work file, of a playbook is about handlers and rollouts. ``storage.py`` has
   its format, ``keeper.py`` reads and writes it by the rules in ``halts.py`` and ``restarts.py``,
@@ -12,6 +12,7 @@ cannot, for example in a fresh CI checkout or after a colleague's apply. There a
   ``folders.py``.
 - A *path note* says which URL a file came from, or that a command has not finished making a path:
   see ``paths.py``.
+- The *identity note* says which host of the inventory the machine is: see ``identity.py``.
 
 The terms for rollouts:
 

@@ -26,6 +26,7 @@ from preflight.events.types import timestamp
 from preflight.interfaces.target import Account, Target
 from preflight.notes.storage import read_file, write_file
 from preflight.project.checkout import Checkout, find_edit
+from preflight.project.inventory.hosts import Place
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import OwnCommitWarning
@@ -76,6 +77,7 @@ class ChangeSettings(msgspec.Struct, frozen=True, kw_only=True):
     runs_all_tasks: bool = True
     is_bundle: bool = False
     project_folder: str = ""  # empty if Git cannot be asked about it again
+    places: dict[str, Place] = {}  # of the inventory's remote hosts, by name
 
 
 class ChangeTracker:
@@ -114,6 +116,14 @@ class ChangeTracker:
         self._account = account
         self.overrules_note = _is_overruled(account, settings)
         return _warning(account, settings)
+
+    def other_machine(self, target: Target) -> NamedWarning | None:
+        """Return a warning if the machine was last changed as another host of the inventory."""
+        if not (self._settings and target.name in self._settings.places):
+            return None
+        from preflight.notes.identity import other_machine  # a local run does not need it
+
+        return other_machine(target, self._settings.places)
 
     def has_work_of(self, account: Account, run: str) -> bool:
         """Return whether Git shows that this checkout has all that a run has applied."""
@@ -173,7 +183,14 @@ class ChangeTracker:
             if not is_overtaken and await write_file(target, name, line.encode()):
                 self.written = note.summary()
                 self._name_unknown_commit()
+                await self._write_identity(target)
             self._has_tried = True
+
+    async def _write_identity(self, target: Target) -> None:
+        if self._settings and target.name in self._settings.places:
+            from preflight.notes.identity import write_identity
+
+            await write_identity(target, self._settings.places)
 
     def _name_unknown_commit(self) -> None:
         """Tell the operator if our note replaces one whose commit a shallow clone does not have.
@@ -225,6 +242,8 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     colleague's work comes first, because rolling back one's own work would undo it too.
     """
     checkout = settings.checkout
+    if checkout.refusal:
+        return _warning_without_git(account, settings)
     notes = _notes_to_compare(account, settings)
     if settings.is_bundle:
         return _warning_for_bundle(notes, checkout)
@@ -250,6 +269,19 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     if checkout.incoming:  # going back from here would also undo what has not been pulled
         return Warn.NEWER_COMMIT.saying(f"{applied}, and it is behind its upstream: pull first")
     return OwnCommitWarning(Warn.NEWER_COMMIT, f"{applied}: merge it, {_GO_BACK}")
+
+
+def _warning_without_git(account: Account, settings: ChangeSettings) -> NamedWarning | None:
+    """Any commit of this project may be newer than a checkout that Git cannot read."""
+    place = settings.note.project, settings.checkout.folder
+    notes = [n for n in _notes(account) if n.committed_at and (n.project, n.folder) == place]
+    if (newest := max(notes, key=lambda note: note.committed_at, default=None)) is None:
+        return None
+    return Warn.NEWER_COMMIT.saying(
+        f"{newest.user or 'somebody'} has applied {_playbook_and_commit(newest)}, and Git cannot "
+        f"tell whether this checkout has it ({settings.checkout.refusal}): make `git log` work in "
+        "the project's folder, for example by installing Git or by setting its safe.directory"
+    )
 
 
 def _warning_for_bundle(notes: list[ChangeNote], checkout: Checkout) -> NamedWarning | None:

@@ -1,7 +1,7 @@
 """Ask Git which commit a project is at.
 
 What a run needs to compare commits is read once, at its start, so that a worker can do without the
-repository. If Git is missing or refuses to answer, the project counts as outside Git.
+repository. If Git is missing or refuses to answer, only the reason is known.
 
 A run uses its :class:`Checkout` to tell whether an apply would undo a change that came from another
 checkout. ``engine/note_settings.py`` calls :func:`read_checkout`. Email addresses are kept only as
@@ -14,13 +14,14 @@ from __future__ import annotations
 import hashlib
 import os
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
 
 from preflight.project.inventory.variable_files import FOLDERS
-from preflight.system.git import NoAnswerError, ask_git
+from preflight.system.git import NoAnswerError, ask_git, work_tree_of
 
 _TIMEOUT_S = 5.0
 _MAX_COMMITS = 20_000  # a longer history is treated like that of a shallow clone
@@ -47,6 +48,7 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
     included: frozenset[str] = frozenset()  # later than that, but in the history or replaced by it
     incoming: frozenset[str] = frozenset()  # fetched from the upstream, and not merged yet
     unmerged: frozenset[str] = frozenset()  # of the default branch, if this is another one
+    refusal: str = ""  # why Git cannot read the checkout; then only ``folder`` is known besides
 
     def is_behind(self, commit: str, committed_at: int) -> bool:
         """Return whether a commit of this project has work that an apply from here could undo.
@@ -90,16 +92,18 @@ def read_checkout(
         return Checkout()
     questions = ("--is-shallow-repository", "--show-prefix", "--symbolic-full-name", "HEAD")
     # The last argument fails if the project only lies in a repository, as in an ignored folder.
-    place = _git(project, "rev-parse", *questions, "HEAD:./")
-    if place is None:
-        return Checkout()
+    try:
+        place = _ask(project, "rev-parse", *questions, "HEAD:./")
+    except NoAnswerError as exc:
+        return _unreadable(project, str(exc))
     is_shallow, folder, head = place.split("\n")[:3]
 
     # Read the history of HEAD, newest first.
     form = ("--no-show-signature", "--format=%ct %H %P%x00%at %ae")
-    log = _git(project, "log", *form, f"-{_MAX_COMMITS}", "HEAD", "--")
-    if not log:
-        return Checkout()
+    try:
+        log = _ask(project, "log", *form, f"-{_MAX_COMMITS}", "HEAD", "--")
+    except NoAnswerError as exc:
+        return _unreadable(project, str(exc))
     entries = [line.partition("\0") for line in log.split("\n") if line]
     history = [start.split() for start, _, _ in entries]  # the time, the commit and its parents
     authorships = [_digest(author) for _, _, author in entries]
@@ -150,6 +154,30 @@ def read_checkout(
         incoming=incoming.difference(times),
         unmerged=frozenset(unmerged),
     )
+
+
+def _unreadable(project: Path, refusal: str) -> Checkout:
+    """Describe a project about which Git has not answered, perhaps because it has no commit."""
+    top = work_tree_of(project)
+    if top is None or _has_no_commits(top / ".git"):
+        return Checkout()
+    with suppress(NoAnswerError):
+        if not ask_git(
+            project, "rev-parse", "--verify", "--quiet", "HEAD:./", timeout_s=_TIMEOUT_S, max_code=1
+        ):
+            return Checkout()
+    folder = "".join(f"{part}/" for part in project.relative_to(top).parts)
+    return Checkout(refusal=refusal, folder=folder)
+
+
+def _has_no_commits(repository: Path) -> bool:
+    """Return whether a ``.git`` folder is as ``git init`` has left it, without starting Git."""
+    try:
+        is_on_branch = (repository / "HEAD").read_bytes().startswith(b"ref:")
+        has_refs = os.listdir(repository / "refs/heads") or (repository / "packed-refs").exists()
+    except OSError:  # another layout, such as that of a second work tree
+        return False
+    return is_on_branch and not has_refs
 
 
 class Edit(NamedTuple):
@@ -223,6 +251,10 @@ def _edits(project: Path, folder: str, playbook: str) -> list[str] | None:
 def _git(project: Path, *args: str) -> str | None:
     """Return the output of a command, or ``None`` if it fails."""
     try:
-        return ask_git(project, *args, timeout_s=_TIMEOUT_S).decode("utf-8", "backslashreplace")
+        return _ask(project, *args)
     except NoAnswerError:
         return None
+
+
+def _ask(project: Path, *args: str) -> str:
+    return ask_git(project, *args, timeout_s=_TIMEOUT_S).decode("utf-8", "backslashreplace")

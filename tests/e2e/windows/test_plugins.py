@@ -103,7 +103,7 @@ def test_cancelled_marker_file_is_complete_or_absent(server, tmp_path):
         command.send(signal.SIGINT)
         assert command.finish() in (0, 130)  # it may have been done by then
     files = [path for path in (server.folder / "C").rglob("*") if path.is_file()]
-    left = [path for path in files if not path.match("change-*.json")]  # the machine's own note
+    left = [path for path in files if path.parent.name != "notes"]  # the tracking files
     assert [(path.name, path.stat().st_size) for path in left] in ([], [("marker", 900_000)])
 
 

@@ -9,6 +9,7 @@ is a host without its route.
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Mapping
 from typing import Annotated, Literal, NamedTuple, cast
@@ -65,6 +66,19 @@ class Jump(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
     host_key_policy: KeyPolicy | UnsetType = UNSET
 
 
+class Place(msgspec.Struct, frozen=True):
+    """Where the inventory expects a host. Workers get this for all hosts, so it has no address."""
+
+    address_digest: str
+    transport: Transport
+    port: int
+
+    def is_same_machine(self, other: Place) -> bool:
+        """Two ports may be forwarded to two machines, but SSH and WinRM each need a port."""
+        ports_agree = self.port == other.port or self.transport != other.transport
+        return self.address_digest == other.address_digest and ports_agree
+
+
 class _HostFields(msgspec.Struct, frozen=True, kw_only=True):
     """The fields that :class:`Host` and :class:`HostEntry` share."""
 
@@ -115,6 +129,11 @@ class Host(_HostFields, frozen=True, kw_only=True):
     def endpoint(self) -> str:
         """The transport, address and port, which decide which machine a name stands for."""
         return f"{self.transport}://{self.address}:{self.effective_port}"
+
+    @property
+    def place(self) -> Place:
+        digest = hashlib.sha256(self.address.lower().encode(errors="replace")).hexdigest()[:16]
+        return Place(digest, self.transport, self.effective_port)
 
     def names(self) -> TargetNames:
         """Return the ``target`` mapping for templates."""

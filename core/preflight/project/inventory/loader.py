@@ -23,7 +23,7 @@ from preflight.parsing.suggest import did_you_mean
 from preflight.parsing.text_file import misnamed
 from preflight.project.inventory.assembly import RawInventory, read_inventory
 from preflight.project.inventory.group_order import AnsibleOrder
-from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, LoginCell
+from preflight.project.inventory.hosts import HOST_PREFIX, LOCALHOST, Host, LoginCell, Place
 from preflight.project.inventory.layers import InventoryVariables
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.schema import Violation, convert, violations
@@ -73,6 +73,11 @@ class Project(msgspec.Struct, frozen=True, kw_only=True):
     login_cells: list[LoginCell] = []  # they warn unless ssh_config sets their field
     is_bundled: bool = False
     bundled_answers: Answers | None = None  # all that a bundle knows of groups and hostvars
+
+    @property
+    def places(self) -> dict[str, Place]:
+        """Where the inventory expects each host that has a login, by name."""
+        return {host.name: host.place for host in self.hosts if host.transport in ("ssh", "winrm")}
 
     @property
     def warning_policy(self) -> WarningPolicy:

@@ -31,7 +31,7 @@ from preflight.events import (
 )
 from preflight.events.types import UNREACHABLE
 from preflight.events.warning_gate import WarningError, warning_event, was_left_alone
-from preflight.interfaces.target import Account, Target
+from preflight.interfaces.target import Target
 from preflight.notes.changes import ChangeTracker, last_change
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec, actions_of
@@ -128,16 +128,17 @@ class TargetReport:
             )
         )
         self.objection = None
-        for warning in self._reasons_not_to_change(account, overtaking_run):
+        for warning in self._reasons_not_to_change(target, overtaking_run):
             if self._context.run.warning_gate.policy.is_error(warning.name):
                 self.objection = self.objection or warning
             else:
                 self._warn_once(warning)
         self.emit_notices(target)
 
-    def _reasons_not_to_change(
-        self, account: Account, overtaking_run: str
-    ) -> Iterator[NamedWarning]:
+    def _reasons_not_to_change(self, target: Target, overtaking_run: str) -> Iterator[NamedWarning]:
+        account = target.account
+        if warning := self.change_tracker.other_machine(target):
+            yield warning
         if warning := self.change_tracker.compare(account):
             yield warning
         if overtaking_run and not self.change_tracker.has_work_of(account, overtaking_run):

@@ -55,6 +55,8 @@ for f in "$d/preflight-tui/notes/${note_prefix-}"*.json; do
 done
 f=$d/preflight-tui/notes/${note_file-} value=
 [ ! -f "$f" ] || { read -r value <"$f"; add note "$value"; }
+f=$d/preflight-tui/notes/identity.json
+[ -f "$f" ] && read -r value <"$f" && add identity_note "$value"
 # This comes last, because a syntax error in the file ends the shell.
 trap 'printf %s "$report"; exit 0' EXIT
 for f in /etc/os-release /usr/lib/os-release; do
@@ -181,6 +183,8 @@ def parse_probe(text: str) -> Probe:
             has_launcher="launcher" in values,
             change_notes=tuple(value for key, value in pairs if key == "change_note"),
             note=values.get("note", ""),
+            machine_id=values.get("machine_id", ""),
+            identity_note=values.get("identity_note", ""),
         ),
         pid_scope="-".join(hashlib.sha256(part.encode()).hexdigest()[:6] for part in scope),
         has_gzip="gzip" in values,

@@ -84,6 +84,8 @@ class WindowsTarget:
             has_launcher=hello.get("has_launcher") is True,
             change_notes=tuple(str(hello.get("change_notes", "")).splitlines()),
             note=str(hello.get("note", "")).strip(),
+            machine_id=str(hello.get("machine_id", "")),
+            identity_note=str(hello.get("identity_note", "")).strip(),
         )
         if hello.get("has_write_filter"):
             warnings = await write_filter_warnings(self, self.name)

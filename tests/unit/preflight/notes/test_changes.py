@@ -356,13 +356,16 @@ def test_an_untracked_file_is_an_edit_only_where_a_playbook_would_read_it(office
 @pytest.mark.parametrize(
     "env", [{"PATH": "/nowhere"}, {"GIT_TEST_ASSUME_DIFFERENT_OWNER": "1"}], ids=["none", "refuses"]
 )
-def test_without_an_answer_from_git_nothing_is_compared(office, monkeypatch, env):
-    account = applied(office)
+def test_without_an_answer_from_git_any_commit_may_be_newer(office, tmp_path, monkeypatch, env):
+    account, empty = applied(office), repository(tmp_path / "empty")
     git(office, "checkout", "HEAD~")
     for name, value in {"GIT_CONFIG_GLOBAL": os.devnull, "GIT_CONFIG_NOSYSTEM": "1", **env}.items():
         monkeypatch.setenv(name, value)
-    assert read_checkout(office, "site.yml") == Checkout()
-    assert not is_warned(office, account)
+    cause = "cannot run git" if "PATH" in env else "dubious ownership"
+    assert cause in str(ChangeTracker(settings(office)).compare(account))
+    assert not is_warned(office, account, project="another")
+    assert not is_warned(office, applied(office))  # that apply has recorded no commit
+    assert not is_warned(empty, account)
 
 
 def test_a_project_that_was_never_committed_has_no_commit(office, tmp_path):

@@ -50,6 +50,15 @@ function Read-Notes([string]$Prefix) {
     $lines
 }
 
+function Get-MachineId {
+    try {
+        [Microsoft.Win32.Registry]::GetValue('HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Cryptography', 'MachineGuid', '')
+    }
+    catch {
+        $Error.Clear()
+    }
+}
+
 function Send-Hello([object]$Request) {
     $Agent.Token = $Request.token
     Update-Environment
@@ -66,6 +75,8 @@ function Send-Hello([object]$Request) {
         has_launcher = [IO.File]::Exists("$env:ProgramFiles/Preflight Apps/changed")
         change_notes = [string](Read-Notes $Request.notes)
         note = [string](Read-Notes $Request.note)
+        identity_note = [string](Read-Notes 'identity')
+        machine_id = [string](Get-MachineId)
         profile = "$env:USERPROFILE"
         hostname = [Environment]::MachineName
         mac = [string](Get-MainMacAddress)
