@@ -34,7 +34,7 @@ def hidden_action_files(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iter
             continue
         for param in dict.fromkeys((*builtin.sources, *builtin.optional_sources)):
             for name in source_names(task, param, plans) if param in task.params else ():
-                if warning := _hidden(task, name, folders_for(name, folders)):
+                if warning := _hidden(task, name, folders):
                     yield task.warning(warning)
 
 
@@ -42,7 +42,7 @@ def _hidden(task: TaskSpec, name: str, folders: Sequence[Path]) -> NamedWarning 
     first_part = name.replace("\\", "/").partition("/")[0]
     if first_part in ("", ".", "..") or bundled_name(name):  # the path is explicit
         return None
-    matches = [folder for folder in folders if os.path.exists(folder / name)]
+    matches = [folder for folder in folders_for(name, folders) if os.path.exists(folder / name)]
     searched_last = folders[len(without_role_folders(folders)) :]
     own = next((folder for folder in matches if folder in searched_last), None)
     if own is None or matches[0] in (own, own.parent, task.file.parent):

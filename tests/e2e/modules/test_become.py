@@ -77,7 +77,7 @@ def test_builtins_run_as_root_without_leaking_the_password(
     """The password contains shell metacharacters."""
     sandbox = BecomeSandbox(tmp_path, account)
     sandbox.write(playbook(sandbox, become))
-    first = sandbox.run("apply", "site.yml", "--output", "json")
+    first = sandbox.run("apply", "site.yml", "-t", "localhost", "--output", "json")
     assert first.code == 0, first.out
     result = finished_tasks(first.out)
     assert {str(event["status"]) for event in result.values()} == {"changed"}
@@ -85,7 +85,9 @@ def test_builtins_run_as_root_without_leaking_the_password(
     made = sandbox.folder / "kept" / "f"
     assert (made.read_text(encoding="utf-8"), owner_of(made)) == ("a\nb", "root")
     assert "made" in sandbox.accounts()
-    second = finished_tasks(sandbox.run("apply", "site.yml", "--output", "json").out)
+    second = finished_tasks(
+        sandbox.run("apply", "site.yml", "-t", "localhost", "--output", "json").out
+    )
     assert [second[name]["status"] for name in ("folder", "file", "account")] == ["ok"] * 3
     seen = (sandbox.folder / "processes").read_text(encoding="utf-8", errors="replace")
     assert "sudo" in seen
@@ -107,7 +109,7 @@ def test_sudo_refusal_has_its_own_reason(
 ) -> None:
     sandbox = BecomeSandbox(tmp_path, "asks")
     sandbox.write(playbook(sandbox, become, secret=secret))
-    outcome = sandbox.run("apply", "site.yml", "--output", "json")
+    outcome = sandbox.run("apply", "site.yml", "-t", "localhost", "--output", "json")
     assert outcome.code == 1
     failed = [
         event for event in finished_tasks(outcome.out).values() if event["status"] == "failed"
@@ -130,7 +132,7 @@ def test_a_wrong_password_in_a_loop_is_tried_once(tmp_path: Path) -> None:
         "  - file: {dest: /x, content: x}\n"
         "    become: {user: plain}\n"
     )
-    outcome = sandbox.run("apply", "site.yml", "--output", "json")
+    outcome = sandbox.run("apply", "site.yml", "-t", "localhost", "--output", "json")
     assert outcome.code == 1
     assert log.read_text(encoding="utf-8").count("incorrect password attempt") == 1
 
@@ -139,7 +141,7 @@ def test_become_a_user_other_than_root(tmp_path: Path) -> None:
     sandbox = BecomeSandbox(tmp_path, "free")
     become = "become: {user: plain}"
     sandbox.write(f"{become}\ntasks:\n  - shell: {{cmd: id, args: [-un]}}\n")
-    outcome = sandbox.run("apply", "site.yml", "--output", "json")
+    outcome = sandbox.run("apply", "site.yml", "-t", "localhost", "--output", "json")
     assert [event["message"] for event in finished_tasks(outcome.out).values()] == ["plain"]
 
 
@@ -153,7 +155,7 @@ def test_tasks_needing_root_are_refused_up_front_without_become(tmp_path: Path) 
         "  - name: third\n    reboot: {}\n    become: true\n"
         "  - name: never\n    user: {name: made}\n    when: facts.os.family == 'windows'\n"
     )
-    outcome = sandbox.run("apply", "site.yml", "--output", "json")
+    outcome = sandbox.run("apply", "site.yml", "-t", "localhost", "--output", "json")
     assert outcome.code == 3
     (refused,) = [event for event in events(outcome.out) if event["type"] == "plan_refused"]
     listed = cast("list[Fields]", refused["violations"])
@@ -180,7 +182,7 @@ def test_cancel_kills_root_processes(tmp_path: Path, account: str, trap: str) ->
         "become: {password: '{{ vars.secret }}'}\n"
         f"tasks:\n  - shell: {{cmd: sh, args: [-c, {script}]}}\n"
     )
-    with sandbox.start("apply", "site.yml", "--output", "json") as running:
+    with sandbox.start("apply", "site.yml", "-t", "localhost", "--output", "json") as running:
         running.until('"up"')
         wait_until(lambda: len(sleepers(seconds)) == 2)  # forked, but perhaps not yet executed
         running.send(signal.SIGINT)

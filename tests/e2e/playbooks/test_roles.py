@@ -421,7 +421,8 @@ def test_order_of_the_search_is_the_same_in_a_run_and_in_a_bundle(site, tmp_path
         site.write(f"roles/kiosk/{name}", name)
     site.write("old", "project")
     site.write("hosts", "project")
-    site.playbook({"uses": "kiosk"}, copies(site, "./hosts") | {"when": "facts.hostname == ''"})
+    call = {"uses": "kiosk", "ignore_warnings": ["action_file_hidden"] * (place == "actions")}
+    site.playbook(call, copies(site, "./hosts") | {"when": "facts.hostname == ''"})
     expected = {"out": "templates/both", "both.out": "files/both", "raw.out": "templates/raw"}
     expected |= {"copy/a": "files/films/a", "old.out": "files/old", "hosts.out": "templates/hosts"}
     if place == "actions":

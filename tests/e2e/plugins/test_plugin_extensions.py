@@ -34,7 +34,8 @@ def executable_folder():
 
 
 def applying(plugins):
-    return ["apply", "site.yml", "--output", "json", "--plugin-dir", plugins, "--plugin-dir-only"]
+    flags = ["--output", "json", "--plugin-dir", plugins, "--plugin-dir-only"]
+    return ["apply", "site.yml", "-t", "localhost", *flags]
 
 
 def save(folder, template):
@@ -332,12 +333,12 @@ def test_every_refusal_of_become_has_its_code(tmp_path):
     first = {"file": {"dest": f"{tmp_path}/first", "content": ""}}
     write(tmp_path, first, probe(become=True))
     for command in ("validate", "apply"):
-        outcome = run(tmp_path, command)
+        outcome = run(tmp_path, command, "-t", "localhost")
         assert (outcome.code, "plugin_become" in outcome.out) == (2, True)
     assert not (tmp_path / "first").exists()
     keys = {"become": True, "ignore_errors": True}
     write(tmp_path, probe(**keys), probe(for_each=[1, 2], **keys))
-    finished = events(run(tmp_path), "task_finished")
+    finished = events(run(tmp_path, "apply", "-t", "localhost"), "task_finished")
     assert [event["reason"] for event in finished] == ["plugin_become"] * 2
 
 

@@ -79,7 +79,7 @@ def write_project(folder: Path) -> None:
         {"name": "Loop", "for_each": [1], "shell": {"cmd": "echo", "args": [secret]}},
     ]
     tasks = [{**task, "ignore_errors": True} for task in tasks]
-    (folder / "site.yml").write_text(json.dumps({"tasks": tasks}))
+    (folder / "site.yml").write_text(json.dumps({"targets": "localhost", "tasks": tasks}))
 
 
 def forms(secret: str) -> list[str]:

@@ -87,7 +87,7 @@ def test_an_account_gets_the_new_id_of_its_group(apply, folder):
 def test_a_local_account_can_use_its_new_group(folder):
     sandbox = BecomeSandbox(folder, "free")
     sandbox.write(playbook(join_and_use_a_group("plain", folder)))
-    outcome = sandbox.run("apply", "site.yml")
+    outcome = sandbox.run("apply", "site.yml", "-t", "localhost")
     assert (folder / "films/day").is_dir(), outcome
 
 
@@ -104,7 +104,7 @@ def test_the_old_local_shell_goes_on_if_sudo_refuses(folder):
             [{"directory": {"path": f"{folder}/a"}}, leave, {"directory": {"path": f"{folder}/b"}}]
         )
     )
-    outcome = sandbox.run("apply", "site.yml")
+    outcome = sandbox.run("apply", "site.yml", "-t", "localhost")
     assert (folder / "b").is_dir(), outcome
 
 
