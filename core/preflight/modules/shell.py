@@ -288,9 +288,12 @@ class CommandModule:
 
     @asynccontextmanager
     async def marking(
-        self, path: str | None, folder: str | None, ctx: TaskContext
+        self, path: str | None, folder: str | None, ctx: TaskContext, *, has_begun: bool = False
     ) -> AsyncGenerator[TaskContext]:
-        """Mark ``path`` as unfinished, until the command in the block has succeeded."""
+        """Mark ``path`` as unfinished, until the command in the block has succeeded.
+
+        With ``has_begun``, the command's own script writes the mark, and this only ends it.
+        """
         if path is None or ctx.dry_run:
             yield ctx
             return
@@ -310,7 +313,8 @@ class CommandModule:
                     ctx.pipeline.on_still_pending()
 
         early = replace(ctx, next_checks=None)  # they travel with the last request
-        await self.inspect_created(path, folder, early, "begin")
+        if not has_begun:
+            await self.inspect_created(path, folder, early, "begin")
         try:
             yield replace(early, on_command=on_command)
         except ModuleError as exc:
@@ -394,12 +398,10 @@ class ShellModule(CommandModule):
         params = bind_shell(args)
         params = replace(params, env=self.with_guards(params.env, ctx))
         path = params.creates if params.unless is None else None
-        # The script knows only the exit code, and not what the task's conditions make of it.
-        if self.can_mark_in_script and ctx.accepts_result is None and not ctx.dry_run:
+        if self.can_mark_in_script and _ends_own_mark(params, ctx):
             path = None
-        else:
-            params = replace(params, creates=None)
-        async with self.marking(path, params.working_dir, ctx) as inner:
+        has_begun = self.can_mark_in_script
+        async with self.marking(path, params.working_dir, ctx, has_begun=has_begun) as inner:
             result = await self.run(params, _env(params), inner)
             self.record(result, inner)
             if problem := _start_failure(params, result):
@@ -420,11 +422,12 @@ class ShellModule(CommandModule):
             script = in_session(_enter(params.working_dir) + launch, ctx.become)
         else:
             script = in_session(_script(params), ctx.become)
-        if params.creates is not None and params.unless is None:
+        if params.creates is not None and params.unless is None and not ctx.dry_run:
             from preflight.modules.unfinished import exec_marked
 
             path = posixpath.join(params.working_dir or "", params.creates)
-            return await exec_marked(script, path, ctx, stdin=stdin, env=env)
+            ends = _ends_own_mark(params, ctx)
+            return await exec_marked(script, path, ctx, stdin=stdin, env=env, ends=ends)
         # Only the guard of a built-in action gets here with a batch. A NUL must fail it alone.
         if ctx.batch is not None and not stdin and "\0" not in "".join(env.values()):
             exports = "".join(f"export {name}={shlex.quote(text)}\n" for name, text in env.items())
@@ -435,6 +438,15 @@ class ShellModule(CommandModule):
                     ctx.output("err", line)
                 return answer
         return await ctx.exec(script, stdin=stdin, env=env, stream=True)
+
+
+def _ends_own_mark(params: ShellParams, ctx: TaskContext) -> bool:
+    """Return whether the command can run in a subshell, after which its script ends the mark.
+
+    The script knows only the exit code, and not what the task's conditions make of it. In a
+    subshell, ``$$`` is not the process that an ``exec`` replaces.
+    """
+    return ctx.accepts_result is None and "$$" not in (params.script or "")
 
 
 def _is_accepted(result: ExecResult, ctx: TaskContext) -> bool:

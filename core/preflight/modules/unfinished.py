@@ -40,9 +40,9 @@ def mark_functions(path: str) -> str:
 
 
 async def exec_marked(
-    script: str, path: str, ctx: TaskContext, *, stdin: bytes, env: Mapping[str, str]
+    script: str, path: str, ctx: TaskContext, *, stdin: bytes, env: Mapping[str, str], ends: bool
 ) -> ExecResult:
-    """Run a command and keep the mark of its path, in one round trip."""
+    """Mark ``path`` and run a command in one round trip, which also ``ends`` the mark if asked."""
     marker = f"preflight-not-created-{secrets.token_hex(8)}"
 
     def output(name: Stream, line: str) -> None:
@@ -54,6 +54,10 @@ async def exec_marked(
 
     own = [name for name in _OWN_VARIABLES if name in env]
     exports = "".join(f"export {name}={shlex.quote(env[name])}\n" for name in own)
+    others = {name: value for name, value in env.items() if name not in own}
+    if not ends:
+        whole = f"{mark_functions(path)}pf_begin\n{exports}{script}"
+        return await ctx.exec(whole, stdin=stdin, env=others, stream=True)
     # The outer shell has no stderr while it waits, or it would report a command that was killed.
     # Its trap runs only when the command has ended, so a cancel waits for the command's cleanup.
     whole = f"""{mark_functions(path)}\
@@ -66,6 +70,5 @@ if [ $pf_code != 0 ]; then pf_failed; exit $pf_code; fi
 pf_done
 pf_exists || echo {marker} >&2
 """
-    others = {name: value for name, value in env.items() if name not in own}
     result = await replace(ctx, output=output).exec(whole, stdin=stdin, env=others, stream=True)
     return replace(result, stderr=result.stderr.replace(f"{marker}\n".encode(), b""))
