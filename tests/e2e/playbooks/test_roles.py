@@ -591,7 +591,8 @@ def test_bundle_takes_no_inventory_for_a_plugins_param(site, tmp_path):
     inventory_named_hosts(site)
     plugin = "preflight-plugin-marker_file"
     site.write(f"plugins/{plugin}", (PLUGINS / plugin).read_text()).chmod(0o755)
-    role(site, {"module": "marker_file", "params": {"path": "/marker", "content": "hosts"}})
+    task = {"module": "marker_file", "params": {"path": "/marker", "content": "hosts"}}
+    role(site, task | {"ignore_warnings": ["plugin_path_undeclared"]})
     site.write("roles/kiosk/files/hosts", "the role's own")
     _, content = bundled(site, tmp_path)
     assert b"the role's own" in content
