@@ -232,8 +232,9 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
             and previous.incomplete is Cause.DIED
             and previous.run_id == run.run_id
         )
+        is_not_created = event.reason == Reason.NOT_CREATED
         # A loop that is ok or changed has a reason if an item was ignored or could not tell.
-        is_complete = event.status in ("ok", "changed") and not event.reason
+        is_complete = event.status in ("ok", "changed") and (is_not_created or not event.reason)
         is_for_unknown_content = is_complete and event.sources_changed
         has_set_its_values = is_complete and not is_for_unknown_content
         if previous is not None and has_begun_change and not has_set_its_values:
@@ -246,7 +247,7 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
         elif _would_change(run, event) or event.reason in WITHHELD:
             self._add(replace(entry, differs=True))
         elif is_complete:
-            self._add(replace(entry, was_applied=has_begun_change))
+            self._add(replace(entry, was_applied=has_begun_change, differs=is_not_created))
         elif event.reason == Reason.WHEN_FALSE:
             self._add(replace(entry, was_applied=has_begun_change, is_disabled=True))
         elif event.status != "cancelled":

@@ -87,3 +87,10 @@ def test_failure_that_made_nothing_leaves_no_mark(site):
     as_colleague(site)
     site.write("video", "copied by hand")
     site.apply()
+
+
+@pytest.mark.parametrize("keys", [{}, {"ignore_errors": True}])
+def test_command_that_does_not_create_its_path_stays_pending(site, keys):
+    site.playbook(make("printf note >&2", **keys))
+    assert "not-created" not in site.apply("-v")
+    assert "to apply" in site.run("status")

@@ -92,6 +92,7 @@ class TaskReport:
         self.to_save_bytes: dict[int, int] = {}
         self._sent_bytes = 0
         self._made_change = False
+        self._is_still_pending = False
 
     @property
     def name(self) -> str:
@@ -141,6 +142,9 @@ class TaskReport:
     def record_change(self) -> None:
         """Record that the target has changed, whatever the task's status will be."""
         self._made_change = True
+
+    def record_still_pending(self) -> None:
+        self._is_still_pending = True
 
     def record_sent(self, size: int) -> None:
         self._sent_bytes += size
@@ -250,6 +254,8 @@ class TaskReport:
         if reason == Reason.NOT_AS_REVIEWED:
             self.refusal_reason = Reason.NOT_AS_REVIEWED
         self._review.finish(status, self.refusal_reason or reason, self.name)
+        if self._is_still_pending and status in ("ok", "changed"):
+            reason = reason or Reason.NOT_CREATED
         outlook = self._review.outlook if self._context.dry_run else None
         if status in ("failed", "cancelled"):
             outlook = None

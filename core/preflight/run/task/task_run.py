@@ -373,6 +373,7 @@ class TaskRun:
             before_change=self._journal.note_on_target,
             after_upload=partial(self._journal.note_on_target, is_late=True),
             on_changed=self.report.record_change,
+            on_still_pending=self.report.record_still_pending,
             seconds_left=self._seconds_left,
             has_own_timeout=self._spec.timeout is not None or self._context.check_has_own_timeout,
             is_health_check=self._spec.is_health,
