@@ -1,4 +1,4 @@
-"""Measure what it costs to tell every waiting machine of a halt, and to refuse the held change.
+"""Measure what it costs to tell every waiting machine of a halt, and to refuse an apply.
 
 One OpenSSH server plays all targets. The last one has a proxy of its own, which counts the logins,
 round trips and bytes of one waiting machine. A rollout that has nothing to change makes the same
@@ -83,7 +83,7 @@ def measure(command: str, folder: Path, line: Proxy, expected_code: int) -> str:
 
 
 def main() -> int:
-    """Measure and print. The exit code is 1 if a waiting machine gets the held change."""
+    """Measure and print. The exit code is 1 if a waiting machine gets the bad change."""
     parser = argparse.ArgumentParser()
     parser.add_argument("--waiting", type=int, default=200)
     names = [f"pc-{number}" for number in range(parser.parse_args().waiting + 1)]

@@ -6,7 +6,7 @@ import shutil
 from tests.support.site import Site, sh
 
 FLAGS = ["--waves", "1,1,rest", "--soak", "10ms"]
-HELD = f"held back: Player, whose rollout failed on a (applied by {getpass.getuser()})"
+OPEN = f"a halt is open at a, where a rollout with Player stopped (applied by {getpass.getuser()})"
 
 
 def halted_site(folder, *, has_record=False, old_page="home"):

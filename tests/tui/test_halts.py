@@ -1,4 +1,4 @@
-"""After a halt, the console says what is held, and applies with that rollout's flags."""
+"""After a halt, the console shows the open halt, and applies with that rollout's flags."""
 
 import pytest
 
@@ -8,7 +8,7 @@ from preflight_tui.console.app import ConsoleApp
 from tests.support.halted_site import FLAGS, halted_site
 from tests.tui.harness import open_app
 
-HELD = "held back: Player, whose rollout failed on a"
+OPEN = "a halt is open at a"
 
 
 @pytest.mark.tier("full", "False", "True")
@@ -21,7 +21,7 @@ async def test_home_applies_with_the_halted_rollouts_flags(tmp_path, monkeypatch
     app, started = ConsoleApp(), []
     app.start_run = started.append
     async with open_app(app) as ui:
-        await ui.sees("the rollout of site.yml stopped" if has_record else HELD)
+        await ui.sees(OPEN)
         await ui.press("a", "A")
         await ui.sees("In 3 waves", "Switch to all at once")
         await ui.press("y")
@@ -43,7 +43,7 @@ async def test_a_refused_apply_goes_on_by_a_rollout_not_a_retry(console, tmp_pat
         assert rollout_again.command(ui.app.store, folder).endswith(" ".join(FLAGS))
         await ui.sees("2 left alone", "r apply again")
         await ui.press("r")
-        await ui.sees("Apply in waves", HELD)
+        await ui.sees("Apply in waves", OPEN)
         await ui.press("r")
         await ui.until(lambda: ui.app.next_command)
         assert ui.app.next_command == ["apply", *FLAGS, "--for-run", str(folder)]
@@ -56,7 +56,7 @@ async def test_a_review_is_applied_with_the_halted_rollouts_flags(console, tmp_p
         differences = ui.app.store.differences
         differences.select(differences.groups(), on=True)
         review.ask(ui.app)
-        await ui.sees(HELD, "In waves, because of the halt")
+        await ui.sees(OPEN, "In waves, because of the halt")
         await ui.press("A")
         await ui.until(lambda: ui.app.next_command)
         assert ui.app.next_command == ["apply", *FLAGS, "--reviewed", str(folder / "reviewed.json")]

@@ -45,7 +45,7 @@ from preflight.engine.concurrent_runs import (
     without_released,
 )
 from preflight.engine.config_paths import plugins_with_config_files, with_config_paths
-from preflight.engine.halted_changes import HaltedChanges, is_edited
+from preflight.engine.halts import settle_halts, with_halt_settings
 from preflight.engine.note_settings import change_settings, note_settings
 from preflight.engine.preparation import Prepared
 from preflight.engine.process_count import process_count
@@ -89,6 +89,7 @@ from preflight.records.run_folders import (
 from preflight.request import forget_request, save_request
 from preflight.run.link.protocol import is_listening
 from preflight.run.link.server import LinkServer
+from preflight.run.rollout.halt_rules import RolloutHalts
 from preflight.run.rollout.outcome import RolloutOutcome
 from preflight.run.rollout.planning import (
     left_behind,
@@ -228,7 +229,7 @@ class Engine:
         self._context = self._config.create_context(
             self.bus, self.control, self._trace, self.bus.hide, recorder
         )
-        self._halts = HaltedChanges(prepared, self._config.bases)
+        self._halts = RolloutHalts()
         self._inspector = Inspector(
             prepared.discovery, emit=self.bus.emit, settings=prepared.settings
         )
@@ -289,7 +290,7 @@ class Engine:
             if to_ask:
                 self._use_config_paths(await with_config_paths(self._prepared, to_ask))
             await self._read_checkout()  # only now are all the files known that the run reads
-            await self._recall_halts()
+            self._recall_halts()
             await self._note_asked_checks()
             self._workers = await self._start_workers()
             if not claims_early:
@@ -336,7 +337,6 @@ class Engine:
         self._prepared = prepared
         self._config = replace(self._config, discovery=prepared.discovery)
         self._context = replace(self._context, module_inputs=self._config.module_inputs_lookup())
-        self._halts = HaltedChanges(prepared, self._config.bases)
 
     def add_sink(self, sink: Sink) -> None:
         """Send every event of the run to ``sink``."""
@@ -518,7 +518,7 @@ class Engine:
             if digests:
                 self.bus.add_sink(partial(record_asked, project, playbook, digests))
 
-    async def _recall_halts(self) -> None:
+    def _recall_halts(self) -> None:
         """Complete the notes' settings with the commit, the soak, and what the record knows."""
         notes, changes = self._config.notes, self._config.change_settings
         if not (notes and notes.run_id and changes):
@@ -528,10 +528,10 @@ class Engine:
             notes,
             origin=replace(notes.origin, user=by.user, commit=by.commit, has_edits=by.has_edits),
             has_soak=bool(self._rollout and self._rollout.soak_ms),
-            recorded_halts={} if self._rollout else await self._halts.recorded(),
         )
+        notes = with_halt_settings(self._prepared, notes, self._rollout or self._rollout_of_apply)
         self._config = replace(self._config, notes=notes)
-        self._context = replace(self._context, notes=notes, are_edited=self._halts.are_edited)
+        self._context = replace(self._context, notes=notes)
 
     async def _open_record(self) -> None:
         """Start the run's record, and serve it to consoles."""
@@ -614,6 +614,8 @@ class Engine:
         prepared, retry, bases = self._prepared, self._request.retry, self._config.bases
         if bases is None or retry is None:
             return
+        from preflight.engine.edited_tasks import is_edited
+
         plans = {plan.host.name: plan for plan in prepared.plans if plan.host.name in retry.passed}
         if edited := [
             name
@@ -664,7 +666,7 @@ class Engine:
             plugin_folders=prepared.discovery.listings(last_failure),
             warnings=self._warnings,
             rollout=self._rollout,
-            halted_changes=self._halts.blame_absent,
+            halts=self._halts,
             rollout_of_apply=self._rollout_of_apply,
             started_by="@".join(filter(None, [_user(), socket.gethostname()])),
             checkout=changes.checkout if changes else Checkout(),
@@ -683,7 +685,10 @@ class Engine:
 
     async def _finish(self) -> None:
         """Note a halt or its end, and close all that could emit after ``run_finished``."""
-        await self._halts.tell_waiting_targets(self._plans, self._context, self._outcome)
+        if self._rollout is not None:
+            await settle_halts(
+                self._prepared, self._plans, self._context, self._outcome, self._halts
+            )
         await self._context.sudo.operator.close()
         await self._inspector.close()
         self._trace.close()

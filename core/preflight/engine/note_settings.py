@@ -41,7 +41,6 @@ def note_settings(
     definitions = task_definitions(prepared, Digests(b"")) if handlers else {}
     retried = _retried(prepared) if handlers or has_waves else None
     halted = last_changes(prepared.project.folder, playbook, halted_at)
-    hosts = {host.name for host in (*(p.host for p in prepared.plans), *prepared.unselected_hosts)}
     retried_run = Run(retried.started.run_id, retried.started.ts) if retried else None
     return NoteSettings(
         project=prepared.project.project,
@@ -53,16 +52,14 @@ def note_settings(
         retried=dict.fromkeys((p.host.name for p in prepared.plans if p.tasks), retried_run),
         retried_bases=_common_bases(retried) if retried else {},
         recorded_stops={name: _stop(prepared, name, run, outcome) for name, run, outcome in halted},
-        left_out=frozenset(host.name for host in prepared.project.hosts) - hosts,
         unchecked=frozenset(plan.host.name for plan in prepared.plans if not plan.health),
-        origin=_origin(request.rollout.over(playbook.rollout)),
+        origin=origin_of(request.rollout.over(playbook.rollout)),
         has_tags=bool(request.tags or request.skip_tags),
         changing_tasks=frozenset(task.key for task in playbook.main_tasks if not task.read_only),
         handlers=handlers,
         definitions={key: definitions[key] for key in handlers},
         builtin_steps=BuiltinSteps.of(playbook.main_tasks),
         has_waves=has_waves,
-        has_fleet=prepared.has_fleet,
         may_write=not request.dry_run,
     )
 
@@ -74,11 +71,12 @@ def recorded_origin(prepared: Prepared, started: RunStarted) -> Origin | None:
     except ConfigError:
         return None
     user = started.by.rpartition("@")[0]
-    origin = _origin(request.rollout)
+    origin = origin_of(request.rollout)
     return replace(origin, user=user, commit=started.commit, has_edits=started.has_edits)
 
 
-def _origin(options: RolloutOptions) -> Origin:
+def origin_of(options: RolloutOptions) -> Origin:
+    """Return a rollout's options as they would be typed."""
     waves = ",".join(map(str, options.waves)) if isinstance(options.waves, list) else options.waves
     waves, soak, limit = (
         "" if v is None else str(v) for v in (waves, options.soak, options.max_failed)

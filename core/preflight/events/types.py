@@ -569,8 +569,8 @@ class HealthChecked(Event, frozen=True, kw_only=True, tag="health_checked"):
 class NotedHalts(msgspec.Struct, frozen=True, kw_only=True):
     """What a target's note says about earlier rollouts. Times are starts of runs.
 
-    ``broken_at`` says when one broke each target: this one, or another with a change that this one
-    still needs. ``passed_at`` says when one last left this target healthy.
+    ``broken_at`` says when one broke each target: this one, or another with an open
+    halt. ``passed_at`` says when one last left this target healthy.
     ``has_later_apply`` means that an apply has followed the halt in ``halted_at``.
     ``gone_on`` has the id of each run whose halt kept this target waiting, and if it has gone on.
     """
@@ -584,12 +584,14 @@ class NotedHalts(msgspec.Struct, frozen=True, kw_only=True):
 class HaltNotice(msgspec.Struct, frozen=True, kw_only=True):
     """How a rollout that stopped at the machine ``broke`` concerns a target.
 
-    ``held``: the ``tasks`` would give it the very change that broke that machine.
-    ``edited``: they would change it, but the change has been edited since, so it is not held.
+    ``held``: it is another machine, which waits until the halt is closed.
     ``broken``: it is that machine, and the ``tasks`` changed it.
-    ``unproven``: it is that machine, but the rollout only ended before its soak did.
+    ``unproven``: it is that machine, and has yet to pass a soak.
+    ``edited``: only releases before 0.17 report this, for a change that they no longer held back.
 
-    ``tasks`` maps keys to names. ``applied`` is the rollout; a note of 0.8 lacks user and commit.
+    Unless it ``is_open``, no machine waits, as after a failure in the last wave.
+    ``tasks`` maps keys to names, which are empty for tasks that the playbook no longer has.
+    ``applied`` is the rollout; a note of 0.8 lacks user and commit.
     ``flags`` repeat its waves, soak and limit where the playbook differs, or are null if unknown.
     """
 
@@ -598,6 +600,7 @@ class HaltNotice(msgspec.Struct, frozen=True, kw_only=True):
     tasks: dict[str, str] = {}
     applied: LastChange = LastChange()
     flags: list[str] | None = None
+    is_open: bool = True
 
 
 class TargetFinished(Event, frozen=True, kw_only=True, tag="target_finished"):
@@ -799,6 +802,8 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
 
     ``status``: ok, failed, refused, cancelled or crashed. ``is_halted`` is about a rollout.
     Under ``--allow-offline``, a failed run may have the exit code 0.
+    After a rollout, ``open_halts`` has the playbook's open halts, and ``closed_halts`` those that
+    it has closed or found closed. In other runs, and before 0.17, ``open_halts`` is null.
     ``left_alone`` is how many of the failed targets ran no task: for a newer commit, or a halt.
     ``unhealthy`` is how many of them failed only their health checks, and ``no_login`` how many of
     the unreachable ones answered, but could not be logged in to.
@@ -812,6 +817,8 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     exit_code: int
     elapsed_ms: float = 0
     is_halted: bool = False
+    open_halts: list[HaltNotice] | None = None
+    closed_halts: list[HaltNotice] = []
     left_alone: int = 0
     unhealthy: int = 0
     no_login: int = 0

@@ -8,8 +8,7 @@ from preflight.system.listing import first_few
 _MAX_TASKS = 3
 _COMMIT_CHARS = 7
 _SENTENCES = {
-    "held": "held back: {tasks}, whose rollout failed on {machine}",
-    "edited": "not held: the change with {tasks} was edited after its rollout failed on {machine}",
+    "open": "a halt is open at {machine}, where a rollout{with_tasks} stopped",
     "broken": "a rollout{with_tasks} failed on {machine}",
     "unproven": "a rollout changed {machine}{with_tasks}, but ended before confirming its health",
 }
@@ -17,10 +16,9 @@ _SENTENCES = {
 
 def describe_halt(halt: HaltNotice) -> str:
     """Name the tasks, where their rollout stopped, and who ran it. It is not sanitized."""
-    tasks = first_few([*dict.fromkeys(halt.tasks.values())], _MAX_TASKS)
-    text = _SENTENCES[halt.kind].format(
-        tasks=tasks or "its change", with_tasks=tasks and f" with {tasks}", machine=halt.broke
-    )
+    tasks = first_few([*filter(None, dict.fromkeys(halt.tasks.values()))], _MAX_TASKS)
+    sentence = _SENTENCES["open" if halt.is_open else halt.kind]
+    text = sentence.format(with_tasks=tasks and f" with {tasks}", machine=halt.broke)
     applied = halt.applied
     origin = [f"applied by {applied.user}"] if applied.user else []
     if applied.commit:
@@ -30,5 +28,6 @@ def describe_halt(halt: HaltNotice) -> str:
 
 
 def describe_halt_with_fix(halt: HaltNotice) -> str:
-    """Also say how to end a hold, for a place that offers no next command."""
-    return describe_halt(halt) + (": fix or revert that change" if halt.kind == "held" else "")
+    """Also say how to close a halt, for a place that offers no next command."""
+    fix = ": fix or revert the change, and apply in waves" if halt.is_open else ""
+    return describe_halt(halt) + fix

@@ -39,6 +39,7 @@ from preflight.events import (
     HealthChecked,
     ItemFinished,
     RolloutPlanned,
+    RunFinished,
     RunStarted,
     TargetFinished,
     TargetStarted,
@@ -81,6 +82,7 @@ _RELEVANT = {
     b'{"type":"target_finished"': b"",
     b'{"type":"rollout_planned"': b"",
     b'{"type":"run_started"': b"",
+    b'{"type":"run_finished"': b'"broke"',
 }
 
 
@@ -467,6 +469,8 @@ class _Summary:
             for wave in event.waves:
                 for target in set(wave.targets).difference(wave.passed, event.offline):
                     self._ledger(target).mark_attempt(run, is_in_wave=True)
+        elif isinstance(event, RunFinished) and (event.open_halts or event.closed_halts):
+            self._settle_halts(reader, event)
         elif isinstance(event, RunStarted) and examines_tasks:
             self._begin_run(run, event, reader.groups)
 
@@ -614,19 +618,26 @@ class _Summary:
         Only a run that got through all its tasks shows that an earlier halt is over.
         """
         playbook, halts = reader.run.playbook, self._history(event.target).halts
-        attempt = self._ledger(event.target).attempts.get(playbook)
         is_plain = reader.started.rollout is None
         is_through = event.status == "ok" or (is_plain and event.reason in _ABOUT_HEALTH)
         earlier = halts.pop(playbook, [])
-        if is_through:  # a target says that it is broken whatever the tags
-            earlier = [each for each in earlier if each.kind != "broken"]
-        if is_through and not (attempt and attempt.has_tags):
-            earlier = []
-        elif event.counts.changed:  # that may be an edit of another task of the held change
-            earlier = [each for each in earlier if each.kind != "held"]
-        latest = {(each.broke, each.applied.run_id): each for each in (*earlier, *event.halts)}
+        latest = {each.broke: each for each in (*([] if is_through else earlier), *event.halts)}
         if latest:
             halts[playbook] = [*latest.values()]
+
+    def _settle_halts(self, reader: _Reader, event: RunFinished) -> None:
+        """Store the halts that a rollout has opened and closed, for the targets concerned."""
+        playbook, closed = reader.run.playbook, {each.broke for each in event.closed_halts}
+        for name, history in self._targets.items():
+            earlier = history.halts.pop(playbook, [])
+            latest = {each.broke: each for each in earlier if each.broke not in closed}
+            for each in event.open_halts or ():
+                if each.broke == name:
+                    latest[name] = each
+                elif name in reader.started.targets:
+                    latest[each.broke] = replace(each, kind="held")
+            if latest:
+                history.halts[playbook] = [*latest.values()]
 
     def _finish_target(self, run: Run, event: TargetFinished) -> None:
         tasks_ended = replace(event, status="ok") if event.reason in _ABOUT_HEALTH else event

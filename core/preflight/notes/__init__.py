@@ -19,9 +19,11 @@ The terms for rollouts:
 - A *soak* is the time for which a changed target must stay healthy before the rollout continues.
 - A target is *broken* if a rollout found it healthy and left it failing. It is *unproven* while it
   still has to pass a soak.
-- When a rollout halts, each target that was still waiting for the change gets an *entry* (a
-  ``Halt``) in its note. The entry's *suspects* are the tasks that may have caused the failure.
-- A waiting target has *gone on* once an apply has passed there without waiting for the broken one.
+- A rollout that stops early opens a *halt* at each target that it leaves broken or in its soak.
+  Every target that answered gets an *entry* (a ``Halt``) for it in its note. The entry's *suspects*
+  are the tasks that changed the broken target.
+- A halt is *closed* once the broken target has passed a soak, or the others have *gone on* in a
+  rollout that excluded it.
 
 Controllers with different releases share these files. Stored names and meanings must not change,
 and an older release drops the fields that it does not know when it rewrites a note.

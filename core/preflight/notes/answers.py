@@ -7,9 +7,6 @@ keys, and each ``..._at`` is the time at which a run started, or empty if there 
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
-from typing import TypeAlias
-
 import msgspec
 
 from preflight.notes.storage import Due, Halt, Origin, Run
@@ -43,7 +40,7 @@ class EarlierRollouts(msgspec.Struct, frozen=True):
     broken_at: str = ""
     # The last rollout without tags that left this target healthy.
     passed_at: str = ""
-    # The entries about other targets, which broke while this one was waiting.
+    # The halts that the target has been told of, open or closed.
     halts: tuple[Halt, ...] = ()
     # The runs that may explain this target's present state: the run that broke it and all that have
     # changed it since, or only the last run that changed it if it is not noted as broken. Another
@@ -60,8 +57,13 @@ class EarlierRollouts(msgspec.Struct, frozen=True):
     unproven_at: str = ""
     # That rollout, if the note lists it among the runs that began a change.
     unproven_run: Run | None = None
-    # The tasks whose last change came from `unproven_run`.
+    # The tasks that rollouts have changed since the target last ended a soak.
     unproven_tasks: frozenset[str] = frozenset()
+
+    @property
+    def last_pass(self) -> str:
+        """``passed_at``, unless the target may have failed or missed that rollout's soak."""
+        return "" if self.broken_at or self.unproven_at else self.passed_at
 
 
 class Stop(msgspec.Struct, frozen=True, kw_only=True):
@@ -74,45 +76,3 @@ class Stop(msgspec.Struct, frozen=True, kw_only=True):
     origin: Origin | None
     tasks: frozenset[str]
     is_broken: bool
-
-
-class Blame(msgspec.Struct, frozen=True):
-    """What earlier halts say about the machines that are absent from this rollout.
-
-    An *absent* machine has provided no note, because it did not answer or was not selected. Both
-    dictionaries map such a machine's name to the suspects of the halts at that machine.
-
-    For example, the task ``url`` broke machine ``a``, which is now switched off. ``unedited`` and
-    ``awaited`` are both ``{"a": {"url"}}``. Once the user edits the task, ``unedited`` is empty,
-    but ``awaited`` stays the same, because ``a`` should be the first to try the fix.
-    """
-
-    # The suspects of changes that are not known to have been edited. The rollout holds them back.
-    unedited: dict[str, set[str]]
-    # The suspects, edited or not, of the entries that still wait for the absent machine (see
-    # `halt_rules.open_entries`). That machine should try these tasks before any other gets them.
-    awaited: dict[str, set[str]]
-    # The absent machines to warn about, because an earlier rollout may have stopped there. These
-    # are the silent ones and the broken ones that were left out, unless the others' notes show that
-    # the recorded halt has ended.
-    stopped: set[str]
-
-
-BlameAbsent: TypeAlias = Callable[
-    [list[str], Mapping[str, EarlierRollouts], Mapping[str, set[str]]],
-    Awaitable[Blame],
-]
-"""``HaltedChanges.blame_absent(silent, notes, needs)``, which a rollout calls after its checks.
-
-- ``silent`` names the machines that should go first, but are offline or refused. This controller's
-  records stand in for their notes.
-- ``notes`` has the note of each machine that answered, by its name.
-- ``needs`` has the keys of the tasks that would change each of the machines in ``notes``.
-"""
-
-AreEdited: TypeAlias = Callable[[str, list[Halt]], Awaitable[list[bool | None]]]
-"""``HaltedChanges.are_edited(name, halts)``, for the entries in the note of the machine ``name``.
-
-It returns one answer for each entry: ``True`` if the user has edited the halted change, ``False``
-if not, and ``None`` if an upgrade of preflight hides the answer. Only ``True`` lifts the hold.
-"""

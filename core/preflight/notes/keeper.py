@@ -27,7 +27,6 @@ from preflight.notes.answers import EarlierRollouts, NotedHandler, Stop
 from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import (
     Due,
-    Halt,
     Note,
     Run,
     decode_note,
@@ -92,13 +91,6 @@ class NoteKeeper:
         return replace(earlier, has_later_apply=self._has_apply_since_halt())
 
     @property
-    def halts(self) -> tuple[Halt, ...]:
-        """The note's entries. The record stands in only if there is no note at all."""
-        if self._note == Note():
-            return self._settings.recorded_halts.get(self._name, ())
-        return self._note.halts
-
-    @property
     def own_stop(self) -> Stop | None:
         """The rollout that has stopped at this target. A soak in the note alone is no stop."""
         note, recorded = self._note, self._settings.recorded_stops.get(self._name)
@@ -152,12 +144,6 @@ class NoteKeeper:
         await self._update(edit)
         return self._note == self._stored
 
-    async def lift_hold(self, entries: Collection[Halt], tasks: Collection[str]) -> None:
-        """Lift the hold on ``tasks`` in these entries, although the tasks have made no change."""
-        released = partial(halts.without_suspects, entries, tasks)
-        self._found = released(self._found)  # so that a pass does not count as their proof
-        await self._update(released)
-
     async def note_health(
         self,
         health: HealthChecked,
@@ -183,7 +169,6 @@ class NoteKeeper:
         if self._was_healthy:  # noted now, because a run that is killed writes nothing more
             note = replace(note, unproven_at=self._run.started_at)
         note = restarts.with_change(self._settings, task, note)
-        note = halts.without_suspects(note.halts, [task], note)
         return replace(note, runs=latest([*note.runs, self._run]))
 
     def _settled(self, left: Collection[Due], statuses: Mapping[str, str], note: Note) -> Note:
@@ -192,6 +177,8 @@ class NoteKeeper:
             runs = {run.id for run in note.runs}
             kept = {task: run for task, run in note.changed_by.items() if run in runs}
             note = replace(note, changed_by=kept | own)
+            if self._settings.is_rollout and (note.unproven_at or note.broken_at):
+                note = replace(note, unproven_tasks=note.unproven_tasks.union(own))
         if self._name in self._settings.unchecked and not self._settings.has_tags:
             note = halts.proven(note)  # it has no health check that could ever prove it
         asked = self._handlers_asked
@@ -218,21 +205,25 @@ class NoteKeeper:
             has_broken = in_rollout and any(each.verdict == "healthy" for each in earlier.values())
             return halts.broken(self._settings, self._found, note) if has_broken else note
         if ends_soak or (health.phase == "after" and not self._settings.has_soak):
-            if not halts.was_broken(note) or (in_rollout and self._passes_wave(health)):
+            owes_earlier_soak = self._found.unproven_at or halts.was_broken(note)
+            if not owes_earlier_soak or (in_rollout and self._passes_wave(health)):
                 note = halts.proven(note)
         elif health.phase == "after" and self._has_changed:  # a repair must last through a soak too
             note = replace(note, unproven_at=self._run.started_at)
         if health.verdict is None:
             return note
-        return halts.healthy(self._settings, self._found, note, in_rollout=in_rollout)
+        return halts.healthy(self._settings, note, in_rollout=in_rollout)
 
     def _passes_wave(self, last_check: HealthChecked) -> bool:
-        """Return whether this check completes the target's wave, in a run that may end a halt.
+        """Return whether this check completes the target's wave in a rollout.
 
-        It does not if the soak was skipped, as happens after a failed task.
+        It does not if the soak was skipped, as happens after a failed task. A rollout with tags and
+        no soak might neither repair the bad change nor see it fail.
         """
-        has_skipped_soak = self._settings.has_soak and last_check.phase != "soak"
-        return self._settings.can_end_halts and not has_skipped_soak
+        settings = self._settings
+        if settings.has_soak:
+            return last_check.phase == "soak"
+        return not (settings.has_tags or settings.is_at_once)
 
     def _has_apply_since_halt(self) -> bool:
         stop = self._settings.recorded_stops.get(self._name)
@@ -260,7 +251,7 @@ class NoteKeeper:
 
     def _take_over(self, text: str) -> Note:
         """Take over the target's note if another run has written it, and return the current one."""
-        stored = halts.with_todays_steps(self._settings, decode_note(text))
+        stored = decode_note(text)
         if stored in (Note(), self._stored):  # unreadable, or nothing new
             return self._note
         if stored.runs and (last := stored.runs[-1]) != self._run:

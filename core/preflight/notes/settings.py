@@ -29,13 +29,15 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     # The basis of each task in that run. A part that differed between targets is empty.
     retried_bases: dict[str, Basis] = {}
     recorded_stops: dict[str, Stop] = {}  # by target, as this controller has recorded them
-    recorded_halts: dict[str, tuple[Halt, ...]] = {}  # by target, in case it has no note
-    # The inventory's targets that are excluded by name.
-    left_out: frozenset[str] = frozenset()
+    recorded_halts: tuple[Halt, ...] = ()  # open or closed, as this controller has recorded them
+    # The inventory's targets, except those that the run excludes by name.
+    awaitable: frozenset[str] = frozenset()
     unchecked: frozenset[str] = frozenset()  # the targets without health checks
     origin: Origin = Origin()  # of this run
+    playbook_origin: Origin = Origin()  # of a run without flags
     # The run has --tags or --skip-tags, so it may leave out tasks.
     has_tags: bool = False
+    skipped_tasks: frozenset[str] = frozenset()  # because of their tags
     # The tasks that are not read-only.
     changing_tasks: frozenset[str] = frozenset()
     # Maps each handler to its causes, the tasks in its `on_change`.
@@ -44,16 +46,14 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     builtin_steps: BuiltinSteps = BuiltinSteps()
     has_waves: bool = False
     has_soak: bool = False
-    has_fleet: bool = False  # it has several targets, and so could have waves
+    is_at_once: bool = False  # its only wave has all targets, and no soak
+    is_bypass: bool = False  # the operator has asked for that with flags
     may_write: bool = False
 
     @property
-    def can_end_halts(self) -> bool:
-        """Whether a healthy result of this run may end a halt.
-
-        A rollout with tags and no soak might neither repair the bad change nor see it fail.
-        """
-        return self.has_soak or not self.has_tags
+    def is_rollout(self) -> bool:
+        """Whether the run tries a change on one target first. Only such a run closes a halt."""
+        return self.has_waves and not self.is_at_once
 
     @property
     def run(self) -> Run:

@@ -73,24 +73,30 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
 
 class Halt(msgspec.Struct, frozen=True, kw_only=True):
-    """An *entry*: ``run`` broke ``target``, and halted before it reached the note's own target.
-
-    ``engine/halted_changes.py`` creates entries, and explains their two digests.
-    """
+    """An *entry*: the rollout ``run`` stopped early, and left ``target`` broken or in its soak."""
 
     run: Run
     target: str
-    # The keys of the tasks that changed `target`. See engine/change_digests.py for action keys.
+    # The keys of the tasks that changed `target`.
     tasks: frozenset[str]
-    # One digest of all those tasks together, so that no single value can be guessed from it.
+    # Always empty in a new entry, and never read. Releases before 0.17 cannot decode a note whose
+    # entries lack the field, and would then lose its pending restarts.
     digest: str
-    # The tasks that may be to blame, and have not run on the note's own target since.
+    # The tasks that may be to blame. Releases before 0.17 remove those that have run here.
     suspects: frozenset[str]
     # Releases before 0.9 neither write nor keep the following.
     origin: Origin | None = None
-    own_digest: str = ""  # with the variables of the note's own target
-    has_gone_on: bool = False  # an apply has since passed here, without waiting for ``target``
-    is_repaired: bool = False  # a later rollout has left ``target`` healthy; since 0.10
+    own_digest: str = ""  # only kept for releases before 0.17, which may have written it
+    has_gone_on: bool = False  # a rollout has since succeeded without ``target``
+    is_repaired: bool = False  # ``target`` has since passed its soak; since 0.10
+
+    @property
+    def is_closed(self) -> bool:
+        return self.has_gone_on or self.is_repaired
+
+    @property
+    def is_open(self) -> bool:
+        return bool(self.suspects) and not self.is_closed
 
     @property
     def key(self) -> tuple[Run, str]:
@@ -118,6 +124,7 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     broken_by: str = ""  # the id of that run; since 0.11 it stays until a soak has passed
     broken_origin: Origin | None = None  # of that run, since 0.9
     unproven_at: str = ""  # that rollout began a change, and has not ended its soak; since 0.10
+    unproven_tasks: frozenset[str] = frozenset()  # of all rollouts since a soak ended; since 0.17
 
 
 def latest(entries: Iterable[T]) -> tuple[T, ...]:

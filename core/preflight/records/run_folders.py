@@ -30,7 +30,7 @@ REFRESH_PREFIX = "refresh-"
 _ORDER_NAME = "order"
 _PASS_NAME = "watch"
 _RUN_ID = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,63}")
-_TAIL_BYTES = 64 * 1024  # how much of a record's end is read to find its last event
+_TAIL_BYTES = 64 * 1024  # how much of a record's end is read first, to find its last event
 
 
 class RecordWriter:
@@ -234,8 +234,11 @@ def read_run(folder: Path) -> PastRun:
     with path.open("rb") as file:
         first = decode(file.readline())
         size = file.seek(0, os.SEEK_END)
-        file.seek(max(0, size - _TAIL_BYTES))
-        lines = file.read().splitlines()
+        tail_bytes, lines = _TAIL_BYTES, list[bytes]()
+        start = size
+        while start and len(lines) < 2:  # the last event is long if it lists many open halts
+            start = file.seek(max(0, size - tail_bytes))
+            tail_bytes, lines = tail_bytes * 4, file.read().splitlines()
     last = decode(lines[-1]) if lines else None
     return PastRun(
         run_id=folder.name,

@@ -15,7 +15,7 @@ from preflight.events.bus import MoreOutput
 from preflight.interfaces.module import ItemResult, Module, Requirements, RunEnvironment
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
-from preflight.notes.answers import AreEdited, NotedHandler
+from preflight.notes.answers import NotedHandler
 from preflight.notes.changes import ChangeSettings, ChangeTracker
 from preflight.notes.keeper import NoteKeeper
 from preflight.notes.settings import NoteSettings
@@ -139,7 +139,6 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     written_tasks: WrittenTasks = msgspec.field(default_factory=WrittenTasks)
     state: StateStore | None = None
     notes: NoteSettings | None = None
-    are_edited: AreEdited | None = None
     change_settings: ChangeSettings | None = None
     module_inputs: Callable[[str], ModuleInputs] = lambda _: ModuleInputs()
     connection_scope: Callable[[TargetPlan], AbstractAsyncContextManager[None]] = lambda _: (

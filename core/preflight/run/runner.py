@@ -35,10 +35,10 @@ from preflight.events import (
 )
 from preflight.events.types import RECORD_FORMAT
 from preflight.events.warning_gate import warning_event
-from preflight.notes.answers import BlameAbsent
 from preflight.plan.planner import TargetPlan
 from preflight.project.checkout import Checkout
 from preflight.run.context import RunContext
+from preflight.run.rollout.halt_rules import RolloutHalts
 from preflight.run.scheduling.barriers import barriers_for
 from preflight.run.scheduling.limiter import SlotPool
 from preflight.run.target.target_run import TargetRun
@@ -82,7 +82,7 @@ class RunOptions(msgspec.Struct, frozen=True, kw_only=True):
     has_health: bool = False
     health_only: bool = False
     lacks_approved_target: bool = False
-    halted_changes: BlameAbsent | None = None
+    halts: RolloutHalts = msgspec.field(default_factory=RolloutHalts)
     rollout: RolloutPlan | None = None
     rollout_of_apply: RolloutPlan | None = None
     halted_at: list[str] = []
@@ -131,7 +131,7 @@ class Runner:
                 concurrency,
                 is_retry=bool(options.retry_of),
                 must_start_together=has_barrier or options.fail_fast,
-                halted_changes=options.halted_changes,
+                halts=options.halts,
             )
 
     async def run(self) -> int:
@@ -302,6 +302,8 @@ class Runner:
                 exit_code=code,
                 elapsed_ms=round(elapsed_s * 1000, 1),
                 is_halted=self._rollout is not None and self._rollout.halt is not None,
+                open_halts=self._options.halts.open_notices,
+                closed_halts=self._options.halts.closed_notices,
                 left_alone=endings["left_alone"],
                 unhealthy=endings["unhealthy"],
                 no_login=endings["no_login"],

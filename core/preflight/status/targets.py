@@ -37,7 +37,7 @@ from preflight.events import (
 )
 from preflight.events.types import timestamp
 from preflight.history.evidence import NOT_REACHED
-from preflight.history.findings import EDITS, Assessment, Cause, PendingTask, Uncertainty
+from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory, summarize_runs
 from preflight.project.inventory.hosts import Host
 from preflight.records.apps import App, AppList
@@ -199,14 +199,14 @@ class TargetStatus(msgspec.Struct, frozen=True):
 
     @property
     def halts(self) -> list[HaltNotice]:
-        """The halts that broke the target, or hold a change that is pending and not edited."""
+        """The open halts of the target's playbooks, and a rollout that has broken the target."""
         assessment = self.assessment or Assessment()
         return [
             halt
             for playbook, halts in self.history.halts.items()
             if playbook in assessment.playbooks
             for halt in halts
-            if halt.kind == "broken" or _is_still_held(halt, playbook, assessment)
+            if halt.kind == "broken" or (halt.is_open and halt.kind != "edited")
         ]
 
     @property
@@ -228,18 +228,6 @@ class TargetStatus(msgspec.Struct, frozen=True):
             return ""
         times = [task.at for task in self.assessment.pending if task.at]  # a due task may have none
         return min(times or filter(None, self.assessment.playbooks.values()), default="")
-
-
-def _is_still_held(halt: HaltNotice, playbook: str, assessment: Assessment) -> bool:
-    """Return whether a halt's change is still pending on the target, and has not been edited.
-
-    Any edit to the playbook may end the hold, because a notice lists only the tasks that this
-    target has not received.
-    """
-    is_edited = any(e.cause in EDITS and e.playbook == playbook for e in assessment.uncertainties)
-    if halt.kind != "held" or is_edited:
-        return False
-    return any(task.run_key in halt.tasks for task in assessment.pending)
 
 
 def _worst(verdicts: Sequence[Health]) -> Health | None:

@@ -213,17 +213,21 @@ class Observation:
         ``failure`` says why the playbook's last apply failed, if it did.
         """
         lead = f"{playbook}: the last apply failed ({failure});" if failure else playbook
-        held = {key: halt for halt in halts if halt.kind == "held" for key in halt.tasks}
-        # The held ones go first, since a summary has the detail of only one.
-        for key, name in sorted(changes.items(), key=lambda change: change[0] not in held):
-            if key in held:
-                detail = f"{playbook}: {describe_halt_with_fix(held[key])}"
+        halt = next((each for each in halts if each.is_open), None)
+        for key, name in changes.items():
+            if halt and key not in expected:
+                detail = f"{playbook}: {describe_halt_with_fix(halt)}"
                 self.found(task_cause(playbook, key), "drift", detail, name)
             elif key in expected:
                 self.passed(task_cause(playbook, key))
             else:
                 detail = f"{lead} would change: {name}"
                 self.found(task_cause(playbook, key), "drift", detail, name)
+
+    def add_own_halt(self, playbook: str, halt: HaltNotice) -> None:
+        """Note a halt that is open at this target, even if the target has been repaired."""
+        detail = f"{playbook}: {describe_halt_with_fix(halt)}"
+        self.found(f"{playbook}#halt:", "drift", detail, "open halt")
 
     def add_health(self, playbook: str, specs: Sequence[TaskSpec], event: HealthChecked) -> None:
         """Note each health check and each item of its loop."""

@@ -198,6 +198,10 @@ class PlaybookCheck:
         else:
             visit.give_up(name, f"{name}: {event.message or event.status}")
 
+        for halt in event.halts:
+            if halt.is_open and halt.broke == target:
+                observation.add_own_halt(name, halt)
+
         # What an apply is about to change has not drifted, nor has what a newer commit changed.
         changes = self._changes.pop(target, None)
         unchecked = self._unchecked.pop(target, ())

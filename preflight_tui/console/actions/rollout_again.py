@@ -75,7 +75,7 @@ def after_halt(store: Store, request: Request) -> tuple[list[Parts], list[str]]:
 
 
 def is_the_way_on(store: Store) -> bool:
-    """Return whether the run is a rollout, or an apply that was refused a held change."""
+    """Return whether the run is a rollout, or an apply that was refused because of a halt."""
     return store.waves.plan is not None or store.problems.halts.has_refused
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from preflight.events import Diagnostic, Event, HaltNotice, RunStarted, TargetFinished
+from preflight.events import Diagnostic, Event, HaltNotice, RunFinished, RunStarted, TargetFinished
 from preflight.history.halts import describe_halt
 from preflight.project.rollout import RolloutOptions
 from preflight.warnings import Warn
@@ -16,11 +16,11 @@ from preflight_tui.views.text.sanitize import one_line
 OPEN_HALT_HEADING = "A halt is open: an earlier rollout stopped at"
 ONE_FIRST = RolloutOptions(waves="1,rest")
 """Stands in for the waves of a halt whose note does not have them."""
-_RELEVANCE = ("held", "edited", "broken", "unproven")
+_RELEVANCE = ("held", "broken", "unproven", "edited")
 
 
 def noted_rollout(halts: Sequence[HaltNotice]) -> RolloutOptions | None:
-    """Return the flags of the rollout that halted, if known. That of a held change comes first."""
+    """Return the flags of the rollout that halted, if known."""
     for halt in _by_relevance(reversed(halts)):
         if halt.flags is not None:
             value = dict(zip(halt.flags[::2], halt.flags[1::2], strict=False)).get
@@ -57,11 +57,12 @@ class OpenHalts:
         self._has_waves = self._is_apply = self._is_rollout = False
         self._has_warned = False
         self.has_refused = False
-        """Whether a plain apply was refused a held change, as its retry would be."""
+        """Whether a plain apply was refused because of a halt, as its retry would be."""
         self._stopped_at: set[str] = set()
         self._offline: set[str] = set()
         self._gone_on: dict[str, bool] = {}  # by the halted run, if a machine has waited in it
         self._last_pass = ""
+        self._after_rollout: list[HaltNotice] | None = None
         self._old = OldHalts()
 
     def __call__(self, event: Event) -> None:
@@ -71,8 +72,8 @@ class OpenHalts:
             self._is_apply = event.mode == "apply"
             self._is_rollout = event.rollout is not None
         elif isinstance(event, TargetFinished):
-            if event.halts:
-                self._by_target[event.target] = event.halts
+            if halts := [halt for halt in event.halts if halt.kind != "edited"]:
+                self._by_target[event.target] = halts
             if noted := event.noted_halts:
                 self._last_pass = max(self._last_pass, noted.passed_at)
                 for run, has_gone_on in noted.gone_on.items():
@@ -82,47 +83,42 @@ class OpenHalts:
             # A rollout may have repaired the machine since the others were checked.
             still_open = (h for h in event.halts if h.kind == "broken" or not self._is_rollout)
             self._stopped_at.update(halt.broke for halt in still_open)
+        elif isinstance(event, RunFinished) and event.open_halts is not None:
+            self._after_rollout = [h for h in event.open_halts if h.applied.run_id != event.run_id]
         elif isinstance(event, Diagnostic) and event.code == Warn.ROLLOUT_STOPPED:
             self._has_warned = not self._has_waves
-            self.has_refused |= self._is_apply and self._has_warned and event.level == "error"
+            self.has_refused |= self._is_apply and bool(event.target) and event.level == "error"
+            if event.target:  # the playbook's waves, if any, change all machines at once
+                self._has_waves = self._is_rollout = False
 
     @property
     def stopped_at(self) -> list[str]:
-        """An edited change keeps no halt open: its entry outlasts the repair."""
         if notices := self.notices:
-            return sorted({halt.broke for halt in notices if halt.kind != "edited"})
+            return sorted({halt.broke for halt in notices})
         return self._old.stopped_at
 
     @property
     def notices(self) -> list[HaltNotice]:
-        halts = (halt for target in sorted(self._by_target) for halt in self._by_target[target])
+        if self._after_rollout is not None:
+            return self._after_rollout
+        halts = (h for name in sorted(self._by_target) for h in self._by_target[name] if h.is_open)
         unrepaired = self._stopped_at | self._offline
         return [halt for halt in halts if halt.broke in unrepaired and not self._is_over(halt)]
 
     def _is_over(self, halt: HaltNotice) -> bool:
         """Return whether the others have gone on. If none was waiting, a later pass shows it."""
-        if halt.kind != "broken" and not self._has_waves:  # a plain apply still heeds the entry
+        if halt.kind == "held" and not self._has_waves:  # a plain apply still heeds the entry
             return False
-        has_later_pass = halt.kind == "broken" and self._last_pass > halt.applied.at
+        has_later_pass = self._last_pass > halt.applied.at
         return self._gone_on.get(halt.applied.run_id, has_later_pass)
 
     @property
-    def broken_by_held_change(self) -> set[str]:
-        """Empty in a rollout, whose own halt says how to go on."""
-        if self._is_rollout:
-            return set()
-        return {halt.broke for halt in self.notices if halt.kind == "held"}
+    def to_begin_with(self) -> set[str]:
+        """The machines with an open halt. Empty in a rollout, whose own halt says how to go on."""
+        return set() if self._is_rollout else set(self.stopped_at)
 
     def lines(self) -> list[str]:
-        """Say "not held" only of a change whose machine is still broken, and if nothing is held."""
-        notices = self.notices
-        may_hold = self._is_rollout or any(halt.kind == "held" for halt in notices)
-        broken = {_key(halt) for halt in notices if halt.kind == "broken"}
-        return halt_lines(
-            halt
-            for halt in notices
-            if halt.kind != "edited" or (_key(halt) in broken and not may_hold)
-        )
+        return halt_lines(self.notices)
 
     def rollout(self, recorded: RolloutOptions | None = None) -> RolloutOptions:
         """Return the flags for the next apply. Those ``recorded`` here count if none are noted."""
@@ -133,4 +129,4 @@ class OpenHalts:
         has_halt = self.notices or self.stopped_at or self._has_warned
         if recorded and recorded != RolloutOptions() and has_halt:
             return recorded
-        return ONE_FIRST if self._has_warned else RolloutOptions()
+        return ONE_FIRST if has_halt and not self._has_waves else RolloutOptions()

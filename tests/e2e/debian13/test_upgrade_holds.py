@@ -68,7 +68,7 @@ def test_upgrade_releases_no_held_page(tmp_path, tmp_path_factory, version, cont
 
         assert '"edited"' not in site.run("status", "--output", "json")
         refusal = apply(code=1)
-        assert "is held, because its rollout stopped at a" in refusal
+        assert "a halt is open at a" in refusal
         assert "edited" not in refusal
         assert refusal.count("is pending") <= 1
         assert showing("bad") == [True, False]

@@ -1,4 +1,4 @@
-"""``groups`` and ``hostvars`` in runs, ``validate``, status, reviews, held changes and bundles."""
+"""``groups`` and ``hostvars`` in runs, ``validate``, status, reviews, halts and bundles."""
 
 from __future__ import annotations
 
@@ -122,7 +122,7 @@ def test_review_binds_what_a_waiting_task_reads(site: Site) -> None:
 
 
 @pytest.mark.tier("ci")
-def test_only_a_value_that_is_read_releases_a_held_change(site: Site) -> None:
+def test_only_a_value_that_is_read_fixes_a_halted_change(site: Site) -> None:
     health = [sh("! grep -qs 666 {{ target.name }}.conf")]
     site.playbook(
         write_list(site), targets="desks", health=health, rollout={"waves": [1], "soak": 0}
@@ -131,7 +131,7 @@ def test_only_a_value_that_is_read_releases_a_held_change(site: Site) -> None:
     site.edit("preflight.yml", "7001", "666")
     site.apply(code=1)
     make_unrelated_edits(site)
-    assert "held" in site.apply(code=1)
+    assert "A halt is open" in site.apply(code=1)
     assert site.read("spare.conf") == LISTED
     site.edit("preflight.yml", "666", "7002")
     site.apply()

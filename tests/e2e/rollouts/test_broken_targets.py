@@ -105,7 +105,7 @@ def test_a_target_that_broke_after_its_change_has_to_be_left_out_only_once(site)
     site.apply("-e", "style=bad", code=1)
     site.write("a.dead", "")
     assert "-t '!a'" in site.apply("-e", "style=new", code=1)
-    assert "going on without a" in site.apply("-e", "style=new", "-t", "!a")
+    site.apply("-e", "style=new", "-t", "!a")
     assert "halted" not in site.apply("-e", "style=newer", code=1)
     assert site.showing("newer") == "abc"
 
@@ -279,13 +279,15 @@ def switched_off(site, name):
 
 
 @pytest.mark.tier("full")
-def test_a_broken_target_that_is_switched_off_holds_its_change_but_not_the_fix(site):
+def test_a_broken_target_that_is_switched_off_makes_the_fix_wait_until_it_is_excluded(site):
     site.apply("-e", "style=bad", code=1)
     with switched_off(site, "a"):
         site.run("retry", code=1)
         assert "-t '!a'" in site.apply("-e", "style=bad", code=1)
         assert site.showing("bad") == "a"
-        assert "halted" not in site.apply("-e", "style=new", code=1)
+        site.apply("-e", "style=new", code=1)
+        assert site.showing("new") == ""
+        site.apply("-e", "style=new", "-t", "!a")
     assert site.showing("new") == "bc"
 
 
@@ -310,7 +312,7 @@ def test_a_broken_target_that_is_switched_off_holds_its_change_in_other_checkout
         assert "-t '!a'" in job.apply("--processes", "2", code=1)
     assert site.showing("bad") == "a"
     with switched_off(job := checkout("fixed", "new"), "a"):
-        assert "halted" not in job.apply(code=1)
+        job.apply("-t", "!a")
     assert site.showing("new") == "bc"
 
 
@@ -340,7 +342,8 @@ def test_a_halt_is_noted_in_a_group_that_comes_late_in_the_inventory(site):
     site.apply("-e", "style=bad", code=1)
     site.forget()
     output = site.apply("-e", "style=bad", "-t", "players", code=1)
-    assert output.index("going on without a, where a rollout stopped") < output.index("wave 1")
+    assert "a halt is open at a" in output
+    assert site.read("j") is None
 
 
 def test_a_halt_with_nobody_left_does_not_advise_to_go_on(site):
@@ -422,7 +425,7 @@ def test_every_checkouts_check_warns_of_an_open_halt_and_offers_waves(site, flag
     site.apply("--waves", "1,rest", "--soak", "0", code=1)
     for _ in ("with the record", "without"):
         report = site.run("check", "site.yml", *flags)
-        assert report.count("the last rollout stopped at a") == 1
+        assert "A halt is open: an earlier rollout stopped at a\n" in report
         assert " --waves 1,rest --soak 0\n" in report
         site.forget()
 
@@ -472,11 +475,11 @@ def test_a_healthy_target_whose_task_failed_has_no_unfinished_soak(site):
     assert "begins there" not in site.apply()
 
 
-def test_the_others_wait_before_an_edit_that_the_first_check_cannot_foresee(site):
+def test_the_others_wait_even_with_a_task_that_has_not_halted(site):
     site.configure(style="bad")
     site.apply(code=1)
     site.edit("preflight.yml", '{"inv', '{"warnings": {"broken_target_absent": "error"}, "inv')
     wipe = {"name": "Wipe", **sh("echo wiped >{{ screen }}")}
     site.playbook(wipe, SHOW, health=HEALTH, vars={"style": "old"}, rollout=ROLLOUT)
-    assert "broke a, so the others wait" in site.apply("-t", "b,c", code=1)
-    assert site.showing("wiped") == "b"
+    assert "open at a, so the others wait" in site.apply("-t", "b,c", code=1)
+    assert site.showing("wiped") == ""

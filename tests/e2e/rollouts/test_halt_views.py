@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from tests.support.halted_site import FLAGS, HELD, halted_site
+from tests.support.halted_site import FLAGS, OPEN, halted_site
 
 
 @pytest.fixture
@@ -23,14 +23,13 @@ def status(site):
     return {row["name"]: row for row in json.loads(site.run("status", "--output", "json"))}
 
 
-def test_a_check_and_then_the_status_say_what_is_held(site):
+def test_a_check_and_then_the_status_show_the_halt(site):
     output = site.run("check", "site.yml", code=1)
-    assert output.count(HELD) == 1
-    assert "Fix or revert the held change first" in output
+    assert output.count(OPEN) == 1
+    assert "Fix or revert the change first" in output
     assert offer(output) == ["apply", "site.yml", *FLAGS]
     table = site.run("status", "--exit-code", code=4)
-    assert table.count(HELD) == 2
-    assert "a rollout with Player failed on a" in table
+    assert table.count(OPEN) == 3
     row = status(site)["b"]
     assert (row["state"], row["configuration"], row["pending"]) == ("pending", "pending", 1)
     assert [(each["kind"], each["broke"]) for each in row["halts"]] == [("held", "a")]
@@ -48,7 +47,7 @@ def test_the_apply_that_is_offered_after_a_halt_keeps_the_waves_and_the_soak(tmp
 
 def test_markdown_has_the_halt_and_its_flags(site):
     text = site.run("check", "site.yml", "--output", "markdown", code=1).replace("\\", "")
-    assert HELD in text
+    assert OPEN in text
     assert "rollout_stopped" in text
     assert f"unless the halt had another cause. Then apply with {' '.join(FLAGS)}" in text
 
@@ -58,33 +57,38 @@ def test_a_refused_apply_offers_a_rollout_that_goes_on_after_a_false_alarm(site)
     site.write("false-alarm", "")
     output = site.apply(code=1)
     assert "! Left alone: b, c" in output
-    assert HELD in output
+    assert OPEN in output
     assert status(site)["b"]["state"] != "failed"
     assert offer(output) == ["apply", "site.yml", *FLAGS]
     site.run(*offer(output))
     assert [row["halts"] for row in status(site).values()] == [[], [], []]
 
 
-def test_an_edit_is_not_shown_as_held_but_keeps_the_flags(site):
-    site.run("check", "site.yml", code=1)
+def test_the_status_shows_a_halt_at_once_and_after_an_edit(tmp_path):
+    site = halted_site(tmp_path / "site", has_record=True)
     site.edit("site.yml", "volume=bad", "volume=5")
-    assert "held" not in site.run("status")
-    output = site.run("check", "site.yml", "--save", "r.json")
+    assert site.run("status").count(OPEN) == 3
+    output = site.run("check", "site.yml", "--save", "r.json", code=1)
     assert offer(output) == ["apply", "--reviewed", "r.json", *FLAGS]
-    assert "held" not in site.run("status")
+    site.run(*offer(output))
+    assert "halt" not in site.run("status")
 
 
-def test_a_plain_apply_of_an_edit_warns_at_once_and_in_the_report(site):
-    site.edit("site.yml", "volume=bad", "volume=5")
-    log, _, report = site.apply().partition("\n\n")
-    assert log.index("rollout_stopped") < log.index("changed")
-    assert "rollout_stopped" in report
+def test_a_repaired_machine_shows_its_halt_in_the_status_and_in_watch(site):
+    site.edit("site.yml", "volume=bad", "volume=4")
+    assert OPEN in site.apply()
+    assert site.run("status").count(OPEN) == 3
+    a, b, _ = json.loads(site.run("watch", "--output", "json", code=4))["targets"]
+    assert OPEN in a["problems"][0]["detail"]
+    assert b["problems"] == []
+    site.apply(*FLAGS)
+    assert "halt" not in site.run("watch")
 
 
 def test_a_check_of_other_tags_leaves_the_halt_in_the_status(site):
     site.run("check", "site.yml", code=1)
     site.run("check", "site.yml", "--tags", "page")
-    assert site.run("status").count(HELD) == 2
+    assert site.run("status").count(OPEN) == 3
 
 
 @pytest.mark.tier("full")
@@ -94,12 +98,12 @@ def test_no_rollout_is_offered_that_overlooks_the_broken_machine(site):
     assert offer(site.apply("-t", "!a", code=1)) == ["apply", "site.yml", "-t", "!a", *FLAGS]
 
 
-def test_watch_names_the_held_change_before_other_drift(site):
+def test_watch_names_the_halt_instead_of_other_drift(site):
     site.write("b.page", "defaced")
     _, b, _ = json.loads(site.run("watch", "--output", "json", code=1))["targets"]
     assert (b["status"], b["state"]) == ("drift", "pending")
-    assert f"{HELD}: fix or revert that change" in b["problems"][0]["detail"]
-    assert site.run("status").count(f"{HELD}: fix or revert that change") == 2
+    assert f"{OPEN}: fix or revert the change" in b["problems"][0]["detail"]
+    assert site.run("status").count(f"{OPEN}: fix or revert the change") == 3
 
 
 @pytest.mark.tier("full")
@@ -125,7 +129,7 @@ def test_after_a_colleagues_repair_neither_verdict_nor_halt_nor_flags_remain(sit
 def test_a_rollout_that_halts_again_names_the_earlier_change(site):
     site.edit("site.yml", "home", "news")
     output = site.apply(*FLAGS, code=1)
-    assert HELD in output
+    assert "a halt is open at a, where a rollout with Page, Player stopped" in site.run("status")
     assert "if the earlier rollout's change is not the cause" in output
     assert offer(output) == ["apply", "site.yml", *FLAGS]
     site.edit("site.yml", "volume=bad", "volume=5")
@@ -133,22 +137,10 @@ def test_a_rollout_that_halts_again_names_the_earlier_change(site):
 
 
 @pytest.mark.tier("full")
-def test_an_edit_of_the_page_that_halted_with_the_settings_ends_held_in_the_status(tmp_path):
-    site = halted_site(tmp_path / "site", old_page="old")
-    site.apply("--tags", "page", "-t", "!a", *FLAGS)
-    site.run("check", "site.yml", code=1)
-    assert HELD in site.run("status")
-    site.edit("site.yml", "home", "news")
-    assert "held" not in site.run("status")
-    site.apply("--tags", "page", "-t", "!a", *FLAGS)
-    assert "held" not in site.run("status")
-
-
-@pytest.mark.tier("full")
 def test_a_broken_machine_goes_last_once_others_have_gone_on_and_is_still_named(tmp_path):
     site = halted_site(tmp_path / "site", old_page="old")
     site.edit("site.yml", "volume=bad", "volume=4")
-    site.apply("-t", "b,c", *FLAGS)
+    site.apply("-t", "!a", *FLAGS)
     site.edit("site.yml", "home", "news")
     output = site.apply("--tags", "page", *FLAGS, code=1)
     assert "wave 1 starts: b" in output
@@ -158,28 +150,20 @@ def test_a_broken_machine_goes_last_once_others_have_gone_on_and_is_still_named(
 def test_a_later_page_is_not_said_to_have_broken_the_machine(site):
     site.edit("site.yml", "home", "news")
     site.apply(code=1)
-    assert "a rollout failed on a (applied by" in site.run("status")
+    assert OPEN in site.run("status")
 
 
-def test_a_wrong_fix_that_halts_is_not_called_not_held(site):
-    site.edit("site.yml", "volume=bad", "volume=bad2")
-    assert "not held" not in site.apply(*FLAGS, code=1)
-
-
-def test_a_run_with_tags_shows_that_the_machine_is_repaired(site):
-    site.run("check", "site.yml", code=1)
-    site.write("false-alarm", "")
-    site.apply("--tags", "page")
-    assert status(site)["a"]["halts"] == []
-
-
-def test_with_the_broken_machine_off_a_later_page_does_not_hide_the_held_change(site):
+def test_with_the_broken_machine_off_the_offered_command_goes_on_without_it(site):
     site.edit("site.yml", "home", "news")
     site.apply(*FLAGS, code=1)
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         off = f'"a", "transport": "ssh", "address": "127.0.0.1", "port": {closed.getsockname()[1]}'
         site.edit("preflight.yml", '"a", "transport": "local"', off)
-        output = site.apply(*FLAGS, "--ignore-warning", "broken_target_absent", code=1)
-    assert "a failed after the change 'Page', 'Player', and cannot" in output
-    assert HELD in output
+        site.edit("site.yml", "volume=bad", "volume=5")
+        output = site.apply(*FLAGS, code=1)
+        assert site.read("b") == "volume=4"
+        site.run(
+            *shlex.split(output.partition("To go on without a: preflight ")[2].splitlines()[0])
+        )
+    assert site.read("b") == site.read("c") == "volume=5"

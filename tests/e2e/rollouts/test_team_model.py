@@ -4,6 +4,7 @@ Unlike the model of the five rules, this one runs whole commands, with their rec
 A machine is a file. Its content may darken the screen, or take the machine off the network.
 """
 
+import hashlib
 import json
 import os
 import re
@@ -32,7 +33,6 @@ from preflight.warnings import Warn
 from preflight_tui.command.main import run
 from tests.support.site import sh
 
-LENIENT = {"rollout_stopped": "warn", "broken_target_absent": "warn"}
 NAMES = "abc"
 checkouts = st.sampled_from(["laptop", "ci"])  # the CI job's is fresh each time
 harms = st.sampled_from(["darkens", "silences"])
@@ -47,7 +47,8 @@ class Team(RuleBasedStateMachine):
         monkeypatch.setattr(LocalTarget, "venue", self, raising=False)
         self.wanted = self.last_good = "version 0"
         self.versions, self.offer, self.repaired = 0, None, set()
-        self.page, self.has_waves, self.levels = "", True, LENIENT
+        self.page, self.has_waves, self.levels = "", True, {}
+        self.task_name = "Show"
         self.switched_off = set()
         for name in NAMES:
             (self.folder / name).write_text(self.wanted)
@@ -79,7 +80,7 @@ class Team(RuleBasedStateMachine):
         is_dark = f"grep -q 'darkens [a-c]*{{{{ target.name }}}}' {screen}"
         playbook = {
             "rollout": {"waves": 1, "soak": "1ms"},
-            "tasks": [{"name": "Show", "file": {"dest": screen, "content": self.wanted}}],
+            "tasks": [{"name": self.task_name, "file": {"dest": screen, "content": self.wanted}}],
             "health": [sh(f"test -e ../no-harm-yet || ! {is_dark}")],
         }
         if not self.has_waves:
@@ -99,9 +100,15 @@ class Team(RuleBasedStateMachine):
             assert self.having(self.wanted) == [*NAMES], "nothing that was reverted is left"
             self.offer = None
         else:
-            (offer,) = re.findall(r"^Next.*?: preflight (.*)", output, re.MULTILINE)
-            self.offer = checkout, *shlex.split(offer)
+            (offer,) = re.findall(r"^(?:Next|To go on).*?: preflight (.*)", output, re.MULTILINE)
+            self.offer = checkout, *shlex.split(re.sub(r" -t '!.'", "", offer))
         return code, output
+
+    def roll_out(self, checkout):
+        """Apply, and go on without a broken machine that no longer answers, as it is offered."""
+        _, output = self.apply(checkout)
+        for offer in re.findall(r"^To go on without .*?: preflight (.*)", output, re.MULTILINE):
+            self.command(checkout, *shlex.split(offer))
 
     def try_out(self, checkout, *words):
         """Run a command, and undo it. Return its output, and what the machines showed then."""
@@ -125,14 +132,14 @@ class Team(RuleBasedStateMachine):
     def a_good_change_reaches_every_machine_that_answers(self, checkout):
         self.edit()
         self.last_good = self.wanted
-        self.apply(checkout)
+        self.roll_out(checkout)
         assert self.having(self.wanted) == [name for name in NAMES if not self.is_silent(name)]
 
     @precondition(lambda self: not all(map(self.is_silent, NAMES)))
     @rule(harm=harms, first=checkouts, second=checkouts)
     def a_bad_change_breaks_one_machine_whoever_repeats_it(self, harm, first, second):
         self.edit(f"{harm} {NAMES}")
-        self.apply(first)
+        self.roll_out(first)
         (broken,) = self.having(self.wanted)
         is_anyone_left = any(name != broken and not self.is_silent(name) for name in NAMES)
         _, output = self.apply(second)
@@ -228,10 +235,9 @@ def test_a_fresh_clone_is_told_of_a_halt_as_the_first_checkout_is(new_team, seed
             r"^Next: preflight (.*)", team.try_out("ci", "check", "site.yml")[0], re.M
         ):
             assert answers(*shlex.split(offer))[1] == 1, "the advice breaks no second machine"
-    team.levels = {"broken_target_absent": "warn"}
     assert team.try_out("ci", "apply", "site.yml")[1].count(team.wanted) == 1
 
-    team.levels, team.switched_off = LENIENT, set()
+    team.has_waves, team.switched_off = True, set()
     team.repaired.add((broken, team.wanted))
     team.edit("mends")
     team.apply("ci")
@@ -273,12 +279,11 @@ def test_a_machine_that_was_only_switched_off_in_its_soak_blocks_nothing_for_goo
     team.edit("silences a")
     team.apply("laptop")
     _, output = team.apply(second)
-    assert "a failed after the change 'Show', and cannot be checked now: fix or revert" in output
+    assert "a halt is open at a, so the others wait" in output
     assert team.having(team.wanted) == ["a"]
     if way_on == "leave it out":
-        assert team.command(second, "apply", "site.yml", "-t", "b")[0] == 0
-    else:
-        team.repaired.add(("a", team.wanted))
+        assert team.command(second, "apply", "site.yml", "-t", "!a")[0] == 0
+    team.repaired.add(("a", team.wanted))
     team.apply(second)
     assert team.having(team.wanted) == [*NAMES]
 
@@ -294,7 +299,7 @@ def halted(new_team):
 
 @pytest.mark.tier("full", "ci")
 @pytest.mark.parametrize("checkout", ["laptop", "ci"])
-def test_a_halt_outlasts_other_tags_and_other_targets_are_warned(halted, checkout):
+def test_a_halt_outlasts_other_tags_and_other_targets(halted, checkout):
     halted.page = "new"
     halted.command(checkout, "apply", "site.yml", "--tags", "content")
     assert halted.content("b.page") == halted.content("c.page") == "new"
@@ -303,8 +308,8 @@ def test_a_halt_outlasts_other_tags_and_other_targets_are_warned(halted, checkou
     halted.apply(checkout)
     assert halted.having(halted.wanted) == ["a"]
     _, output = halted.command(checkout, "apply", "site.yml", "-t", "c")
-    assert output.index("going on without a, where a rollout stopped") < output.index("wave 1")
-    assert halted.having(halted.wanted) == ["a", "c"]
+    assert "To go on without a: " in output
+    assert halted.having(halted.wanted) == ["a"]
 
 
 def test_a_checkout_without_the_bad_change_does_not_release_it(halted):
@@ -323,7 +328,7 @@ def test_a_repaired_machine_with_a_newer_commit_is_not_taken_for_silent(halted, 
     warned = [True, False, False]
     monkeypatch.setattr(ChangeTracker, "compare", compare)
     _, output = halted.command("laptop", "apply", "site.yml", "--concurrency", "1")
-    assert "an error kept this run from checking it" in output
+    assert "fix the error that kept this run from checking a" in output
     assert "!a" not in output
     assert "back online" not in output
     assert halted.having(halted.wanted) == []
@@ -337,9 +342,6 @@ def test_a_revert_reaches_the_machines_that_had_passed(new_team, harm):
     assert team.having(team.wanted) == [*NAMES]
     team.revert_and_follow_the_offer(with_repair=True)
     assert team.having("version 0") == [*NAMES]
-
-
-STRICT = {}  # the default levels
 
 
 def apply_with(team, *flags, by="ci"):
@@ -366,7 +368,7 @@ def cancel_in_soak(team, checkout):
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "6"))))
 def test_a_bad_change_and_all_wrong_fixes_break_one_machine(new_team, seed):
     team, random = new_team(), Random(seed)
-    team.levels, team.page = STRICT, "first"
+    team.page = "first"
     team.edit(f"darkens {NAMES}")
     has_halted = False
     for day in range(7):
@@ -392,6 +394,83 @@ def test_a_bad_change_and_all_wrong_fixes_break_one_machine(new_team, seed):
     assert team.apply("ci")[0] == 0
 
 
+def replace_machine(team, name):
+    """Put a blank computer in the machine's place."""
+    (team.folder / name).write_text("blank")
+    key = repr(["", "site.yml", name]).encode()
+    (note,) = (team.folder / "notes").rglob(f"{hashlib.sha256(key).hexdigest()[:32]}.json")
+    note.unlink()
+
+
+@pytest.mark.tier("full")
+@pytest.mark.tier("ci", "0")
+@pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "8"))))
+def test_no_history_breaks_a_second_machine_and_the_offers_lead_to_the_fix(new_team, seed):
+    team, random = new_team(), Random(seed)
+    team.page = "first"
+    team.edit(f"darkens {NAMES}")
+    bad, diary = team.wanted, []
+    if has_halted := random.random() < 0.6:
+        apply_with(team, by="laptop")
+    else:
+        cancel_in_soak(team, "laptop")
+    for day in range(7):
+        # Only the laptop knows of a cancelled soak while its machine is off or has been replaced.
+        event = random.choice(["edit", "rename", "revert", "cancel", "off", "replace", "single"])
+        needs_record = event in ("off", "replace", "single", "revert") and not has_halted
+        checkout = "laptop" if needs_record else random.choice(["laptop", "ci"])
+        diary.append((event, checkout))
+        team.switched_off = {"a", random.choice(NAMES)} if event == "off" else set()
+        if event == "edit":
+            team.page = f"day {day}"
+            team.edit(f"darkens {NAMES}")
+            bad = team.wanted
+        elif event == "rename":
+            team.task_name = f"Show {day}"
+        elif event == "revert":  # and somebody restores the change before a has had the revert
+            team.wanted = team.last_good
+            apply_with(team, "-t", "b,c", by=checkout)
+            team.wanted = bad
+        elif event == "replace":
+            replace_machine(team, "a")
+        if event == "cancel":
+            cancel_in_soak(team, checkout)
+        else:
+            assert apply_with(team, *["-t", "b"] * (event == "single"), by=checkout)[0] == 1, diary
+            has_halted |= event not in ("off", "single")
+        assert [name for name in NAMES if team.suffers(name, "darkens")] == ["a"], diary
+
+    team.switched_off, checkout = set(random.choice(["", "a"])), "laptop"
+    team.edit("mends")
+    code, output = apply_with(team, by=checkout)
+    if code:
+        (offer,) = re.findall(r"^To go on without a: preflight (.*)", output, re.MULTILINE)
+        assert team.command(checkout, *shlex.split(offer))[0] == 0, diary
+        team.switched_off = set()
+        team.apply("ci")
+    assert team.having(team.wanted) == [*NAMES], diary
+    assert "A halt is open" not in team.command("ci", "check", "site.yml")[1], diary
+
+
+def test_a_cancelled_soak_opens_a_halt(new_team):
+    team = new_team()
+    team.edit(f"darkens {NAMES}")
+    cancel_in_soak(team, "laptop")
+    team.switched_off = {"a"}
+    for team.has_waves in (True, False):
+        assert "a halt is open at a" in apply_with(team, by="laptop")[1]
+    assert team.having(team.wanted) == ["a"]
+
+
+def test_a_replacement_that_already_has_the_change_must_pass_its_soak(waiting):
+    replace_machine(waiting, "a")
+    waiting.switched_off = set()
+    (waiting.folder / "a").write_text(waiting.wanted)
+    with restarted(waiting):
+        assert apply_with(waiting)[0] == 1
+    assert waiting.having(waiting.wanted) == ["a"]
+
+
 @contextmanager
 def restarted(team):
     """Let the dark screens look healthy, until a soak begins."""
@@ -410,7 +489,7 @@ def restarted(team):
 
 def halt_at_a(team):
     """An earlier halt, which a fix has ended, is in the notes too."""
-    team.levels, team.page = STRICT, "first"
+    team.page = "first"
     for effect in (f"darkens {NAMES}", "mends", f"darkens {NAMES}"):
         team.edit(effect)
         team.apply("laptop")
@@ -476,14 +555,25 @@ def test_a_machine_that_a_rollout_did_not_change_owes_no_soak(new_team):
 
 @pytest.fixture
 def waiting(new_team):
-    """A strict team has broken the first machine, switched it off, and edited the change."""
+    """A team has broken the first machine, switched it off, and edited the change."""
     team = new_team()
-    team.levels = STRICT
     team.edit(f"darkens {NAMES}")
     team.apply("laptop")
     team.switched_off = {"a"}
     team.edit("darkens a")
     return team
+
+
+def test_a_broken_machine_that_comes_online_late_still_goes_first(waiting, monkeypatch):
+    emit_plan = Rollout._emit_plan
+
+    def switch_on(rollout):
+        emit_plan(rollout)
+        waiting.switched_off = set()
+
+    monkeypatch.setattr(Rollout, "_emit_plan", switch_on)
+    assert "wave 1 starts: a\n" in apply_with(waiting, "--wait-for-targets", "5m")[1]
+    assert waiting.having(waiting.wanted) == ["a"]
 
 
 def test_the_wait_can_be_made_a_warning(waiting):
@@ -496,10 +586,9 @@ def test_the_wait_can_be_made_a_warning(waiting):
     assert output.index("-t '!a'") < output.index("broken_target_absent") < output.index("wave 1")
 
 
-@pytest.mark.parametrize("flags", ["-t b", "--waves rest --soak 0"])
 @pytest.mark.parametrize("checkout", ["laptop", "ci"])
-def test_applies_that_never_wait(waiting, flags, checkout):
-    apply_with(waiting, *flags.split(), by=checkout)
+def test_an_apply_all_at_once_never_waits(waiting, checkout):
+    apply_with(waiting, "--waves", "rest", "--soak", "0", by=checkout)
     assert "b" in waiting.having(waiting.wanted)
 
 
@@ -535,9 +624,8 @@ def test_nobody_waits_for_a_machine_that_a_revert_has_repaired(waiting):
 
 
 @pytest.mark.tier("full")
-def test_an_interrupted_soak_is_no_halt_and_ends_when_the_others_go_on(new_team):
+def test_an_interrupted_soak_is_unknown_to_other_checkouts_and_ends_when_the_others_go_on(new_team):
     team = new_team()
-    team.levels = STRICT
     team.edit("darkens a")
     cancel_in_soak(team, "laptop")
     assert "A halt is open" not in team.command("ci", "check", "site.yml")[1]
@@ -548,20 +636,18 @@ def test_an_interrupted_soak_is_no_halt_and_ends_when_the_others_go_on(new_team)
 
 
 @pytest.mark.tier("full")
-def test_a_halt_in_the_last_wave_is_open_until_the_others_pass_again(new_team):
+def test_a_failure_in_the_last_wave_opens_no_halt(new_team):
     team = new_team()
     team.a_change_breaks_only_the_last_machine("darkens", "ci")
-    assert "A halt is open" in team.command("ci", "check", "site.yml")[1]
-    team.edit()
-    apply_with(team, "-t", "!c")
     assert "A halt is open" not in team.command("ci", "check", "site.yml")[1]
+    team.edit()
+    assert apply_with(team, "-t", "a,b")[0] == 0
 
 
 @pytest.mark.tier("full", "ci-", "ci-new", "laptop-")
 @pytest.mark.parametrize(("halted_by", "page"), [("laptop", ""), ("ci", ""), ("ci", "new")])
 def test_a_halt_after_an_interrupted_soak_makes_the_others_wait(new_team, halted_by, page):
     team = new_team()
-    team.levels = STRICT
     team.edit("darkens a")
     cancel_in_soak(team, "laptop")
     team.page = page
@@ -582,9 +668,8 @@ def test_a_refusal_for_an_unselected_machine_offers_a_command_that_goes_on(waiti
     if not is_edited:
         waiting.wanted = waiting.content("a")
     _, output = apply_with(waiting, "-t", "b,c", by="laptop")
-    assert "going on without" not in output
     report = output[output.index("\n! ") :]
-    assert report.count("broke ") + report.count("wait for") == 1
+    assert report.count("so the others wait") == 1
     (offer,) = re.findall("To go on without a: preflight (.*)", report)
     waiting.command("laptop", *shlex.split(offer))
     assert "b" in waiting.having(waiting.wanted)
@@ -598,4 +683,4 @@ def test_no_warning_of_a_halt_that_another_checkout_has_ended(waiting, is_revert
     waiting.edit()
     code, output = apply_with(waiting, "-t", "b,c", by="laptop")
     assert code == 0
-    assert "going on without" not in output
+    assert "halt" not in output

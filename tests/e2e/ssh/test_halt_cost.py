@@ -95,7 +95,7 @@ def test_a_kept_login_is_replaced_if_it_is_dead_or_outdated(cost, folder, monkey
 @pytest.mark.tier("full")
 @pytest.mark.parametrize("command", ["halt", "cancel"])
 def test_a_stopped_rollout_closes_its_kept_logins(cost, folder, monkeypatch, command):
-    async def stop(rollout):
+    def stop(rollout):
         if command == "halt":
             rollout._obey("halt")
         else:
@@ -104,7 +104,7 @@ def test_a_stopped_rollout_closes_its_kept_logins(cost, folder, monkeypatch, com
     logouts = mock.create_autospec(SshTarget.__aexit__, side_effect=SshTarget.__aexit__)
     monkeypatch.setattr(SshTarget, "__aexit__", logouts)
     monkeypatch.setattr(driver, "_MAX_STAY_S", None)
-    monkeypatch.setattr(driver.Rollout, "_recall_earlier_halts", stop)  # just before the first wave
+    monkeypatch.setattr(driver.Rollout, "_emit_plan", stop)  # just before the first wave
     assert cost(ROLLOUT, "good 1", code=EXIT_CANCELLED)[0] == logouts.call_count == 2
     assert {(folder / name).read_text() for name in NAMES} == {"good"}
 

@@ -226,7 +226,7 @@ def test_bundle_applies_without_finder_files(computer, player):
 @pytest.mark.parametrize(
     ("version", "lost"), [("0.10.0", "record"), ("0.10.0", "notes"), (TODAY, "record")]
 )
-def test_finder_files_release_no_held_change(computer, player, tmp_path, version, lost):
+def test_finder_files_close_no_halt(computer, player, tmp_path, version, lost):
     dest = f"{player}/{{{{ target.name }}}}"
     health = [{"name": "Look", **sh(f"! grep -qs bad {dest}/page")}]
     laptop = with_page(
@@ -238,14 +238,12 @@ def test_finder_files_release_no_held_change(computer, player, tmp_path, version
     (tmp_path / "home").mkdir(exist_ok=True)
     if version == TODAY:
         laptop.write("page/.DS_Store", "looked at")
-    laptop.edit(
-        "site.yml", '"rollout": {"waves": 1, "soak": 0}, ', ""
-    )  # a rollout may give a held change
+    laptop.edit("site.yml", '"rollout": {"waves": 1, "soak": 0}, ', "")
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err
     assert not (player / "b").exists(), outcome
     laptop.write("page/page", "good")
-    assert preflight(laptop.folder, "apply", "site.yml").code == 0
+    assert preflight(laptop.folder, "apply", "site.yml", "--waves=1", "--soak=0").code == 0
     assert read_tree(player / "b") == {"page": b"good"}
 
 
@@ -309,7 +307,7 @@ def test_only_a_declared_config_file_is_bundled(computer, player):
 
 
 @pytest.mark.parametrize("version", SINCE_0_10)
-def test_change_with_a_config_file_is_held(computer, player, version):
+def test_halt_of_a_task_with_a_config_file_stays_open(computer, player, version):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
     laptop = computer(version)
     with_config_file(
@@ -324,7 +322,7 @@ def test_change_with_a_config_file_is_held(computer, player, version):
     assert not (player / "b").exists(), outcome
     if version == TODAY:
         laptop.write("ca.pem", "good")
-        laptop.run("apply", "site.yml")  # with -t b, even a held change would be applied
+        laptop.run("apply", "site.yml", "--waves=1", "--soak=0")
         assert (player / "b").read_text() == "good"
 
 
@@ -360,7 +358,7 @@ def test_login_counts_for_no_review_or_status(computer, player, version):
 
 @pytest.mark.parametrize("ignore", ["token", "token\nca.pem"], ids=["one", "both"])
 @pytest.mark.parametrize("version", SINCE_0_10)
-def test_change_with_a_login_is_held(computer, player, version, ignore):
+def test_halt_of_a_task_with_a_login_stays_open(computer, player, version, ignore):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
     laptop = with_login(
         computer(version), player, ignore, rollout={"waves": 1, "soak": 0}, health=health
@@ -369,14 +367,13 @@ def test_change_with_a_login_is_held(computer, player, version, ignore):
     laptop.apply(code=1)
     shutil.rmtree(laptop.folder / ".preflight")
     laptop.edit("site.yml", '"rollout": {"waves": 1, "soak": 0}, ', "")
-    if version != "0.11.0":  # whose digest includes the login
-        laptop.write("token", "renewed")
+    laptop.write("token", "renewed")
     outcome = preflight(laptop.folder, "apply", "site.yml")
     assert "rollout_stopped" in outcome.out + outcome.err
     assert not (player / "b").exists(), outcome
     if version != "0.10.0" and ignore == "token":
         laptop.write("ca.pem", "good")
-        preflight(laptop.folder, "apply", "site.yml")
+        preflight(laptop.folder, "apply", "site.yml", "--waves=1", "--soak=0")
         assert (player / "b").read_text() == "good"
 
 
@@ -545,7 +542,7 @@ def test_config_file_saved_during_the_change_itself_warns(computer, player):
 
 
 @pytest.mark.parametrize("method", ["check", "apply"])
-def test_writes_of_a_plugin_release_no_held_change(computer, player, method):
+def test_writes_of_a_plugin_close_no_halt(computer, player, method):
     health = [{"name": "Look", **sh(f"! grep -qs bad {player}/{{{{ target.name }}}}")}]
     laptop = with_journal(
         computer(TODAY), player, method, rollout={"waves": 1, "soak": 0}, health=health

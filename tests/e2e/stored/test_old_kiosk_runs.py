@@ -51,9 +51,9 @@ def test_bundle_record_and_hold(tmp_path, tmp_path_factory, version):
 
         run(apply_bundle)
         refusal = " ".join(run(f"! preflight {APPLY} site.yml -t b,c 2>&1").split())
-        assert "is held, because its rollout stopped at a" in refusal
+        assert "a halt is open at a" in refusal
         assert run(f"cat {PAGE}") == "first"
 
         site.write("site/index.html", "good")
-        run(f"preflight {APPLY} site.yml -t b,c")
+        run(f"preflight {APPLY} site.yml -t b,c -t '!a' --waves 1 --soak 0")
         assert run(f"cat {PAGE}") == "good"

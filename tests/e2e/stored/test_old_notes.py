@@ -94,12 +94,14 @@ def test_fix_goes_to_the_broken_target_first(site, stored, part):
     assert [site.read(name) for name in "abc"] == ["good"] * 3
 
 
-def test_plain_apply_is_refused_the_held_change_but_not_its_fix(site, stored):
-    restore(site, stored, "notes")
+@pytest.mark.parametrize("part", ["records", "notes"])
+def test_plain_apply_is_refused_until_a_rollout_has_closed_the_halt(site, stored, part):
+    restore(site, stored, part)
     site.edit("site.yml", "rollout:", "# rollout:")
-    site.apply("-t", "b,c", code=1)
-    assert site.read("c") is None
     site.edit("site.yml", "content: bad", "content: good")
+    site.apply("-t", "b,c", code=1)
+    assert (site.read("b"), site.read("c")) == ("good", None)
+    site.apply("-t", "b", "--waves", "1", "--soak", "0")
     site.apply("-t", "b,c")
     assert site.read("c") == "good"
 
@@ -111,9 +113,7 @@ def test_untouched_target_holds_the_change_back_while_the_broken_one_is_off(site
         closed.bind(("127.0.0.1", 0))
         off = f"b, transport: ssh, address: 127.0.0.1, port: {closed.getsockname()[1]}"
         site.edit("preflight.yml", "b, transport: local", off)
-        assert "an earlier rollout broke b, so the others wait" in site.apply(code=1)
-        output = site.apply("--ignore-warning", "broken_target_absent", code=1)
-        assert "b failed after the change 'Write'" in output
+        assert "a halt is open at b, so the others wait" in site.apply(code=1)
     assert (site.read("a"), site.read("c")) == (None, None)
 
 

@@ -14,7 +14,6 @@ import msgspec
 from preflight.engine.run_config import RunConfig
 from preflight.events import AnyEvent, By, Diagnostic, Event, to_json
 from preflight.notes.answers import NotedHandler
-from preflight.notes.storage import Halt
 from preflight.plan.planner import TargetPlan
 from preflight.run.rollout.gate import FirstCheckResult, Sources, Stage, TaskChange
 from preflight.run.sudo.messages import SudoNeed, SudoReply, SudoResult
@@ -37,7 +36,6 @@ Method: TypeAlias = Literal[
     "due_items",
     "triggers",
     "unfinished",
-    "are_edited",
     "withdraw",
 ]
 
@@ -120,7 +118,6 @@ class Call(_Message, frozen=True, tag="call"):
     items: Mapping[int, str] = {}
     noted: NotedHandler = NotedHandler()
     paths: Mapping[int, str] = {}
-    halts: list[Halt] = []
 
 
 class Reply(_Message, frozen=True, kw_only=True, tag="reply"):

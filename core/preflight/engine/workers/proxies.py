@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from preflight.engine.workers.messages import Call, Reply
 from preflight.notes.answers import NotedHandler
-from preflight.notes.storage import Due, Halt
+from preflight.notes.storage import Due
 from preflight.run.rollout.gate import Answer, FirstCheckResult, Sources, Stage, TaskChange
 from preflight.run.state.model import UnfinishedWork
 from preflight.run.sudo.messages import OnReply, SudoNeed, SudoReply, SudoResult
@@ -44,11 +44,6 @@ class Caller:
         future = self._replies.get(reply.id)
         if future is not None and not future.done():
             future.set_result(reply.result)
-
-
-async def are_edited(main: Caller, target: str, halts: list[Halt]) -> list[bool | None]:
-    """The ``AreEdited`` of a worker, which lacks the plans of unselected targets."""
-    return cast("list[bool | None]", await main.ask(Call("are_edited", target, halts=halts)))
 
 
 class RemoteState:

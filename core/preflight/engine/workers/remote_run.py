@@ -156,8 +156,6 @@ class RemoteTargetRun(TargetRun):
                 return await state.found_done(self.name, call.task, call.items)
             case "adopt" if state:
                 return await state.adopt(self.name, call.task, call.noted)
-            case "are_edited" if self._context.are_edited:
-                return await self._context.are_edited(self.name, call.halts)
             case "triggers" if state:
                 return await state.triggers(self.name)
             case "unfinished" if state:

@@ -17,10 +17,7 @@ import threading
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import partial
 from queue import SimpleQueue
-
-from msgspec.structs import replace
 
 from preflight import debug_log
 from preflight.control import RunControl
@@ -47,7 +44,6 @@ from preflight.engine.workers.proxies import (
     RemoteOperator,
     RemoteScheduler,
     RemoteState,
-    are_edited,
 )
 from preflight.engine.workers.stdio import Input, Output, exit_now
 from preflight.errors import ConfigError
@@ -84,7 +80,6 @@ class Worker:
         self._main = Caller(send)
         state = RemoteState(setup.config.tracked_tasks, self._main)
         context = setup.config.create_context(bus, self._control, self._trace, self._hide, state)
-        context = replace(context, are_edited=partial(are_edited, self._main))
         context.sudo.operator = self._operator = RemoteOperator(send)
         self._notices = context.shown_notices
         self._runs = {plan.host.name: TargetRun(plan, context) for plan in setup.plans}

@@ -1,7 +1,7 @@
 """Tell a plugin's login from the content that its config names.
 
 A file at a declared path of the config that Git ignores belongs to this computer. It is called a
-*login* here, whatever it holds. It does not count for the status, a review or a held change.
+*login* here, whatever it holds. It does not count for the status or a review.
 ``stage`` refuses it if it looks confidential, and otherwise packs it with a warning.
 """
 

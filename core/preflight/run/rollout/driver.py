@@ -11,7 +11,7 @@ refer to by number. The terms of this file:
 - The *first check* is the silent dry run with which each target finds the changes that it *needs*.
 - To *call* a member is to give it its *turn*, in which it runs its tasks.
 - A *resumed* member goes first, because an earlier rollout broke it or did not finish its soak. It
-  is *absent* if it is offline or refused.
+  is *awaited* if a halt is open there, and *absent* if it is offline, refused or not selected.
 - A *head start* lets targets begin while others are still being checked (``head_start.py``).
 - A member is *in doubt* while the rollout asks the operator whether to go on.
 
@@ -43,7 +43,7 @@ from preflight.events import (
 )
 from preflight.events.types import Judgement, RolloutState, WaveState
 from preflight.events.warning_gate import warning_event
-from preflight.notes.answers import BlameAbsent
+from preflight.notes.settings import NoteSettings
 from preflight.run.context import RunContext
 from preflight.run.rollout.gate import (
     Answer,
@@ -53,9 +53,8 @@ from preflight.run.rollout.gate import (
     TaskChange,
     source_path,
 )
-from preflight.run.rollout.halt_rules import entries_about, goes_first
+from preflight.run.rollout.halt_rules import RolloutHalts, entries_about, goes_first
 from preflight.run.rollout.head_start import HeadStart
-from preflight.run.rollout.held_changes import HeldChanges, free_to_change
 from preflight.run.rollout.judging import Judge, describe
 from preflight.run.rollout.members import (
     IN_ROUND,
@@ -66,8 +65,9 @@ from preflight.run.rollout.members import (
     Members,
     State,
 )
-from preflight.run.rollout.planning import broken_target_absent, going_on_without
+from preflight.run.rollout.planning import broken_target_absent
 from preflight.run.rollout.proof import Proof
+from preflight.run.rollout.unhealthy_holders import UnhealthyHolders, free_to_change
 from preflight.run.rollout.versions import Versions
 from preflight.run.rollout.watching import MemberRun, Watcher
 from preflight.run.rollout.waves import WaveFormer, is_all_at_once
@@ -94,9 +94,10 @@ class Rollout:
         *,
         is_retry: bool,
         must_start_together: bool,
-        halted_changes: BlameAbsent | None,
+        halts: RolloutHalts,
     ) -> None:
-        self._halted_changes = halted_changes
+        self._halts = halts
+        self._settings = context.notes or NoteSettings()
         self._is_retry = is_retry
         self._plan = plan
         self._runs = runs
@@ -106,7 +107,7 @@ class Rollout:
         self._members = Members(plan)
         versions, needs_proof = Versions(), not is_all_at_once(plan)
         self._proof = Proof(self._members, versions, is_required=needs_proof)
-        self._held = HeldChanges(self._members, versions, is_required=needs_proof)
+        self._held = UnhealthyHolders(self._members, versions, is_required=needs_proof)
         self._judge = Judge(
             self._members, self._emit_judgement, is_reviewed=context.review is not None
         )
@@ -115,19 +116,9 @@ class Rollout:
         self._turns: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
         self._updated = asyncio.Event()  # set and replaced by ``_wake_all``
         self._sources: Sources = {}  # as each was first used
-        self._unselected_halts: list[str] = []  # broken by a change that this rollout has too
-        self._awaited: dict[str, set[str]] = {}  # the tasks of halted changes, by absent machine
-        self._stopped: set[str] = set()  # absent, and a recorded rollout has stopped there
-        has_fleet = context.notes is not None and context.notes.has_fleet
-        # The record may add a wave for the broken machine, even to `--waves rest --soak 0`.
-        as_asked = replace(plan, waves=[wave for wave in plan.waves if wave.kind != "resumed"])
-        # Whether a change is linked at all to the absent machine that should try it first.
-        self._tracks_awaited = has_fleet and not is_all_at_once(as_asked)
-        policy = context.run.warning_gate.policy
-        # Whether to halt, and not just warn, if this change broke a machine that is not selected.
-        self._halts_for_unselected = has_fleet and policy.is_error(Warn.ROLLOUT_STOPPED)
-        # Whether to halt, and not just warn, if an absent machine should try a change first.
-        self._halts_for_absent = policy.is_error(Warn.BROKEN_TARGET_ABSENT)
+        self._awaited: set[str] = set()  # the machines with an open halt, even if not selected
+        # Whether to halt, and not just warn, if such a machine is absent.
+        self._waits_for_absent = context.run.warning_gate.policy.is_error(Warn.BROKEN_TARGET_ABSENT)
         self._head_start: HeadStart | None = None  # until the first wave ends
         if is_all_at_once(plan) and not must_start_together:
             self._head_start = HeadStart(self._members, concurrency, plan.max_failed)
@@ -148,6 +139,7 @@ class Rollout:
             with suppress(Stopped):
                 async with self._control.scope(""):
                     await self._roll_out()
+            self._hand_over_results()
             watching.cancel()
             self._watcher.is_stopped = True
             self._update()
@@ -167,32 +159,28 @@ class Rollout:
             cause = f"a retry must begin with {names}, where the rollout stopped"
             self._halt(f"{cause}, but cannot run there: use apply instead", needs_apply=True)
             return
-        await self._recall_earlier_halts()
+        self._recall_halts()
         self._emit_plan()
-        if self._halts_for_unselected and self._unselected_halts:
-            names = first_few(self._unselected_halts, _MAX_NAMES)
-            advice = self._judge.ways_on_without(self._unselected_halts)
-            reason = f"this change broke {names}, which is not selected: {advice}"
-            self._halt(reason, waits_for=self._unselected_halts)
-            return
         await self._finish_head_start()
 
-        # Form each wave from the queued members that may change now. A member may not if it needs a
-        # held change, or a change that an absent machine must try first. If that leaves no member,
-        # the rollout halts.
+        # Form each wave from the queued members that may change now. If there is none, halt.
         former = WaveFormer(self._plan, members.count(*WAITING))
-        while await self._until(self._can_choose) and (queue := self._queue()):
+        while await self._until(self._can_choose):
+            if unchanged := self._awaited_but_up_to_date():
+                await self._soak_without_turn(unchanged)
+                continue
+            if not (queue := self._queue()):
+                break
             needs = {member: member.first_check.needs for member in queue}
-            held = self._held.among(needs)
-            # For each member, the absent machines that must try its changes first.
-            awaited: dict[Member, set[str]] = {}
-            if self._halts_for_absent:
-                awaited = {member: self._awaited_by(member, needs[member]) for member in queue}
-            absent = set(chain(*awaited.values()))
-            ready = [member for member in free_to_change(queue, held) if not awaited.get(member)]
+            held, awaited = self._held.among(needs), self._still_awaited()
+            ready = free_to_change(queue, held)
+            if awaited:  # a machine that is broken too has nothing to lose, and may try the fix
+                ready = [m for m in ready if m.is_awaited or (m.is_resumed and m.is_unhealthy)]
             if ready:
                 await self._run_wave(former.next_wave(ready))
-            elif absent:
+            elif any(m.is_awaited for m in members.having(State.OFFLINE, State.CHECKING)):
+                await self._updated.wait()  # under --wait-for-targets
+            elif absent := awaited.difference(member.name for member in queue):
                 self._halt_for(absent)
             else:
                 self._halt(self._judge.describe_held(held, chain(*needs.values())))
@@ -229,41 +217,69 @@ class Rollout:
             passed = [member for member in members if member.state is State.PASSED]
             self._emit_wave(self._plan.waves[0], "passed", passed)
 
-    async def _recall_earlier_halts(self) -> None:
-        """Find the targets that other checkouts broke, and the changes that broke absent ones."""
+    def _recall_halts(self) -> None:
+        """Find the open halts and the members that go first, from the notes and the records."""
         members = self._members
-        # What the tracking files on the targets say about earlier rollouts, by target.
         notes = {each.name: each.first_check.earlier for each in members if each.has_reported}
-        if is_all_at_once(self._plan):
-            notes.clear()
-        for name in notes:
-            if goes_first(name, notes):
-                members[name].is_resumed = True
+        self._halts.recall(notes, self._settings)
+        if self._settings.is_at_once:
+            return
+        self._awaited, not_awaited = self._halts.awaited, self._halts.not_awaited
+        for member in members:
+            name = member.name
+            member.is_awaited = name in self._awaited
+            if name not in notes or member.state not in (State.QUEUED, State.CHECKING):
+                continue
+            if name in not_awaited:
+                member.is_resumed = False
+            elif member.is_awaited or goes_first(name, notes):
+                member.is_resumed = True
             elif notes[name].broken_at and entries_about(name, notes) and not self._is_retry:
-                members[name].is_resumed = False  # the others went on, unknown to this checkout
-        self._stopped = {member.name for member in self._absent()}
-        if self._halted_changes:
-            needs = {name: {c.task for c in members[name].first_check.needs} for name in notes}
-            blame = await self._halted_changes(sorted(self._stopped), notes, needs)
-            self._stopped = blame.stopped
-            self._awaited = blame.awaited if self._tracks_awaited else {}
-            blamed = blame.unedited
-            self._held.absent = {each: blamed[each.name] for each in members if each.name in blamed}
-            self._unselected_halts = sorted(blamed.keys() - {each.name for each in members})
+                member.is_resumed = False  # the others went on, unknown to this checkout
 
-    def _awaited_by(self, member: Member, changes: Sequence[TaskChange]) -> set[str]:
-        """Return the absent machines that should try these changes before ``member`` does."""
-        if member.is_resumed and member.is_unhealthy:  # it is broken too, and can try the fix
-            return set()
-        tasks = {change.task for change in changes}
-        return {name for name, suspects in self._awaited.items() if suspects & tasks}
+    def _still_awaited(self) -> set[str]:
+        """Return the machines that have to pass before a working machine may be changed."""
+        if not self._waits_for_absent:
+            return {member.name for member in self._queue() if member.is_awaited}
+        return self._awaited - {member.name for member in self._members.having(State.PASSED)}
+
+    def _awaited_but_up_to_date(self) -> list[Member]:
+        """Return the awaited members that ended with their first check, and so had no turn.
+
+        A target does that if its own note shows no halt, as the note of a replacement does.
+        """
+        unchanged = self._members.having(State.UNCHANGED)
+        return [m for m in unchanged if m.is_awaited and m.first_check.is_up_to_date]
+
+    async def _soak_without_turn(self, own: Sequence[Member]) -> None:
+        self._wave += 1
+        wave = PlannedWave(name="resumed", kind="resumed", targets=[each.name for each in own])
+        self._emit_wave(wave, "running", own)
+        for member in own:
+            member.is_changed = True
+            member.first_check = replace(member.first_check, is_up_to_date=False)
+            self._judge.finished(member, member.status, self._runs[member.name].counts)
+        self._update()
+        await self._finish_round(wave)
+        if not self._is_over:
+            self._emit_wave(wave, "passed", [each for each in own if each.state is State.PASSED])
+
+    def _hand_over_results(self) -> None:
+        """Tell which halts may close: those of the passed members, and after a success others."""
+        members, halts = self._members, self._halts
+        if not halts.notes:  # it has ended before all first checks did
+            self._recall_halts()
+        halts.passed = {member.name for member in members.having(State.PASSED)}
+        is_up_to_date = any(member.first_check.is_up_to_date for member in members)
+        has_proof = bool(halts.passed) or (is_up_to_date and not members.count(State.FAILED))
+        halts.has_succeeded = has_proof and not self._is_over
 
     def _halt_for(self, absent: set[str]) -> None:
         names = first_few(sorted(absent), _MAX_NAMES)
         advice = self._judge.ways_on_without(absent)
         reason = (
-            f"an earlier rollout broke {names}, "
-            f"so the others wait until this change has been tried there: {advice}"
+            f"a halt is open at {names}, "
+            f"so the others wait until a rollout has passed there: {advice}"
         )
         self._emit(warning_event(Warn.BROKEN_TARGET_ABSENT.saying(reason)))
         self._halt(reason, waits_for=absent)
@@ -283,7 +299,6 @@ class Rollout:
 
     async def _run_round(self, wave: PlannedWave, waiting: Sequence[Member]) -> None:
         """Call the members that may change together, wait for their tasks, and soak them."""
-        members = self._members
         self._proof.release_failed()
         called = self._proof.next_round(waiting)
         if not called:
@@ -298,6 +313,10 @@ class Rollout:
             names = first_few(left, _MAX_NAMES)
             summary = f"{names} must wait, since each change goes to one target first"
             self._emit(Diagnostic(level="info", summary=summary))
+        await self._finish_round(wave)
+
+    async def _finish_round(self, wave: PlannedWave) -> None:
+        members = self._members
         is_running = await self._until(lambda: not members.count(*IN_ROUND, State.IN_DOUBT))
         if is_running and self._plan.soak_ms and members.count(State.SOAKING):
             self._emit_wave(wave, "soaking", members.having(State.SOAKING))
@@ -336,11 +355,6 @@ class Rollout:
             if not self._is_blocked():
                 self._is_health_current = True
                 return
-
-    def _absent(self) -> list[Member]:
-        """Return the targets that should go first, but are offline or refused."""
-        left_out = (m for m in self._members if m.is_resumed and m.state is not State.QUEUED)
-        return [member for member in left_out if not member.first_check.is_up_to_date]
 
     def _queue(self) -> list[Member]:
         return [member for member in self._members if member.state is State.QUEUED]
@@ -403,12 +417,13 @@ class Rollout:
         member = self._members[target]
         member.first_check, member.has_reported = first_check, True
         member.is_resumed &= not first_check.earlier.has_later_apply
-        if self._awaited.pop(target, None):  # it has come online, under --wait-for-targets
-            member.is_resumed = True
         self._proof.record(member, [*first_check.has, *first_check.needs])
         if not first_check.is_up_to_date:
             member.health = self._runs[target].health.get("before")
             self._set_aside(member, State.QUEUED)
+        if self._halts.notes and target not in self._halts.notes:  # it has come online late
+            self._recall_halts()
+        member.is_resumed |= member.is_awaited
         earlier = first_check.earlier
         may_go_first = member.is_resumed or earlier.broken_at or earlier.unproven_at
         return first_check.is_up_to_date and not may_go_first
@@ -428,10 +443,7 @@ class Rollout:
         if not self._are_unedited(sources):
             return "stop"
         self._proof.record(member, [change])
-        if self._halts_for_absent and (absent := self._awaited_by(member, [change])):
-            self._halt_for(absent)
-            return "stop"
-        # The first check did not show every change, so a held change may turn up only now.
+        # The first check did not show every change, so a harmful one may turn up only now.
         is_unforeseen = self._proof.is_unforeseen(member, change)
         is_at_risk = is_unforeseen and not member.is_unhealthy_or_unknown
         if is_at_risk and (held := self._held.among({member: [change]})):
@@ -522,7 +534,7 @@ class Rollout:
             self._judge.fail_doubts()
         reason = self._judge.reason_to_halt(self._proof, self._plan.max_failed)
         # A head start holds targets back by itself. Its halt comes later, since only the first
-        # check tells whether any target is left to spare, and which must note the held change.
+        # check tells whether any target is left to spare, and which must note the halt.
         if reason and not self._head_start:
             self._halt(reason)
         else:
@@ -567,22 +579,10 @@ class Rollout:
             names = first_few(waves[0].targets, _MAX_NAMES)
             summary = f"{names}: changed by a rollout that did not finish, so this one begins there"
             self._emit(Diagnostic(level="info", summary=summary))
-        if waves and not (self._halts_for_unselected and self._unselected_halts):
-            self._warn_of_absent()
-
-    def _warn_of_absent(self) -> None:
-        """Warn once of each machine that should go first, unless the rollout will halt for it."""
-        held = {member.name for member in self._held.absent}
-        awaited = {name for m in self._queue() for name in self._awaited_by(m, m.first_check.needs)}
-        stopped = self._stopped.union(self._unselected_halts) - held
-        if self._halts_for_absent:
-            stopped -= awaited
-        elif edited := awaited.difference(held, self._unselected_halts):
-            stopped -= edited
-            advice = self._judge.ways_on_without(edited)
-            self._emit(warning_event(broken_target_absent(edited, advice)))
-        if stopped:
-            self._emit(warning_event(going_on_without(stopped)))
+        answered = {member.name for member in members if member.has_reported}
+        if waves and not self._waits_for_absent and (absent := self._awaited - answered):
+            advice = self._judge.ways_on_without(absent)
+            self._emit(warning_event(broken_target_absent(absent, advice)))
 
     def _emit_wave(self, wave: PlannedWave, state: WaveState, members: Sequence[Member]) -> None:
         names = [member.name for member in members]

@@ -9,9 +9,9 @@ from preflight.advice import Advice
 from preflight.events import Counts, HealthChecked
 from preflight.events.types import Judgement
 from preflight.run.rollout.gate import TaskChange
-from preflight.run.rollout.held_changes import Held
 from preflight.run.rollout.members import IN_ROUND, WAITING, WATCHED, Member, Members, State
 from preflight.run.rollout.proof import Proof
+from preflight.run.rollout.unhealthy_holders import Held
 from preflight.system.listing import first_few
 
 _MAX_LISTED = 3
@@ -94,7 +94,11 @@ class Judge:
         ]:
             note = _DESPITE_THE_LIMIT if max_failed else ""
             return describe(broken) + note + self._way_around(broken)
-        if len(failed) > max_failed and self._members.count(*WAITING, State.CALLED):
+        if not self._members.count(*WAITING, State.CALLED):
+            return ""
+        if awaited := [each for each in failed if each.is_awaited]:  # whatever the limit
+            return describe(awaited) + self._way_around(awaited)
+        if len(failed) > max_failed:
             excess = f"more than {max_failed} failed: " if max_failed else ""
             return excess + describe(failed) + self._way_around(failed)
         return ""
@@ -106,20 +110,10 @@ class Judge:
         quoted = (repr(each.name) for each in blocked if held[each.task] == holders)
         tasks = first_few([*dict.fromkeys(quoted)], _MAX_LISTED)
         names = first_few(sorted(member.name for member in holders), _MAX_LISTED)
-        failed = f"{names} failed after the change {tasks}"
-        if any(member.has_reported for member in holders):
-            reason = (
-                f"the change {tasks} may have broken {names}, and no healthy target has it: "
-                "fix or revert it"
-            )
-        elif any(member.status in ("failed", "refused") for member in holders):
-            # It answers, and may have been repaired by a revert that this checkout lacks.
-            return f"{failed}, and an error kept this run from checking it: fix that error first"
-        else:
-            reason = (
-                f"{failed}, and cannot be checked now: "
-                f"fix or revert the change, or bring {names} back online"
-            )
+        reason = (
+            f"the change {tasks} may have broken {names}, and no healthy target has it: "
+            "fix or revert it"
+        )
         return reason + self._way_around(holders)
 
     def ways_on_without(self, absent: Collection[str]) -> str:

@@ -44,6 +44,7 @@ class Member(msgspec.Struct, eq=False):
     name: str
     is_resumed: bool  # an earlier rollout broke it, or ended during its soak
     passed_earlier: bool  # in the retried run, so it is only watched
+    is_awaited: bool = False  # a halt is open there, so the others wait until it has passed
     state: State = State.CHECKING
     first_check: FirstCheckResult = FirstCheckResult()
     has_reported: bool = False  # its first check has ended

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable
 
 import msgspec
 
+from preflight.errors import Reason
 from preflight.events import (
     Basis,
     Event,
@@ -15,6 +16,7 @@ from preflight.events import (
     RolloutPlanned,
     RunFinished,
     RunStarted,
+    TargetFinished,
     TargetJudged,
     TaskFinished,
     TaskStarted,
@@ -50,11 +52,14 @@ class RolloutOutcome(msgspec.Struct):
     called: set[str] = set()
     failed_but_healthy: set[str] = set()
     failed: set[str] = set()
-    healthy_before: set[str] = set()
+    not_approved: dict[str, set[str]] = {}  # the tasks that a review has left out, by target
     applied: dict[str, dict[str, Basis]] = {}  # by target and task
     halt: RolloutChanged | None = None
     is_overtaken: bool = False  # another run has changed a target since this one did
     _in_waves: bool = False
+    _has_soak: bool = False
+    _spared: set[str] = set()  # they may need a change that they have not got
+    _in_round: set[str] = set()  # changed since the last round began, without a failed task
     _before: dict[str, HealthChecked] = {}
     _latest: dict[str, HealthChecked] = {}
     _disconnected: set[str] = set()  # a task has failed by losing the connection
@@ -70,34 +75,25 @@ class RolloutOutcome(msgspec.Struct):
         checked = self.unproven & self.called & self._latest.keys()
         return {name for name in checked if self._latest[name].verdict == "unhealthy"}
 
-    def has_broken(self, target: str) -> bool:
-        return target in self.unhealthy or self._went_silent(target)
+    @property
+    def in_soak(self) -> set[str]:
+        """The targets that it changed, and that have neither failed nor passed their soak."""
+        changed = self._in_round & self.unproven if self._has_soak else set[str]()
+        return {name for name in changed if not self.has_broken(name)}
 
-    def has_left_failing(self, target: str) -> bool:
-        """Return whether a target had its turn, even without a change, and failed a check."""
-        return target in self.called and bool(failed_checks(self._latest.get(target)))
-
-    def has_left_healthy(self, target: str) -> bool:
-        if (health := self._latest.get(target)) is None:  # it may have no health checks
-            return target in self.changed - self.unproven
-        return target not in self.unproven and not failed_checks(health)
-
-    def tasks_to_blame(self, target: str, handlers: Collection[str] = ()) -> set[str]:
-        """Return the tasks that changed a target which then broke, except the ``handlers``.
-
-        Those that have passed elsewhere with the same values do not count, unless all have.
-        """
-        if not self.has_broken(target):
+    @property
+    def stopped_at(self) -> set[str]:
+        """The targets at which it has opened a halt, by stopping before it reached all others."""
+        if not (self.is_cut_short and self._spared):
             return set()
-        proved = {
-            (task, basis.variables, basis.sources)
-            for name in self.changed - self.unproven
-            for task, basis in self.applied.get(name, {}).items()
-        }
-        own = {t: basis for t, basis in self.applied.get(target, {}).items() if t not in handlers}
-        return {t for t, b in own.items() if (t, b.variables, b.sources) not in proved} or set(own)
+        return {name for name in self.applied if self.has_broken(name)} | (
+            self.in_soak & self.applied.keys()
+        )
 
-    def _went_silent(self, target: str) -> bool:
+    def has_broken(self, target: str) -> bool:
+        return target in self.unhealthy or self.went_silent(target)
+
+    def went_silent(self, target: str) -> bool:
         """Return whether a target failed because nothing more could be learned about it.
 
         One that is switched off after its soak has passed, so it has not failed.
@@ -109,11 +105,7 @@ class RolloutOutcome(msgspec.Struct):
         return target in self._disconnected
 
     def update(self, event: Event) -> None:
-        if isinstance(event, HealthChecked) and (event.phase, event.verdict) == (
-            "before",
-            "healthy",
-        ):
-            self.healthy_before.add(event.target)
+        self._follow_rounds(event)
         match event:
             case RunStarted() if event.rollout is not None:
                 self._in_waves = True
@@ -149,6 +141,27 @@ class RolloutOutcome(msgspec.Struct):
             case _:
                 pass
 
+    def _follow_rounds(self, event: Event) -> None:
+        match event:
+            case RunStarted() if event.rollout is not None:
+                self._has_soak = event.rollout.soak_ms > 0
+                self._spared.update(event.targets)
+            case RolloutPlanned():
+                self._spared.difference_update(event.in_order)
+            case WaveChanged(state="running"):
+                self._in_round.clear()
+                self._spared.difference_update(event.targets)
+            case TaskStarted(phase="apply"):
+                self._in_round.add(event.target)
+            case TaskFinished(reason=Reason.NOT_APPROVED):
+                self.not_approved.setdefault(event.target, set()).add(event.task)
+            case TaskFinished(reason=Reason.HALTED) | TargetFinished(status="not_started"):
+                self._spared.add(event.target)
+            case TargetFinished() if event.counts.failed:
+                self._in_round.discard(event.target)
+            case _:
+                pass
+
     def _judge(self, event: TargetJudged) -> None:
         target = event.target
         faults = failed_checks(self._latest.get(target))
@@ -158,7 +171,7 @@ class RolloutOutcome(msgspec.Struct):
         elif event.judgement != "inconclusive":
             self.unproven.add(target)
             self.failed.add(target)
-            if not faults and not self._went_silent(target):
+            if not faults and not self.went_silent(target):
                 self.failed_but_healthy.add(target)
 
 

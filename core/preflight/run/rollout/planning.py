@@ -127,18 +127,9 @@ def left_behind(passed: Collection[str]) -> NamedWarning:
     )
 
 
-def going_on_without(resumed: Collection[str]) -> NamedWarning:
-    names = first_few(sorted(resumed), _MAX_NAMES)
-    text = (
-        f"going on without {names}, where a rollout stopped: if that change is still bad, the next "
-        f"target to get it will break; if in doubt, apply with {names} online and selected"
-    )
-    return NamedWarning(Warn.ROLLOUT_STOPPED, text, is_advisory=True)
-
-
 def broken_target_absent(names: Collection[str], advice: str) -> NamedWarning:
     text = (
-        f"an earlier rollout broke {first_few(sorted(names), _MAX_NAMES)}, and this run cannot "
+        f"a halt is open at {first_few(sorted(names), _MAX_NAMES)}, and this run cannot "
         "try the change there first, so it may break another machine"
     )
     return Warn.BROKEN_TARGET_ABSENT.saying(f"{text}: {advice}")

@@ -13,7 +13,8 @@ A *first check* is a silent dry run of all tasks. It is used in three cases:
   first check in place of the tasks, and is the only visit if the target is up to date.
 - A target has an *objection* if a warning about it is an error. It must not be changed, so
   its apply also has the first check in place of the tasks.
-- A plain apply that may bring a held change begins with the first check.
+- While a halt is open, an apply without waves begins with the first check, and refuses the target
+  if it needs a change.
 
 In a polling cycle of ``watch`` (``plan.in_pass``), the health checks come right after the login, so
 that no task can delay them.
@@ -200,11 +201,7 @@ class TargetRun:
         asking = replace(context, on_checked=turn.ask)
         tasks = ReportedPass(plan, asking, rendered, review, slot, barriers)
         ending = await self._run_tasks(tasks, context)
-        if tasks.outcomes.status == "ok":
-            release = partial(HaltGuard(plan, context).release_needless, tasks.outcomes.statuses)
-            await self._unless_cancelled(release)
-        report.halts = HaltGuard(plan, context).still_broken(report.halts)
-        report.noted_halts = HaltGuard(plan, context).noted_halts(())
+        self._report_halts(context)
         return ending
 
     async def _run_without_waves(
@@ -215,25 +212,33 @@ class TargetRun:
         slot: Slot,
         barriers: BarrierGroup,
     ) -> Ending:
-        """Run a check or a plain apply, which must heed the halts in the target's note."""
-        plan, report, guard = self._plan, self.report, HaltGuard(self._plan, context)
-        await guard.load()
-        changes = set[str]()
-        if guard.must_check_first:
+        """Run a check or a plain apply, which must heed the open halts."""
+        plan, guard = self._plan, HaltGuard(self._plan, context)
+        if guard.waits_for and not context.dry_run:
             first = FirstCheck(plan, context, rendered, barriers)
             await first.run()
-            changes = guard.changes(first.outcomes.statuses)
-        if not context.dry_run and (error := guard.warn(changes)):
-            ending = partial(report.failed, error)
-        else:
-            is_guarded = guard.has_entries and not context.dry_run
-            guarded = replace(context, on_checked=guard.before_change) if is_guarded else context
-            tasks = ReportedPass(plan, guarded, rendered, review, slot, barriers)
-            ending = await self._run_tasks(tasks, context)
-            changes = guard.changes(tasks.outcomes.statuses if context.dry_run else {})
-            guard.warn(changes)
-        report.halts, report.noted_halts = guard.notices(changes), guard.noted_halts(changes)
+            if first.is_up_to_date:  # a second pass could make a change that this one did not show
+                return await self._finish_unchanged(first, context)
+            if refusal := self._refusal_for_halt(context):
+                return refusal
+        tasks = ReportedPass(plan, context, rendered, review, slot, barriers)
+        ending = await self._run_tasks(tasks, context)
+        statuses = tasks.outcomes.statuses
+        unchecked = (t for t in plan.tasks if statuses.get(t.key) == "ignored")
+        may_change = self.counts.changed or any(not task.tolerates_failure for task in unchecked)
+        if context.dry_run and may_change:
+            guard.object_to_change()
+        self._report_halts(context)
         return ending
+
+    def _refusal_for_halt(self, context: TargetContext) -> Ending | None:
+        """Refuse a target that needs a change, if an open halt forbids that."""
+        if self._context.control.request_for(self.name) is not None:
+            return None  # the first check was cancelled, so the tasks will be too
+        if (error := HaltGuard(self._plan, context).object_to_change()) is None:
+            return None
+        self._report_halts(context)
+        return partial(self.report.failed, error)
 
     async def _run_tasks(self, tasks: ReportedPass, context: TargetContext) -> Ending:
         report = self.report
@@ -307,29 +312,33 @@ class TargetRun:
             health = await self._evaluate_health(context, "before")
             is_done = not (health and health.verdict == "healthy")
         if is_done:
-            first.publish()
-            self.report.outcomes = first.outcomes
-            await self._settle_notes(context)
-            await self._evaluate_health(context, "after")
-            await self._report_halts(first, context)
-            return self.report.completed
+            return await self._finish_unchanged(first, context)
         if turn is None or (self.report.objection and not first.is_up_to_date):
             return self.report.objected
+        if not first.is_up_to_date and (refusal := self._refusal_for_halt(context)):
+            return refusal  # the playbook's `rollout` changes all targets at once
         health = health or await self._evaluate_health(context, "before")
-        await self._report_halts(first, context)
+        self._report_halts(context)
         await turn.queue(first.context, first.outcomes.statuses, health)
         return None
 
-    async def _report_halts(self, first: FirstCheck, context: TargetContext) -> None:
-        """Report the same halts as a dry run would.
+    async def _finish_unchanged(self, first: FirstCheck, context: TargetContext) -> Ending:
+        first.publish()
+        self.report.outcomes = first.outcomes
+        await self._settle_notes(context)
+        await self._evaluate_health(context, "after")
+        self._report_halts(context)
+        return self.report.completed
 
-        An interrupted soak is left out, because this rollout is about to repeat that soak.
-        """
+    def _report_halts(self, context: TargetContext) -> None:
+        """A rollout does not mention a soak that it repeats, unless a halt is open there."""
         guard = HaltGuard(self._plan, context)
-        if changes := guard.changes(first.outcomes.statuses):
-            await guard.load()
-        self.report.halts = [each for each in guard.notices(changes) if each.kind != "unproven"]
-        self.report.noted_halts = guard.noted_halts(changes)
+        self.report.halts = [
+            each
+            for each in guard.notices()
+            if each.is_open or each.kind == "broken" or not self._turn
+        ]
+        self.report.noted_halts = guard.noted_halts()
 
     async def _admit(self, stage: Stage) -> bool:
         return self._turn is None or await self._turn.admit(stage)

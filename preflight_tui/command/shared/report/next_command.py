@@ -17,7 +17,7 @@ from preflight.warnings import Warn
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.views.results.problems import NOTICES, Kind
 from preflight_tui.views.results.script_run import is_script
-from preflight_tui.views.rollout.halts import ONE_FIRST
+from preflight_tui.views.rollout.halts import ONE_FIRST, noted_rollout
 from preflight_tui.views.text.command_line import (
     Invocation,
     arguments,
@@ -28,7 +28,7 @@ from preflight_tui.views.text.command_line import (
 )
 
 _EARLIER_EDIT = "If the fix is in an earlier task or its files, use apply instead of retry."
-_HELD = "Fix or revert the held change first, unless the halt had another cause."
+_FIX_FIRST = "Fix or revert the change first, unless the halt had another cause."
 _UNTRIED = "If the change is still bad, the command below breaks another machine."
 _UNKNOWN_SOAK = (
     "The halted rollout's waves and soak are not known here. If its soak was longer, add --soak."
@@ -47,7 +47,9 @@ class Step(NamedTuple):
 def _with_halted_rollout(invocation: Invocation, results: Results) -> Invocation:
     """Give a run without waves the flags of the rollout whose halt it has met."""
     request = invocation.request
-    if request.bundle or results.waves.plan is not None:
+    if request.bundle or (
+        results.waves.plan is not None and not results.problems.halts.has_refused
+    ):
         return invocation
     rollout = results.problems.halts.rollout(recorded=request.rollout)
     return invocation._replace(request=replace(request, rollout=rollout))
@@ -97,22 +99,24 @@ class _Run:
 
     @property
     def overlooks_broken_machine(self) -> bool:
-        """Whether ``-t`` misses the machine that a held change broke, without excluding it."""
+        """Whether ``-t`` misses the machine with an open halt, without excluding it."""
         selectors = self.invocation.request.targets if self.invocation else ()
-        if not selectors or len(self.results.run.targets) == 1:
+        if not selectors:
             return False
         terms = {term.strip() for selector in selectors for term in selector.split(",")}
-        missing = self.halts.broken_by_held_change.difference(self.results.run.targets)
+        missing = self.halts.to_begin_with.difference(self.results.run.targets)
         return any(f"!{name}" not in terms for name in missing)
 
     @property
-    def awaited_but_unselected(self) -> list[str]:
-        halt, selected = self.results.waves.outcome.halt, self.results.run.targets
-        return [name for name in halt.waits_for if name not in selected] if halt else []
+    def awaited(self) -> list[str]:
+        """The machines with an open halt that a rollout waited for, but could not reach."""
+        halt, offline = self.results.waves.outcome.halt, self.results.outcomes().get("offline", ())
+        selected = self.results.run.targets
+        return [n for n in halt.waits_for if n in offline or n not in selected] if halt else []
 
     @property
     def halt_caveat(self) -> str:
-        caveats = [_HELD] if self.halts.broken_by_held_change else []
+        caveats = [_FIX_FIRST] if self.halts.to_begin_with else []
         if self.invocation and self.invocation.request.rollout is ONE_FIRST:
             caveats.append(_UNKNOWN_SOAK)
         return " ".join(caveats)
@@ -179,12 +183,12 @@ def _check(run: _Run) -> Step | None:
 
 
 def _check_all(run: _Run) -> Step | None:
-    """A rollout of a held change has to begin with the machine that it broke."""
+    """A rollout has to begin with the machine at which the halt is open."""
     if run.invocation is None:
         return None
     everywhere = run.invocation._replace(request=replace(run.invocation.request, targets=[]))
     words = ["check", *arguments(everywhere, "check"), *flag("--save", run.review_file)]
-    return Step("Next, with the broken machine", typed(words), _HELD)
+    return Step("Next, with the broken machine", typed(words), _FIX_FIRST)
 
 
 def _update_and_check(run: _Run) -> Step | None:
@@ -232,14 +236,28 @@ def _same_apply(run: _Run, label: str = "") -> Step | None:
 
 
 def _go_on_without(run: _Run) -> Step | None:
-    """The same selection would be refused again, whatever is fixed."""
+    """Until the machine answers and is selected, the same apply would be refused again."""
     if run.invocation is None:
         return None
-    names, request = run.awaited_but_unselected, run.invocation.request
+    names, request = run.awaited, run.invocation.request
     targets = [*request.targets, *(f"!{name}" for name in names)]
     narrowed = run.invocation._replace(request=replace(request, targets=targets))
     step = _same_apply(_Run(run.results, run.end, narrowed), f"To go on without {', '.join(names)}")
     return step and step._replace(caveat=_UNTRIED)
+
+
+def _close_halt(run: _Run) -> Step | None:
+    """After a bypass or a repair without waves, offer the rollout that can close the halt."""
+    if run.invocation is None or run.review is not None:
+        return None
+    request = run.invocation.request
+    rollout = noted_rollout(run.halts.notices)
+    if rollout is None:
+        rollout = ONE_FIRST
+    request = replace(request, tags=[], skip_tags=[], targets=[], rollout=rollout)
+    command = "check" if run.invocation.request.targets else "apply"  # which has more machines
+    words = [command, *arguments(run.invocation._replace(request=request), command)]
+    return Step("To close the halt", typed(words), _FIX_FIRST)
 
 
 def _retry(run: _Run) -> Step:
@@ -268,11 +286,12 @@ _AFTER_A_CHECK: Sequence[_Rule] = (
 _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: Kind.NOT_AS_REVIEWED in run.problems, lambda run: _new_review(run, "Next")),
     (lambda run: run.lacks_only_unreviewed_targets, _new_review),
+    (lambda run: run.end.status == "ok" and bool(run.halts.notices), _close_halt),
     (lambda run: run.end.status == "ok", _nothing),
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
     (lambda run: run.overlooks_broken_machine, _check_all),
-    (lambda run: bool(run.awaited_but_unselected), _go_on_without),
+    (lambda run: bool(run.awaited), _go_on_without),
     (lambda run: run.halts.has_refused, lambda run: _same_apply(run, "Next")),
     (lambda run: run.has_no_unfinished_task, _nothing),
     (lambda run: run.results.problems.needs_apply, lambda run: _same_apply(run, "Next")),

@@ -6,7 +6,6 @@ from msgspec.structs import replace
 from preflight.notes import halts
 from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import Halt, Note, Origin
-from preflight.project.playbook.builtin_steps import BuiltinSteps
 
 GOOD, BAD, LATER = (
     NoteSettings(run_id=name, started_at=f"2027-01-0{day}T12:00:00Z", origin=Origin(user=user))
@@ -22,7 +21,7 @@ def recovered():
     """The bad run has broken the target, which looks healthy again after a restart."""
     note = Note(runs=(GOOD.run, BAD.run))
     note = halts.broken(BAD, note, note)
-    return halts.healthy(LATER, note, note, in_rollout=False)
+    return halts.healthy(LATER, note, in_rollout=False)
 
 
 def blamed(note):
@@ -54,7 +53,7 @@ def test_restart_proves_nothing_but_a_soak_does():
 
 def test_healthy_check_does_not_end_a_soak():
     note = Note(unproven_at=BAD.started_at)
-    assert halts.healthy(LATER, note, note, in_rollout=False) == note
+    assert halts.healthy(LATER, note, in_rollout=False) == note
 
 
 @pytest.mark.parametrize(
@@ -109,21 +108,10 @@ def test_handler_is_to_blame_only_if_it_ran_without_its_cause():
     assert halts.earlier_rollouts(note, handlers).breaking_handlers == ("replay",)
 
 
-def test_step_of_another_release_stands_for_the_changing_steps_of_its_action():
-    settings = NoteSettings(
-        builtin_steps=BuiltinSteps({"show": ["show/look", "show/write", "show/restart"]}),
-        changing_tasks=frozenset({"show/write", "show/restart", "film"}),
-        handlers={"show/restart": ["show/write"]},
-    )
-    note = Note(halts=(replace(HALT, suspects=frozenset({"show/gone", "page"})),))
-    assert halts.with_todays_steps(settings, note).halts[0].suspects == {"show/write", "page"}
-
-
-def test_release_and_repair_touch_only_their_own_entry():
-    note = Note(halts=(HALT, OTHER_HALT))
-    released, repaired = replace(HALT, suspects={"volume"}), replace(HALT, is_repaired=True)
-    assert halts.without_suspects([HALT], ["page"], note).halts == (released, OTHER_HALT)
-    assert halts.with_repairs([HALT], note).halts == (repaired, OTHER_HALT)
+def test_closing_touches_only_its_own_entry():
+    repaired = replace(HALT, is_repaired=True)
+    note = halts.with_halts([], [repaired], Note(halts=(HALT, OTHER_HALT)))
+    assert note.halts == (repaired, OTHER_HALT)
 
 
 @pytest.mark.parametrize(
@@ -132,32 +120,11 @@ def test_release_and_repair_touch_only_their_own_entry():
 )
 def test_only_a_rollout_without_tags_counts_as_passed(in_rollout, has_tags, passed_at):
     settings = replace(LATER, has_tags=has_tags)
-    assert halts.healthy(settings, Note(), Note(), in_rollout=in_rollout).passed_at == passed_at
-
-
-@pytest.mark.parametrize(
-    ("got", "options", "in_rollout", "expected"),
-    [
-        ([], {}, True, False),
-        (["page"], {}, False, True),
-        (["page"], {"has_tags": True}, True, False),
-        (["page", "volume"], {"has_tags": True}, True, True),
-        ([], {"left_out": {"a"}}, True, True),
-        ([], {"left_out": {"a"}}, False, False),
-        ([], {"left_out": {"a"}, "has_tags": True}, True, False),
-    ],
-)
-def test_wait_ends_by_passing_with_a_halted_task_or_without_the_machine(
-    got, options, in_rollout, expected
-):
-    found = Note(halts=(replace(OTHER_HALT, suspects=frozenset()), HALT))
-    note = halts.without_suspects([HALT], got, found)
-    note = halts.healthy(replace(LATER, **options), found, note, in_rollout=in_rollout)
-    assert [halt.has_gone_on for halt in note.halts] == [False, expected]
+    assert halts.healthy(settings, Note(), in_rollout=in_rollout).passed_at == passed_at
 
 
 def test_failed_soak_takes_back_only_its_own_pass():
     found = Note(passed_at=GOOD.started_at, halts=(HALT, replace(OTHER_HALT, has_gone_on=True)))
-    passed = halts.healthy(replace(LATER, left_out={"a"}), found, found, in_rollout=True)
+    passed = halts.healthy(LATER, found, in_rollout=True)
     note = halts.broken(LATER, found, passed)
     assert (note.passed_at, note.halts) == (found.passed_at, found.halts)

@@ -127,7 +127,8 @@ async def test_soak_is_owed_from_the_change_to_its_last_check(machine, note, ste
     ("note", "steps", "has_tags", "expected"),
     [
         (SOAKING, "before", False, "owes the soak of bad"),
-        (SOAKING, "after", False, "sound"),
+        (SOAKING, "after", False, "owes the soak of bad"),
+        (SOAKING, "before after", False, "sound"),
         (BROKEN, "change after", False, "owes the soak of bad"),
         (BROKEN, "after:none", False, "broken by bad"),
         (BROKEN, "before after", True, "owes the soak of bad"),
@@ -203,14 +204,14 @@ async def test_write_keeps_a_halt_that_was_noted_meanwhile(machine):
     keeper = machine.keeper()
     machine.note = Note(halts=(HALT,))
     await play(keeper, "change")
-    assert machine.note == Note(runs=(THIS,), halts=(replace(HALT, suspects={"volume"}),))
+    assert machine.note == Note(runs=(THIS,), halts=(HALT,))
 
 
 async def test_unreadable_note_does_not_erase_what_is_known(machine):
     keeper = machine.keeper(Note(halts=(HALT,)))
     machine.file.write_text("damaged")
     await play(keeper, "soak")
-    assert keeper.halts == (HALT,)
+    assert keeper.earlier_rollouts.halts == (HALT,)
 
 
 async def test_store_tells_whether_the_machine_has_the_note(machine):
@@ -258,7 +259,11 @@ async def test_check_writes_nothing_and_a_simple_apply_starts_no_note(
 async def test_keeper_without_a_connection_notes_nothing():
     keeper = NoteKeeper(ROLLOUT)
     await play(keeper, "before change soak:unhealthy")
-    assert (keeper.own_stop, keeper.halts, keeper.overtaken_tasks()) == (None, (), {})
+    assert (keeper.own_stop, keeper.earlier_rollouts.halts, keeper.overtaken_tasks()) == (
+        None,
+        (),
+        {},
+    )
 
 
 def test_note_has_the_name_that_earlier_releases_gave_it():
@@ -269,19 +274,12 @@ def test_note_has_the_name_that_earlier_releases_gave_it():
     assert not NoteKeeper().attach(LocalTarget("b")).note_file
 
 
-async def test_released_task_does_not_end_the_wait(machine):
-    keeper = machine.keeper(Note(halts=(HALT,)))
-    await keeper.lift_hold([HALT], ["page"])
-    await play(keeper, "after")
-    assert machine.note.halts == (replace(HALT, suspects={"volume"}),)
-
-
-async def test_halted_task_that_passes_ends_the_wait_even_after_a_new_login(machine):
+async def test_halted_task_that_passes_here_closes_no_halt(machine):
     keeper = machine.keeper(Note(halts=(HALT,)))
     await play(keeper, "change")
     machine.log_in(keeper, machine.note)
     await play(keeper, "after")
-    assert machine.note.halts[0].has_gone_on
+    assert machine.note.halts == (HALT,)
 
 
 async def test_note_has_the_last_run_of_each_task_as_far_as_its_history_reaches(machine):
@@ -296,11 +294,6 @@ async def test_note_has_the_last_run_of_each_task_as_far_as_its_history_reaches(
 def test_handler_learns_only_of_its_own_restarts(machine):
     own, other = Due("reload", "page", "bad"), Due("replay", "film", "bad")
     assert machine.keeper(Note(done=(own, other))).about_handler("reload").done == [own]
-
-
-def test_recorded_halt_counts_only_without_a_note(machine):
-    assert machine.keeper(recorded_halts={"b": (HALT,)}).halts == (HALT,)
-    assert machine.keeper(SOUND, recorded_halts={"b": (HALT,)}).halts == ()
 
 
 @pytest.mark.parametrize(

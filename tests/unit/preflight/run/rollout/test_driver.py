@@ -14,7 +14,6 @@ from preflight.control import RunControl
 from preflight.errors import ConfigError, ModuleError, Reason, TargetOfflineError
 from preflight.events import (
     Basis,
-    Diagnostic,
     HealthChecked,
     HealthStarted,
     RolloutChanged,
@@ -792,13 +791,6 @@ async def test_a_broken_target_that_only_catches_up_is_not_the_first(project):
     assert (await fleet.run(), fleet.changed, fleet.states) == (1, ["k1"], [])
 
 
-async def test_warns_if_it_cannot_begin_with_the_broken_target(project):
-    fleet = Fleet(project, "1", {"k0": "offline"}, count=2, unproven=["k0"])
-    assert (await fleet.run(), fleet.changed) == (1, ["k1"])
-    (warning,) = fleet.recorder.of(Diagnostic)
-    assert warning.summary.startswith("going on without k0")
-
-
 @pytest.mark.parametrize(
     ("reason", "is_broken"), [(Reason.UNKNOWN_OUTCOME, True), (Reason.MODULE_ERROR, False)]
 )
@@ -817,5 +809,5 @@ def test_without_health_checks_a_lost_connection_shows_that_a_target_broke(
             TargetJudged(target="k0", wave=1, judgement="failed"),
         ]
     )
-    assert outcome.tasks_to_blame("k0") == ({"set"} if is_broken else set())
+    assert outcome.has_broken("k0") == is_broken
     assert ("k0" in outcome.failed_but_healthy) != is_broken

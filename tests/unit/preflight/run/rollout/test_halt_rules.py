@@ -5,8 +5,9 @@ from msgspec.structs import replace
 
 from preflight.notes.answers import EarlierRollouts
 from preflight.notes.halts import with_halts
+from preflight.notes.settings import NoteSettings
 from preflight.notes.storage import Halt, Note, Run
-from preflight.run.rollout.halt_rules import decide, goes_first, open_entries
+from preflight.run.rollout.halt_rules import RolloutHalts, goes_first, known_halts
 
 RUN, OTHER_RUN = Run("bad", "2026-03-01"), Run("other", "2099-01-01")
 HALT = Halt(
@@ -19,26 +20,48 @@ HALT = Halt(
 GONE_ON = replace(HALT, has_gone_on=True)
 
 
+def open_entries(notes, *recorded):
+    return [halt for halt in known_halts(notes.values(), recorded) if halt.is_open]
+
+
 @pytest.mark.parametrize(
-    ("changes", "is_edited", "has_waves", "has_fleet", "expected"),
+    ("note", "is_open"),
     [
-        ("setting", False, False, True, ("held", "object")),
-        ("page volume", False, False, True, ("held", "object")),
-        ("setting", False, False, False, ("held", "advise")),
-        ("setting", False, True, True, ("held", "none")),
-        ("setting", False, True, False, ("held", "none")),
-        ("setting", True, False, True, ("edited", "advise")),
-        ("setting", True, False, False, ("edited", "none")),
-        ("setting", True, True, True, ("edited", "none")),
-        ("setting", True, True, False, ("edited", "none")),
-        ("page", False, False, True, None),
-        ("proved", False, False, True, None),
-        ("", True, False, True, None),
+        (EarlierRollouts(), True),
+        (EarlierRollouts(passed_at="2026-02-01"), True),
+        (EarlierRollouts(passed_at="2026-04-01"), False),
+        (EarlierRollouts(passed_at="2026-04-01", unproven_at="2026-04-01"), True),
+        (EarlierRollouts(passed_at="2026-04-01", halts=(HALT,)), True),
+        (EarlierRollouts(halts=(GONE_ON,)), False),
     ],
 )
-def test_decision(changes, is_edited, has_waves, has_fleet, expected):
-    facts = {"is_edited": is_edited, "has_waves": has_waves, "has_fleet": has_fleet}
-    assert decide(HALT, changes.split(), **facts) == expected
+def test_recorded_halt_counts_unless_a_note_shows_its_end_or_a_later_pass(note, is_open):
+    assert bool(open_entries({"b": note}, HALT)) is is_open
+
+
+def test_record_closes_no_later_halt_of_a_run_with_the_same_id():
+    later = replace(HALT, run=Run(RUN.id, "2026-04-01"))
+    assert open_entries({"b": EarlierRollouts(halts=(HALT, later))}, GONE_ON) == [later]
+
+
+@pytest.mark.parametrize(
+    ("settings", "not_approved", "closes"),
+    [
+        ({}, set(), True),
+        ({}, {"page"}, True),
+        ({}, {"volume"}, False),
+        ({"has_tags": True, "skipped_tasks": {"page"}}, set(), True),
+        ({"has_tags": True, "skipped_tasks": {"volume"}}, set(), False),
+        ({"is_at_once": True}, set(), False),
+    ],
+)
+def test_only_a_rollout_with_every_suspect_closes_a_halt(settings, not_approved, closes):
+    tasks, halts = HALT.suspects | {"page"}, RolloutHalts()
+    rollout = NoteSettings(has_waves=True, changing_tasks=tasks, awaitable=frozenset("ab"))
+    halts.recall({"b": EarlierRollouts(halts=(HALT,))}, replace(rollout, **settings))
+    halts.passed = {"a"}
+    halts.close({"a": not_approved})
+    assert halts.open == ([] if closes else [HALT])
 
 
 @pytest.mark.parametrize(
@@ -67,7 +90,7 @@ def test_who_goes_first(is_broken, entries, overtaken, expected):
 def test_a_note_keeps_the_latest_twenty_entries_by_arrival_and_drops_spent_ones_first():
     halts = [replace(HALT, run=Run(f"run {n}", str(2099 - n))) for n in range(22)]
     halts[5] = replace(halts[5], suspects=frozenset())
-    note = with_halts(halts[19:], Note(halts=(*halts[:20],)))
+    note = with_halts(halts[19:], [], Note(halts=(*halts[:20],)))
     assert note.halts == (*halts[1:5], *halts[6:])
 
 

@@ -21,7 +21,7 @@ def notice(kind="held", **fields):
         ([notice(flags=["--soak", "2m"]), notice("broken", flags=[])], RolloutOptions(soak="2m")),
     ],
 )
-def test_the_latest_held_change_with_known_flags_decides(halts, expected):
+def test_the_latest_halt_with_known_flags_decides(halts, expected):
     assert noted_rollout(halts) == expected
 
 
@@ -33,14 +33,15 @@ def test_without_noted_flags_the_record_counts_and_else_one_machine_goes_first()
     assert halts.rollout(RolloutOptions()) == RolloutOptions(waves="1,rest")
 
 
-def test_one_halt_is_one_line_with_the_tasks_held_anywhere():
+def test_one_halt_is_one_line_with_the_tasks_of_all_machines():
     applied = LastChange(user="anna", commit="3f2a91c0ffee", has_edits=True)
     halts = [
         notice(kind, tasks={name: name}, applied=applied)
         for kind, name in [("broken", "Font"), ("held", "Page"), ("held", "Player")]
     ]
     assert halt_lines(halts) == [
-        "held back: Page, Player, whose rollout failed on a (applied by anna, commit 3f2a91c+edits)"
+        "a halt is open at a, where a rollout with Page, Player stopped "
+        "(applied by anna, commit 3f2a91c+edits)"
     ]
 
 
@@ -49,18 +50,8 @@ def test_a_targets_note_cannot_control_the_terminal():
     assert line.isprintable()
 
 
-@pytest.mark.parametrize(
-    ("met", "expected"),
-    [
-        ("edited:old", []),
-        ("edited:old broken:new", ["a rollout failed on a (applied by new)"]),
-        ("edited:old edited:new broken:new", ["not held: "]),
-        ("edited:old broken:old held:new", ["held back: ", "a rollout failed on"]),
-    ],
-)
-def test_not_held_is_said_neither_of_a_repaired_halt_nor_beside_held(met, expected):
-    halts, pairs = OpenHalts(), (each.split(":") for each in met.split())
-    notices = [notice(kind, applied=LastChange(run_id=run, user=run)) for kind, run in pairs]
-    halts(TargetFinished(target="b", status="ok", counts=Counts(), halts=notices))
-    assert all(line.startswith(start) for line, start in zip(halts.lines(), expected, strict=True))
-    assert bool(halts.stopped_at) == bool(expected)
+@pytest.mark.parametrize("met", [notice("edited"), notice("broken", is_open=False)])
+def test_neither_an_old_records_edit_nor_a_failure_in_the_last_wave_is_an_open_halt(met):
+    halts = OpenHalts()
+    halts(TargetFinished(target="a", status="ok", counts=Counts(), halts=[met]))
+    assert (halts.lines(), halts.stopped_at) == ([], [])

@@ -1,14 +1,12 @@
-"""Neither preflight's release nor the controller's platform is a part of a held change."""
+"""Halts, restarts and reviews outlast a change of preflight's release or of the platform."""
 
 import json
 import shutil
 from pathlib import Path
 
 import pytest
-import yaml
 
 import preflight as engine
-from preflight.builtin_actions import BUILTIN_FOLDERS
 from tests.support.command import environment, preflight
 from tests.support.releases import Release
 from tests.support.site import Site, sh
@@ -93,43 +91,29 @@ def fleet(tmp_path):
     return fleet
 
 
-@pytest.mark.tier("ci")
-def test_no_builtin_action_sets_become():
-    """A hold takes a step's ``become`` to be the user's."""
-    files = [file for folder in BUILTIN_FOLDERS for file in folder.glob("*/action.yml")]
-    assert files
-    for file in files:
-        action = yaml.safe_load(file.read_text())
-        assert all(
-            "become" not in it for it in (action, action.get("defaults", {}), *action["tasks"])
-        ), file
-
-
 @pytest.mark.tier("ci", "page")
 @pytest.mark.parametrize("part", ["title", "page"])
-def test_only_an_edit_releases_a_hold_after_an_upgrade(fleet, releases, part):
+def test_a_halt_outlasts_an_upgrade(fleet, releases, part):
     earlier, later = releases
     fleet.show(**{part: "bad"})
     fleet.apply_on(earlier, *WAVES, code=1)
     status = fleet.run_on(later, "status", "--output", "json")
     assert '"edited"' not in status
     assert "last ran with another release" in status
-    if part == "title":
-        fleet.write("page.html", "no part of the halted change")
-    assert "fix or revert it" in fleet.apply_on(later, code=1)
+    assert "a halt is open at a" in fleet.apply_on(later, code=1)
     assert fleet.read(f"b.{part}") == "good"
     fleet.show(**{part: "fixed"})
-    fleet.apply_on(later)
+    fleet.apply_on(later, *WAVES)
     assert fleet.read(f"b.{part}") == "fixed"
 
 
 @pytest.mark.tier("ci", "revert")
 @pytest.mark.parametrize("ending", ["revert", "without", "ignore"])
-def test_hold_of_0_12_lasts_until_a_rollout_ends_it(fleet, releases, release_0_12, ending):
+def test_halt_of_0_12_lasts_until_a_rollout_ends_it(fleet, releases, release_0_12, ending):
     later = releases[1]
     fleet.show("bad")
     fleet.apply_on(release_0_12, *WAVES, code=1)
-    assert "apply the fix or the revert in waves" in fleet.apply_on(later, code=1)
+    assert "a halt is open at a" in fleet.apply_on(later, code=1)
     assert fleet.read("b.title") == "good"
     if ending != "ignore":
         fleet.show("good" if ending == "revert" else "fixed")
@@ -139,17 +123,7 @@ def test_hold_of_0_12_lasts_until_a_rollout_ends_it(fleet, releases, release_0_1
     assert fleet.read("b.title") == "next"
 
 
-def test_comparable_hold_of_0_12_survives_a_revert(fleet, releases, release_0_12):
-    fleet.show("bad")
-    fleet.apply_on(release_0_12, *WAVES, code=1)
-    fleet.show(page="other")
-    fleet.apply_on(releases[0], *WAVES)
-    fleet.show("bad")
-    assert "fix or revert it" in fleet.apply_on(releases[0], code=1)
-    assert fleet.read("b.title") == "good"
-
-
-def test_rollout_after_an_upgrade_spreads_no_held_change(fleet, releases, release_0_12):
+def test_rollout_after_an_upgrade_breaks_no_second_machine(fleet, releases, release_0_12):
     fleet.edit("preflight.yml", "}]", "}, {name: c, transport: local}]")
     fleet.show("bad")
     fleet.apply_on(release_0_12, *WAVES, code=1)
@@ -158,12 +132,12 @@ def test_rollout_after_an_upgrade_spreads_no_held_change(fleet, releases, releas
         assert fleet.read("b.title") == "good"
 
 
-def test_record_holds_a_change_after_an_upgrade(fleet, releases):
+def test_recorded_halt_counts_after_an_upgrade(fleet, releases):
     fleet.show("bad")
     fleet.apply_on(releases[0], *WAVES, code=1)
     (notes,) = fleet.folder.rglob("preflight-tui/notes")
     shutil.rmtree(notes)
-    assert "is held" in fleet.apply_on(releases[1], code=1)
+    assert "a halt is open at a" in fleet.apply_on(releases[1], code=1)
     assert fleet.read("b.title") == "good"
 
 
@@ -194,13 +168,13 @@ def platforms(fleet):
     return fleet.folder / "amd64", fleet.folder / "arm64"
 
 
-def test_plugin_is_the_same_on_each_platform_for_a_hold(fleet, platforms):
+def test_halt_outlasts_another_platform_and_a_new_build(fleet, platforms):
     fleet.apply_on(platforms[0], *WAVES, code=1)
-    assert "is held" in fleet.apply_on(platforms[1], code=1)
+    assert "a halt is open at a" in fleet.apply_on(platforms[1], code=1)
     assert fleet.read("b.page") == "good"
     fleet.edit("plugins/linux-amd64/preflight-plugin-lights", "built", "rebuilt")
-    assert "is held" not in fleet.apply_on(platforms[1], code=1)
-    assert fleet.read("b.page") == "bad"
+    assert "a halt is open at a" in fleet.apply_on(platforms[1], code=1)
+    assert fleet.read("b.page") == "good"
 
 
 def test_review_binds_the_builds_of_all_platforms(fleet, platforms):
@@ -216,7 +190,7 @@ def test_review_binds_the_builds_of_all_platforms(fleet, platforms):
 def test_plugin_digests_of_0_12_match_on_their_platform(fleet, platforms, release_0_12):
     earlier = f"{platforms[0]}:{release_0_12}"
     fleet.apply_on(earlier, *WAVES, code=1)
-    assert "is held" in fleet.apply_on(platforms[0], code=1)
+    assert "a halt is open at a" in fleet.apply_on(platforms[0], code=1)
     fleet.playbook({"module": "lights"}, targets="b")
     fleet.run_on(earlier, "check", "site.yml", "--save", "r.json")
     assert "1 changed" in fleet.run_on(platforms[0], "apply", "--reviewed", "r.json")

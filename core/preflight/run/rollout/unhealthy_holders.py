@@ -1,11 +1,7 @@
-"""Rule 2 across rollouts: a change that has broken a target goes to no other one.
+"""Rule 2 across rollouts: a change that only unhealthy targets have goes to no other target.
 
-After a halt, the broken target has the bad change, so it looks up to date. Without this rule, each
-further apply would give the change to one more target. A change is *held* in two cases:
-
-- The first check shows that only unhealthy targets have it.
-- A target that it broke does not answer. The record of that rollout, or the notes of other targets,
-  then say which tasks are to blame.
+A broken target has the bad change, so it looks up to date. This rule needs no notes and no records,
+so it also protects a fleet on which no halt could be stored.
 """
 
 from __future__ import annotations
@@ -31,51 +27,20 @@ class _Need(NamedTuple):
     only_deletes: bool
 
 
-class HeldChanges:
-    """Finds the changes that a rollout must hold back.
-
-    Without ``is_required``, unhealthy targets hold no change, and only absent ones do. The driver
-    fills in ``absent`` after the first check.
-    """
+class UnhealthyHolders:
+    """Finds the changes that a rollout must hold back. Without ``is_required``, there are none."""
 
     def __init__(self, members: Members, versions: Versions, *, is_required: bool) -> None:
         self._members = members
         self._versions = versions
         self._is_required = is_required
-        self.absent: dict[Member, set[str]] = {}  # broken and unchecked, with the tasks to blame
 
     def among(self, wanted: _Wanted) -> Held:
         """Return which of the changes that some targets want to make are held."""
         held: defaultdict[str, set[Member]] = defaultdict(set)
-        for task, member in (*self._held_by_absent(wanted), *self._held_by_unhealthy(wanted)):
+        for task, member in self._held_by_unhealthy(wanted):
             held[task].add(member)
         return dict(held)
-
-    def _held_by_absent(self, wanted: _Wanted) -> Iterator[tuple[str, Member]]:
-        """Yield each task that broke a target which is still absent, with that target.
-
-        A task is not held if every change that is wanted of it already works on another target.
-        """
-        still_absent = {each: tasks for each, tasks in self.absent.items() if not each.has_reported}
-        blamed = {task for tasks in still_absent.values() for task in tasks}
-        needs = {
-            (change, member.check_keys)
-            for member, changes in wanted.items()
-            for change in changes
-            if change.task in blamed
-        }
-        unproved = {change.task for change, checks in needs if not self._is_in_use(change, checks)}
-        for member, tasks in still_absent.items():
-            yield from ((task, member) for task in tasks & unproved)
-
-    def _is_in_use(self, change: TaskChange, checks: frozenset[str]) -> bool:
-        """Return whether a target that passes these checks already has this very change."""
-        return any(
-            (had.task, had.values) == (change.task, change.values) and change.items <= had.items
-            for member in self._members
-            if not member.is_unhealthy_or_unknown and checks <= member.check_keys
-            for had in member.first_check.has
-        )
 
     def _held_by_unhealthy(self, wanted: _Wanted) -> Iterator[tuple[str, Member]]:
         """Yield each wanted task with the unhealthy targets that its change may have broken."""

@@ -1,10 +1,11 @@
-"""Plain applies after a rollout has broken the first of three screens."""
+"""Applies after a rollout has broken the first of three screens."""
 
 import json
 import shutil
 
 import pytest
 
+from preflight.records import run_folders
 from tests.support.site import Site, sh
 
 WAVES = "--waves", "1,rest", "--soak", "1ms"
@@ -60,7 +61,7 @@ def site(halted):
 
 
 @pytest.mark.parametrize("flags", [(), ("-t", "!a", "--processes", "2")])
-def test_a_machine_with_a_held_change_stays_untouched(site, flags):
+def test_a_waiting_machine_stays_untouched(site, flags):
     site.apply("-e", "page=new", *flags, code=1)
     assert site.having("good") == "bc"
     assert site.read("b.page") == site.read("c.page") == "old"
@@ -75,38 +76,79 @@ def test_without_the_error_the_warning_comes_before_the_first_change(site):
     assert site.having("bad") == "abc"
 
 
-@pytest.mark.tier("full", "good")
-@pytest.mark.parametrize("setting", ["good", "fixed"])
-def test_a_revert_or_a_fix_is_only_warned_of(site, setting):
-    site.run("check", "site.yml", "-e", f"setting={setting}")
-    events = site.events("apply", "-e", f"setting={setting}", "--processes", "2")
-    warned = {event["target"] for event in events if event.get("code") == "rollout_stopped"}
-    assert warned == set("a" if setting == "good" else "abc")
-    assert site.having(setting) == "abc"
+@pytest.mark.parametrize(("setting", "code"), [("good", 0), ("fixed", 1)])
+def test_a_plain_revert_or_fix_reaches_the_broken_machine_and_leaves_the_halt_open(
+    site, setting, code
+):
+    output = site.apply("-e", f"setting={setting}", code=code)
+    assert [site.read(name) for name in "abc"] == [setting, "good", "good"]
+    assert "A halt is open" in output
+    assert f"preflight apply site.yml -e setting={setting} {' '.join(WAVES)}\n" in output
+    site.apply("-e", f"setting={setting}", *WAVES)
+    shutil.rmtree(site.folder / ".preflight")
+    assert "halt is open" not in site.apply("-e", "setting=next")
+    assert site.having("next") == "abc"
 
 
-@pytest.mark.tier("full", flags=("-t", "b", "--waves", "1,rest", "--soak", "1ms"))
-@pytest.mark.tier("full", flags=("--waves", "rest", "--soak", "0"))
 @pytest.mark.parametrize(
-    "flags",
+    ("flags", "stays_open"),
     [
-        ("-t", "b"),
-        ("-t", "b", *WAVES),
-        ("-t", "!a", *WAVES),
-        ("--waves", "rest", "--soak", "0"),
-        ("--ignore-warning", "rollout_stopped"),
+        (("-t", "!a", *WAVES), False),
+        (WAVES, False),
+        (("--waves", "rest", "--soak", "0"), True),
+        (("--ignore-warning", "rollout_stopped"), True),
     ],
 )
-def test_ways_to_go_on_with_a_held_change(site, flags):
-    (site.folder / "record").rename(site.folder / ".preflight")
+def test_ways_to_go_on_after_a_false_alarm(site, flags, stays_open):
     site.write("mended", "")
-    site.apply(*flags)
-    assert site.read("b") == "bad"
+    output = site.apply(*flags)
+    assert site.having("bad") == "abc"
+    assert ("To close the halt: preflight apply site.yml" in output) == stays_open
+    shutil.rmtree(site.folder / ".preflight")
+    site.apply("-e", "page=new", code=int(stays_open))
+    assert site.having("new", ".page") == ("a" if stays_open else "abc")
 
 
-def test_a_rollout_that_merely_does_not_select_the_broken_machine_halts(site):
-    assert "a, which is not selected" in site.apply("-t", "b,c", *WAVES, code=1)
+@pytest.mark.parametrize("flags", [("-t", "b"), ("-t", "b", *WAVES), ("-t", "b,c", *WAVES)])
+def test_the_others_wait_for_a_machine_that_is_merely_not_selected(site, flags):
+    assert "a halt is open at a" in site.apply(*flags, code=1)
     assert site.having("bad") == "a"
+
+
+def test_a_playbook_that_changes_all_machines_at_once_is_no_bypass(site):
+    site.edit("site.yml", '"tasks"', '"rollout": {"max_failed": 1, "soak": 0}, "tasks"')
+    output = site.apply(code=1)
+    assert site.having("bad") == "a"
+    assert f"preflight apply site.yml {' '.join(WAVES)}\n" in output
+
+
+@pytest.mark.parametrize("flags", [(), WAVES])
+def test_tags_bypass_a_halt_only_if_they_skip_the_tasks_under_their_old_names(site, flags):
+    site.apply("--tags", "page", "-e", "page=new", *flags, code=1)
+    assert site.having("new", ".page") == "abc"
+    site.edit("site.yml", '"name": "Setting"', '"name": "Renamed", "tags": "page"')
+    site.apply("--tags", "page", *flags, code=1)
+    assert site.having("bad") == "a"
+
+
+def test_a_blank_replacement_closes_nothing_in_a_run_that_skips_the_renamed_task(site):
+    site.write("a", "blank")
+    site.edit("site.yml", '"name": "Setting"', '"name": "Renamed"')
+    site.apply("--tags", "page", "-e", "page=new", *WAVES)
+    site.apply(code=1)
+    assert site.having("bad") == "a"
+
+
+def test_the_failure_limit_never_excuses_the_broken_machine(site):
+    site.edit("site.yml", '"setting": "bad"', '"setting": "bad{{ at }}"')
+    site.apply(*WAVES, "--max-failed", "2", code=1)
+    assert [site.read(name) for name in "abc"] == ["bada", "good", "good"]
+
+
+def test_a_record_whose_last_event_lists_many_halts_is_read(site, monkeypatch):
+    monkeypatch.setattr(run_folders, "_TAIL_BYTES", 16)
+    (halt,) = run_folders.read_run(site.folder / "record/runs/halted").finished.open_halts
+    assert (halt.broke, [*halt.tasks.values()]) == ("a", ["Setting"])
 
 
 def test_a_refused_apply_ends_nothing(site):
@@ -118,32 +160,16 @@ def test_a_refused_apply_ends_nothing(site):
         assert (notice["applied"]["run_id"], notice["flags"]) == ("halted", [*WAVES])
 
 
-def test_the_hold_outlasts_the_broken_machines_place_in_the_inventory(site):
+def test_a_halt_outlasts_the_machines_place_in_the_inventory_until_a_rollout_succeeds(site):
     site.inventory("bc")
-    site.apply(code=1)
-    assert site.having("bad") == "a"
-    site.apply("-e", "setting=fixed")
-
-
-def test_a_value_for_one_machine_releases_no_other_that_shares_the_bad_one(site):
-    content = "{{ own | default('bad2') }}"
-    site.playbook({"file": {"dest": "{{ target.name }}", "content": content}}, health=HEALTH)
-    site.apply(*WAVES, code=1)
-    for name in "ab":
-        site.edit("preflight.yml", f'"at": "{name}"', f'"at": "{name}", "own": "fixed"')
-    site.apply(code=1)
-    assert (site.having("fixed"), site.having("good")) == ("ab", "c")
-
-
-def test_a_fix_of_the_broken_machines_own_value_releases_the_others(site):
-    site.edit("preflight.yml", '"at": "a"', '"at": "elsewhere"')
-    site.write("mended", "")
-    site.apply()
-    assert site.having("bad") == "abc"
+    site.apply("-e", "setting=fixed", code=1)
+    assert site.having("good") == "bc"
+    site.apply("-e", "setting=fixed", *WAVES)
+    site.apply("-e", "setting=next")
 
 
 @pytest.mark.parametrize("dest", ["{{ at }}", "{{ target.name }}"])
-def test_a_change_is_held_although_the_first_wave_has_passed(site, dest):
+def test_a_halt_opens_although_the_first_wave_has_passed(site, dest):
     setting = {"file": {"dest": dest, "content": "new"}}
     site.playbook(setting, health=[sh("test {{ at }} = a || ! grep -q new {{ at }}")])
     site.apply("--waves", "1", "--soak", "0", code=1)
@@ -157,7 +183,12 @@ def test_the_record_stands_in_for_a_machine_without_a_note(site):
     for _ in range(2):
         site.apply(code=1)
     assert site.having("bad") == "a"
+
+
+def test_the_record_closes_a_halt_for_a_machine_that_missed_its_end(site):
+    site.apply("-e", "setting=fixed", "-t", "a,b", *WAVES)
     site.apply("-e", "setting=fixed")
+    assert site.having("fixed") == "abc"
 
 
 def test_a_halt_names_the_machines_that_could_not_note_it(site):
@@ -175,34 +206,24 @@ def test_a_repeated_halt_tells_a_machine_that_has_missed_the_first(site):
     assert site.having("bad") == "a"
 
 
-def test_a_revert_of_the_first_halt_releases_the_page_of_a_second(site):
+def test_a_second_halt_keeps_the_tasks_of_the_first(site):
     site.apply("-e", "page=new", *WAVES, code=1)
-    assert len(site.notices("-e", "page=new", code=1)["b"]) == 2
-    site.apply("-e", "page=new", "-e", "setting=good")
-    assert site.having("new", ".page") == "abc"
+    site.apply("--skip-tags", "page", code=1)
+    assert site.having("bad") == "a"
 
 
-@pytest.mark.tier("full")
-def test_the_other_suspects_stay_when_one_has_run(site):
-    both = "-e", "page=new", "-e", "setting=bad2"
-    site.apply(*both, *WAVES, code=1)
-    site.apply(*both, *WAVES, "--tags", "page", "-t", "!a")
-    site.apply(*both, code=1)
-    assert (site.having("new", ".page"), site.having("bad2")) == ("abc", "a")
-
-
-def test_a_held_change_that_the_check_cannot_foresee_is_not_made(site):
+def test_a_change_that_the_check_cannot_foresee_is_not_made(site):
     probe = {**sh("cat {{ at }}.page"), "read_only": True, "register": "shown"}
     setting = {**SETTING, "when": "at == 'a' or shown.stdout == 'new'"}
     site.playbook(PAGE, probe, setting, health=HEALTH, vars={"page": "old", "setting": "bad2"})
     site.write("b.page", "outdated")
     site.apply(*WAVES, code=1)
     site.apply("-e", "page=new", "-t", "!c", code=1)
-    assert (site.read("b.page"), site.read("b")) == ("new", "good")
+    assert (site.read("b.page"), site.read("b")) == ("outdated", "good")
 
 
 @pytest.mark.tier("full")
-def test_a_rollout_releases_a_suspect_that_turns_out_to_have_nothing_to_do(tmp_path):
+def test_a_halt_closes_although_its_task_has_nothing_to_do_elsewhere(tmp_path):
     site = Screens(tmp_path)
     probe = {**sh("printf {{ at }}"), "register": "who"}
     site.halt(probe, {**SETTING, "when": "who.stdout == 'a'"})
@@ -213,7 +234,7 @@ def test_a_rollout_releases_a_suspect_that_turns_out_to_have_nothing_to_do(tmp_p
 
 @pytest.mark.tier("full")
 @pytest.mark.parametrize("edit", ["rekey", "thumbnails"])
-def test_documented_limits_count_as_edits(tmp_path, edit):
+def test_a_halt_outlasts_edits_that_fix_nothing(tmp_path, edit):
     site = Screens(tmp_path)
     site.inventory()
     site.write("slides/one", "1")
@@ -230,4 +251,4 @@ def test_documented_limits_count_as_edits(tmp_path, edit):
     else:
         site.write("slides/Thumbs.db", "1")
     assert "rollout_stopped" in site.apply(code=1)
-    assert site.having("bad setting") == "abc"
+    assert site.having("bad setting") == "a"
