@@ -65,7 +65,6 @@ from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.interfaces.target import Target
 from preflight.plan.action_mistakes import FOR_ONE_MACHINE
-from preflight.plan.inventory_reads import without_unused_inventory
 from preflight.plan.secrets import login_secrets
 from preflight.plugins.inspection import Inspector
 from preflight.plugins.last_known import LastKnownRecorder, last_failure
@@ -197,8 +196,7 @@ class Engine:
         of_project = readable_secrets(vault)
         for secret in (*self._secrets, *of_project):
             self.bus.hide(secret)
-        if not request.cluster:  # other machines get only the playbook's secrets
-            self._secrets += of_project
+        self._secrets += of_project
 
         self._is_script = is_script_in(runs_folder(project), prepared.playbook.path)
         self._discard_command_with_secret()
@@ -573,7 +571,6 @@ class Engine:
 
         setup = WorkerSetup(
             config=self._config,
-            plans=without_unused_inventory(self._plans, self._prepared.playbook),
             folder=os.getcwd(),
             secrets=self._secrets,
             debug=debug_log.is_enabled(),
@@ -581,12 +578,15 @@ class Engine:
         if request.cluster:
             from preflight.engine.workers.cluster import cluster_pool
 
-            pool = cluster_pool(request.cluster, count, setup, self._context, self._warnings.append)
+            playbook, warn = self._prepared.playbook, self._warnings.append
+            pool = cluster_pool(
+                request.cluster, count, setup, self._plans, playbook, self._context, warn
+            )
             return await self._stack.enter_async_context(pool)
         from preflight.engine.workers.processes import local_pool
 
         _log.debug("starting %d workers", count)
-        pool = local_pool(count, setup, self._context, may_fork=self._owns_process)
+        pool = local_pool(count, setup, self._plans, self._context, may_fork=self._owns_process)
         try:
             return await self._stack.enter_async_context(pool)
         except (OSError, RecursionError) as exc:  # the latter from pickling nested variables

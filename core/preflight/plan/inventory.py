@@ -130,11 +130,6 @@ class ProjectInventory:
         self._answers: dict[Question, Answer] = {}
         self._lock = threading.RLock()  # a renderer would take a second thread for a cycle
 
-    def __reduce__(self) -> tuple[object, ...]:
-        """Give a worker the merged variables. The project would include every host's login."""
-        groups = self._groups().copy  # a bound method can be pickled, unlike a lambda
-        return ProjectInventory, (groups, self._names, dict(self._hosts), self._secrets)
-
     def _members_of(self, group: str | int) -> frozenset[str]:
         return frozenset(self._groups().get(group, ()) if isinstance(group, str) else ())
 

@@ -18,12 +18,9 @@ from typing import TYPE_CHECKING, cast
 from msgspec.structs import replace
 
 from preflight.errors import PreflightError
-from preflight.parsing.nested import TextJoiner, as_list, texts_in
+from preflight.parsing.nested import as_list, texts_in
 from preflight.plan.offline import OfflineRenderer, Rendered
-from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.task_texts import read_template
+from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.used_vars import Text, texts_of
 from preflight.templating.inventory import (
     GROUPS,
@@ -62,23 +59,6 @@ def may_read_inventory(texts: Iterable[Text], variables: object) -> bool:
         if any(not path or path[0] in INVENTORY_NAMES for path in paths):
             return True
     return False
-
-
-def without_unused_inventory(plans: list[TargetPlan], playbook: Playbook) -> list[TargetPlan]:
-    """Return the plans for workers, who get the other hosts' variables only if they need them."""
-    texts: list[Text] = []
-    for task in playbook.tasks:
-        texts += texts_of(task)
-        if template := read_template(task, playbook):
-            texts.append(Text(template[1], task.item_names, file=True))
-        elif _TEMPLATE_PARAM in task.params:  # only the run knows which file it is
-            return plans
-    joiner = TextJoiner()
-    values = (value for plan in plans for value in plan.vars.values())
-    suspects = [value for value in values if INVENTORY_WORD.search(joiner.of(value))]
-    if may_read_inventory(texts, [suspects, every_value({}, playbook.tasks), playbook.plugins]):
-        return plans
-    return [replace(plan, inventory=None) for plan in plans]
 
 
 class _Recorder:

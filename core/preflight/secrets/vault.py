@@ -2,8 +2,8 @@
 
 A run decrypts the secrets of its playbook before it contacts a target. A secret's value is never
 rendered as a template. A task receives only the secrets that it names, and a plugin only those in
-its params and config. Workers of ``--cluster`` get only the secrets that the playbook uses. The
-record of a run lists the names of the secrets that it used.
+its params and config. Workers of ``--cluster`` get no key, and ask for each secret that they need.
+The record of a run lists the names of the secrets that it used.
 """
 
 from __future__ import annotations
@@ -89,6 +89,15 @@ class Vault:
         identity = self.keys_text or self._identity  # the key may be unlocked already
         return Vault(self._config, self.folder, identity=identity, in_clear=self._in_clear)
 
+    def names_only(self) -> Vault:
+        """Return a vault without keys and values, for use with :meth:`read_with`."""
+        variables = dict.fromkeys((n.removeprefix(VARIABLE_PREFIX) for n in self._variables), "")
+        return Vault(SecretsConfig(entries=self._config.entries), self.folder, variables=variables)
+
+    def stop_prompting(self) -> None:
+        """Raise instead of prompting from now on, as a run on a cluster must."""
+        self._ask = _no_prompt_in_cluster
+
     @property
     def has_secrets(self) -> bool:
         """Whether the project or the command line defines any secret, or the project once did."""
@@ -100,7 +109,7 @@ class Vault:
         return [path for folder in folders for path in former.copies_in(folder)]
 
     def __getstate__(self) -> dict[str, object]:
-        """Pickle the decrypted secrets and the unlocked key, since a cluster cannot prompt."""
+        """Pickle the decrypted secrets and the unlocked key, for a worker on this computer."""
         identity = self.keys_text or self._identity
         return {
             **self.__dict__,

@@ -7,19 +7,25 @@ import logging
 import secrets
 from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
+from functools import partial
 from itertools import starmap
 from typing import Protocol, TypeVar, cast
 
-import msgspec
+from msgspec.structs import replace
 
 from preflight import __version__
 from preflight.engine.workers import relay
+from preflight.engine.workers.exposure import secrets_of, unencrypted_hop, unencrypted_warning
 from preflight.engine.workers.messages import WorkerSetup, encode_setup
 from preflight.engine.workers.pool import WorkerPool, WorkerSpec
 from preflight.errors import ConfigError
 from preflight.plan.planner import TargetPlan
+from preflight.project.playbook.model import Playbook
 from preflight.run.context import RunContext
+from preflight.system.listing import first_few
+from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
+from preflight.warnings.policy import error_text
 
 T = TypeVar("T")
 
@@ -153,6 +159,8 @@ async def cluster_pool(
     address: str,
     count: int,
     setup: WorkerSetup,
+    plans: Sequence[TargetPlan],
+    playbook: Playbook,
     context: RunContext,
     warn: Callable[[NamedWarning], None],
 ) -> AsyncGenerator[WorkerPool]:
@@ -160,8 +168,13 @@ async def cluster_pool(
 
     Local targets stay in the main process. Raises :class:`ConfigError`.
     """
+    vault = setup.config.vault
+    vault.stop_prompting()  # the workers would time out meanwhile
+    plans = [plan for plan in plans if plan.host.transport != "local"]
+    own_secrets = {plan.host.name: secrets_of(plan, vault, playbook) for plan in plans}
+    setup = replace(setup, config=replace(setup.config, vault=vault.names_only()), secrets=[])
     async with connect(address) as client:
-        specs, warnings = await start_workers(client, address, count, setup)
+        specs, warnings = await start_workers(client, address, count, setup, plans, own_secrets)
         for warning in warnings:
             warn(warning)
         async with WorkerPool(specs, context) as pool:
@@ -169,25 +182,38 @@ async def cluster_pool(
 
 
 async def start_workers(
-    client: _Client, address: str, count: int, setup: WorkerSetup
+    client: _Client,
+    address: str,
+    count: int,
+    setup: WorkerSetup,
+    plans: Sequence[TargetPlan],
+    own_secrets: Mapping[str, Sequence[str]],
 ) -> tuple[list[WorkerSpec], list[NamedWarning]]:
-    """Start the workers, and return them with warnings about unusable processes and sites.
+    """Start the workers, and return them with warnings about processes, sites and secrets.
 
     Raises :class:`ConfigError` if that leaves a target without a worker of its site.
     """
-    plans = [plan for plan in setup.plans if plan.host.transport != "local"]
+    first_message = encode_setup(setup)
     specs: list[WorkerSpec] = []
+    exposed: dict[str, set[str]] = {}  # the targets with secrets, by the address that lacks TLS
     problems: dict[str, str] = {}
 
     async def start(node: str, node_plans: list[TargetPlan]) -> None:
-        first_message = encode_setup(msgspec.structs.replace(setup, plans=node_plans))
         names = frozenset(plan.host.name for plan in node_plans)
+        hop, refusal = await run_in_thread(partial(unencrypted_hop, address, node)), ""
+        if hop and setup.config.warning_policy.is_error(Warn.CLUSTER_UNENCRYPTED):
+            # A task may compute the name of a secret, so the start of the run cannot know them all.
+            refusal = error_text(
+                unencrypted_warning("a secret", hop).text, Warn.CLUSTER_UNENCRYPTED
+            )
         for _ in range(count):
             channel = ClusterChannel(client, node)
             if problem := await channel.open(setup.folder):
                 problems[node] = f"--cluster: the worker at {node} can't be used: {problem}"
                 return
-            specs.append(WorkerSpec(channel, first_message, names))
+            specs.append(WorkerSpec(channel, first_message, names, own_secrets, refusal))
+            if hop and (with_secrets := {name for name in names if own_secrets.get(name)}):
+                exposed.setdefault(hop, set()).update(with_secrets)
 
     resources = await _list_nodes(client, address)
     assignments = assign_by_site(plans, resources)
@@ -200,6 +226,10 @@ async def start_workers(
     return specs, [
         *map(Warn.CLUSTER_WORKER_MISSING.saying, problems.values()),
         *site_warnings(plans, resources),
+        *(
+            unencrypted_warning(f"passwords or secrets of {first_few(sorted(names))}", hop)
+            for hop, names in sorted(exposed.items())
+        ),
     ]
 
 

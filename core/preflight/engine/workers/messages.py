@@ -14,9 +14,9 @@ import msgspec
 from preflight.engine.run_config import RunConfig
 from preflight.events import AnyEvent, By, Diagnostic, Event, to_json
 from preflight.notes.answers import NotedHandler
-from preflight.plan.planner import TargetPlan
 from preflight.run.rollout.gate import FirstCheckResult, Sources, Stage, TaskChange
 from preflight.run.sudo.messages import SudoNeed, SudoReply, SudoResult
+from preflight.templating.inventory import Question
 
 Method: TypeAlias = Literal[
     "admit",
@@ -47,7 +47,6 @@ class WorkerSetup(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     config: RunConfig
-    plans: list[TargetPlan]
     folder: str
     secrets: list[str]
     debug: bool = False
@@ -65,6 +64,14 @@ class Start(_Message, frozen=True, kw_only=True, tag="start"):
 
 class Ready(_Message, frozen=True, kw_only=True, tag="ready"):
     """The answer to :class:`Start`: the worker can run targets."""
+
+
+class Plan(_Message, frozen=True, kw_only=True, tag="plan"):
+    """The plan of a target that the worker is about to get, and further ``secrets`` to mask."""
+
+    pickled: bytes
+    has_inventory: bool
+    secrets: list[str] = []
 
 
 class Begin(_Message, frozen=True, kw_only=True, tag="begin"):
@@ -128,13 +135,13 @@ class Reply(_Message, frozen=True, kw_only=True, tag="reply"):
 
 
 class Hide(_Message, frozen=True, kw_only=True, tag="hide"):
-    """Mask a secret that a worker has just learned. The main process tells the other workers."""
+    """Mask a secret that a worker has just learned. The main process tells its local workers."""
 
     secret: str
 
 
 class ReadSecret(_Message, frozen=True, kw_only=True, tag="read_secret"):
-    """Ask for a secret that was not decrypted before the run. The main process may prompt."""
+    """Ask for a secret that the worker lacks. The main process may prompt."""
 
     name: str
 
@@ -145,6 +152,18 @@ class SecretValue(_Message, frozen=True, kw_only=True, tag="secret_value"):
     value: bytes = b""
     error: str = ""
     is_config_error: bool = False
+
+
+class ReadInventory(_Message, frozen=True, kw_only=True, tag="read_inventory"):
+    """Ask what a template wants to know about ``groups`` or ``hostvars``."""
+
+    question: Question
+
+
+class InventoryAnswer(_Message, frozen=True, kw_only=True, tag="inventory_answer"):
+    """The answer to :class:`ReadInventory`. JSON would change the types of keys and dates."""
+
+    pickled: bytes
 
 
 class Notice(_Message, frozen=True, kw_only=True, tag="notice"):
@@ -162,10 +181,29 @@ class Crash(_Message, frozen=True, kw_only=True, tag="crash"):
 
 
 ToWorker: TypeAlias = (
-    Start | Begin | CheckHealth | Cancel | ShowWire | Reply | Hide | SecretValue | SudoReply
+    Start
+    | Plan
+    | InventoryAnswer
+    | Begin
+    | CheckHealth
+    | Cancel
+    | ShowWire
+    | Reply
+    | Hide
+    | SecretValue
+    | SudoReply
 )
 FromWorker: TypeAlias = (
-    Ready | Call | Hide | ReadSecret | Notice | Crash | HealthDone | SudoNeed | SudoResult
+    Ready
+    | Call
+    | Hide
+    | ReadSecret
+    | ReadInventory
+    | Notice
+    | Crash
+    | HealthDone
+    | SudoNeed
+    | SudoResult
 )
 
 decode_to_worker: Callable[[bytes], ToWorker] = msgspec.json.Decoder(ToWorker).decode

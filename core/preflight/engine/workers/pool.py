@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Sequence
+import pickle
+from collections.abc import Collection, Mapping, Sequence
 from types import TracebackType
 from typing import NamedTuple, Protocol
 
@@ -15,7 +16,9 @@ from preflight.engine.workers.messages import (
     FromWorker,
     HealthDone,
     Hide,
+    InventoryAnswer,
     Notice,
+    ReadInventory,
     ReadSecret,
     Ready,
     SecretValue,
@@ -24,6 +27,7 @@ from preflight.engine.workers.messages import (
     decode_from_worker,
     encode,
 )
+from preflight.engine.workers.plans import PlanWriter
 from preflight.engine.workers.remote_run import RemoteTargetRun, Send
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import (
@@ -35,8 +39,9 @@ from preflight.events import (
 )
 from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
-from preflight.run.sudo.messages import SudoNeed, SudoResult
+from preflight.run.sudo.messages import SudoNeed, SudoReply, SudoResult
 from preflight.run.target.target_run import TargetRun
+from preflight.templating.inventory import Answer, Inventory, Question
 
 # A worker sends a heartbeat every second. It is given up after this many seconds without one.
 _SILENCE_S = 60
@@ -72,12 +77,30 @@ class Channel(Protocol):
         ...
 
 
+class WorkerSpec(NamedTuple):
+    """A worker's channel, its first message, and the targets it may run.
+
+    A cluster's worker is told only the ``own_secrets`` of each target that it gets. The main
+    process masks any other secret in its events. With a ``refusal``, it gets no secret on request.
+    """
+
+    channel: Channel
+    start: bytes
+    targets: Collection[str]
+    own_secrets: Mapping[str, Sequence[str]] | None = None
+    refusal: str = ""
+
+
 class WorkerHandle:
     """The main process's handle on one worker: forwards cancels and dispatches its messages."""
 
-    def __init__(self, channel: Channel, context: RunContext, broadcast: Send) -> None:
-        self._broadcast = broadcast
-        self._channel = channel
+    def __init__(self, spec: WorkerSpec, context: RunContext, share_secret: Send) -> None:
+        self._share_secret = share_secret
+        self._spec = spec
+        self._channel = spec.channel
+        self._plans = PlanWriter()
+        self._sent_plans: set[str] = set()
+        self._inventory: Inventory | None = None  # all plans of a run share it
         self._context = context
         self._control: RunControl = context.control
         self._runs: dict[str, RemoteTargetRun] = {}
@@ -98,9 +121,13 @@ class WorkerHandle:
         if self.is_alive:
             self._channel.send(encode(message))
 
-    def assign(self, run: RemoteTargetRun) -> None:
+    def assign(self, run: RemoteTargetRun, plan: TargetPlan) -> None:
         """Give a target to the worker, and replay the earlier cancels for that target."""
         self._runs[run.name] = run
+        if run.name not in self._sent_plans:
+            self._sent_plans.add(run.name)
+            self._inventory = plan.inventory
+            self.send(self._plans.message(plan, (self._spec.own_secrets or {}).get(run.name, ())))
         for request in self._control.below(run.name):
             self.send(Cancel(path=request.path, by=request.by, kill=request.kill))
 
@@ -152,9 +179,13 @@ class WorkerHandle:
                 self.ready_or_exited.set()
             case Hide():
                 self._context.hide(message.secret)
-                self._broadcast(message)
+                self._share_secret(message)
             case ReadSecret():
                 self.send(self._read_secret(message.name))
+            case ReadInventory():
+                self.send(InventoryAnswer(pickled=pickle.dumps(self._answer(message.question))))
+            case SudoNeed() if self._spec.refusal:
+                self.send(SudoReply(message.target))  # as in an unattended run
             case SudoNeed():
                 self._context.sudo.operator.need(message, self.send)
             case SudoResult():
@@ -177,7 +208,12 @@ class WorkerHandle:
             case _:
                 self._forward_event(message)
 
+    def _answer(self, question: Question) -> Answer:
+        return self._inventory.answer(question) if self._inventory else Answer("absent")
+
     def _read_secret(self, name: str) -> SecretValue:
+        if self._spec.refusal:
+            return SecretValue(error=self._spec.refusal)
         try:
             value = self._context.secret(name) or b""
         except (ConfigError, PreflightError) as exc:
@@ -193,14 +229,6 @@ class WorkerHandle:
                 del self._runs[event.target]
 
 
-class WorkerSpec(NamedTuple):
-    """A worker's channel, its first message, and the targets it may run."""
-
-    channel: Channel
-    start: bytes
-    targets: Collection[str]
-
-
 class WorkerPool:
     """An async context manager for the workers of a run; it stops them all on exit.
 
@@ -210,7 +238,7 @@ class WorkerPool:
 
     def __init__(self, specs: Sequence[WorkerSpec], context: RunContext) -> None:
         self._specs = specs
-        self._workers = [WorkerHandle(spec.channel, context, self._broadcast) for spec in specs]
+        self._workers = [WorkerHandle(spec, context, self._share_secret) for spec in specs]
         self._worker_of: dict[str, WorkerHandle] = {}  # by target
         self._group = asyncio.TaskGroup()
 
@@ -239,18 +267,20 @@ class WorkerPool:
     def create_run(self, plan: TargetPlan, context: RunContext) -> TargetRun:
         """Return a remote run for a target, or a local one if no worker may run it."""
         if any(plan.host.name in spec.targets for spec in self._specs):
-            return RemoteTargetRun(plan, context, self._assign)
+            return RemoteTargetRun(plan, context, lambda run: self._assign(run, plan))
         return TargetRun(plan, context)
 
     def show_wire(self) -> None:
         """Make all workers emit plugin frames from now on."""
-        self._broadcast(ShowWire())
-
-    def _broadcast(self, message: ToWorker) -> None:
         for worker in self._workers:
-            worker.send(message)
+            worker.send(ShowWire())
 
-    def _assign(self, run: RemoteTargetRun) -> Send | None:
+    def _share_secret(self, message: ToWorker) -> None:
+        for spec, worker in zip(self._specs, self._workers, strict=True):
+            if spec.own_secrets is None:
+                worker.send(message)
+
+    def _assign(self, run: RemoteTargetRun, plan: TargetPlan) -> Send | None:
         eligible = [
             worker
             for spec, worker in zip(self._specs, self._workers, strict=True)
@@ -261,5 +291,5 @@ class WorkerPool:
         chosen = self._worker_of.get(run.name)
         if chosen is None or not chosen.is_alive:
             chosen = self._worker_of[run.name] = min(eligible, key=lambda worker: worker.load)
-        chosen.assign(run)
+        chosen.assign(run, plan)
         return chosen.send

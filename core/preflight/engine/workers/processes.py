@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 import sys
 from asyncio.subprocess import PIPE, Process
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from typing import TYPE_CHECKING
 
 from preflight.engine.workers.messages import WorkerSetup, encode_setup
+from preflight.engine.workers.plans import PlanWriter
 from preflight.engine.workers.pool import WorkerPool, WorkerSpec
+from preflight.plan.planner import TargetPlan
 from preflight.run.context import RunContext
 from preflight.system.process_groups import OWN_GROUP
 from preflight.system.processes import describe_exit
@@ -75,15 +77,23 @@ class ProcessChannel:
 
 @asynccontextmanager
 async def local_pool(
-    count: int, setup: WorkerSetup, context: RunContext, *, may_fork: bool
+    count: int,
+    setup: WorkerSetup,
+    plans: Sequence[TargetPlan],
+    context: RunContext,
+    *,
+    may_fork: bool,
 ) -> AsyncGenerator[WorkerPool]:
     """Start ``count`` local workers that can each run any target, or raise ``OSError``."""
     start = encode_setup(setup)
-    targets = frozenset(plan.host.name for plan in setup.plans)
+    trial = PlanWriter()
+    for plan in plans:
+        trial.message(plan)  # a RecursionError must come while the run can still do without workers
+    targets = frozenset(plan.host.name for plan in plans)
     specs: list[WorkerSpec] = []
     async with AsyncExitStack() as on_error:
         for _ in range(count):
-            channel = await _open_channel(setup, may_fork=may_fork)
+            channel = await _open_channel(plans, may_fork=may_fork)
             on_error.push_async_callback(channel.close)
             specs.append(WorkerSpec(channel, start, targets))
         on_error.pop_all()
@@ -92,13 +102,13 @@ async def local_pool(
         yield pool
 
 
-async def _open_channel(setup: WorkerSetup, *, may_fork: bool) -> ProcessChannel:
+async def _open_channel(plans: Sequence[TargetPlan], *, may_fork: bool) -> ProcessChannel:
     """Fork a worker where that is safe, and otherwise start a new interpreter."""
     if sys.platform == "linux" and may_fork:
         from preflight.engine.workers import worker
         from preflight.system.fork import can_fork, fork
 
-        import_transports({plan.host.transport for plan in setup.plans})  # once for all workers
+        import_transports({plan.host.transport for plan in plans})  # once for all workers
         if can_fork():
             return ProcessChannel(await fork(worker.main))
     return await ProcessChannel.open()

@@ -29,7 +29,10 @@ from preflight.engine.workers.messages import (
     FromWorker,
     HealthDone,
     Hide,
+    InventoryAnswer,
     Notice,
+    Plan,
+    ReadInventory,
     ReadSecret,
     Ready,
     Reply,
@@ -39,6 +42,7 @@ from preflight.engine.workers.messages import (
     ToWorker,
     WorkerSetup,
 )
+from preflight.engine.workers.plans import PlanReader
 from preflight.engine.workers.proxies import (
     Caller,
     RemoteOperator,
@@ -55,6 +59,7 @@ from preflight.run.sudo.messages import SudoReply
 from preflight.run.target.target_run import TargetRun
 from preflight.secrets.identities import secret_error
 from preflight.system.signals import OTHER_TERMINATION_SIGNALS
+from preflight.templating.inventory import Answer, Question
 
 Send = Callable[[FromWorker | Event], None]
 
@@ -74,7 +79,8 @@ class Worker:
             bus.hide(secret)
         setup.config.vault.mask_with(self._hide)
         self._secret_values = SimpleQueue[SecretValue]()
-        self._secret_lock = threading.Lock()
+        self._inventory_answers = SimpleQueue[InventoryAnswer]()
+        self._question_lock = threading.Lock()
         self._control = RunControl(bus)
         self._trace = WireTrace(None, emit=bus.emit, mask=bus.mask)
         self._main = Caller(send)
@@ -82,7 +88,9 @@ class Worker:
         context = setup.config.create_context(bus, self._control, self._trace, self._hide, state)
         context.sudo.operator = self._operator = RemoteOperator(send)
         self._notices = context.shown_notices
-        self._runs = {plan.host.name: TargetRun(plan, context) for plan in setup.plans}
+        self._context = context
+        self._plans = PlanReader(self._read_inventory)
+        self._runs: dict[str, TargetRun] = {}
 
     async def serve(self, incoming: Iterator[ToWorker]) -> None:
         """Handle messages from the main process until this process exits."""
@@ -93,6 +101,8 @@ class Worker:
             for message in incoming:
                 if isinstance(message, SecretValue):
                     self._secret_values.put(message)
+                elif isinstance(message, InventoryAnswer):
+                    self._inventory_answers.put(message)
                 else:
                     loop.call_soon_threadsafe(messages.put_nowait, message)
             exit_now()
@@ -104,6 +114,8 @@ class Worker:
         async with asyncio.TaskGroup() as group:
             while True:
                 match await messages.get():
+                    case Plan() as plan:
+                        self._add_target(plan)
                     case Begin(target=target):
                         group.create_task(self._run_target(target), name=target)
                     case CheckHealth(target=target, retries_connection=retries, ends_soak=ends):
@@ -118,12 +130,12 @@ class Worker:
                         self._trace.enable()
                     case Hide(secret=secret):
                         self._bus.hide(secret)
-                    case Start() | SecretValue():
+                    case Start() | SecretValue() | InventoryAnswer():
                         pass  # read by main() and listen()
 
     def read_secret(self, name: str) -> bytes:
         """Get a secret from the main process. This blocks, as a prompt does there."""
-        with self._secret_lock:
+        with self._question_lock:
             self._send(ReadSecret(name=name))
             answer = self._secret_values.get()
         if answer.is_config_error:
@@ -131,6 +143,19 @@ class Worker:
         if answer.error:
             raise secret_error(answer.error)
         return answer.value
+
+    def _read_inventory(self, question: Question) -> Answer:
+        """Get an answer from the main process. This blocks, since a template is waiting."""
+        with self._question_lock:
+            self._send(ReadInventory(question=question))
+            return pickle.loads(self._inventory_answers.get().pickled)
+
+    def _add_target(self, message: Plan) -> None:
+        for secret in message.secrets:
+            self._bus.hide(secret)
+            debug_log.hide(secret)
+        plan = self._plans.plan(message)
+        self._runs[plan.host.name] = TargetRun(plan, self._context)
 
     def _hide(self, secret: str) -> None:
         self._bus.hide(secret)
@@ -184,8 +209,7 @@ def main(idle_timeout_s: float = 0) -> None:
     debug_log.configure(debug=setup.debug)
     os.chdir(setup.folder)
     worker = Worker(setup, output.send)
-    if is_local:  # a cluster's workers would time out during a prompt
-        setup.config.vault.read_with(worker.read_secret)
+    setup.config.vault.read_with(worker.read_secret)
     gc.freeze()
     gc.set_threshold(10_000)  # with the default, collecting takes a twentieth of the CPU time
     asyncio.run(worker.serve(incoming))

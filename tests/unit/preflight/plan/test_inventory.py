@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import json
-import pickle
+import re
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 from preflight.engine.preparation import Prepared, prepare
+from preflight.engine.workers.plans import PlanReader, PlanWriter
 from preflight.errors import PreflightError
 from preflight.plan.inventory import BundledInventory
-from preflight.plan.inventory_reads import InventoryReads, without_unused_inventory
+from preflight.plan.inventory_reads import InventoryReads
 from preflight.request import Request
 from preflight.templating.scope import Scope
 from preflight.templating.template import render_text
@@ -188,14 +191,16 @@ def test_override_of_a_bundle(
         assert render_text(template, Scope(target=target)) == result
 
 
-def test_workers_get_no_logins_and_only_an_inventory_that_is_used(tmp_path: Path) -> None:
-    run = prepared(tmp_path, "{{ hostvars.north.url }}")
-    data = pickle.dumps(without_unused_inventory(run.plans, run.playbook))
-    assert b"south-login" not in data
-    assert b"south-sudo" not in data
-    scope = Scope(target=pickle.loads(data)[0].names())
-    assert render_text("{{ hostvars.north.url }}", scope) == "http://north:7000"
+def test_worker_gets_only_its_plan_and_asks_once_for_what_it_reads(tmp_path: Path) -> None:
+    (plan, *_) = prepared(tmp_path, "{{ hostvars.north.url }}").plans
+    writer, ask = PlanWriter(), Mock(side_effect=plan.inventory.answer)
+    messages = [writer.message(replace(plan, vars={"n": n})) for n in (1, 2)]
+    assert not re.search(b"south|soup", messages[0].pickled)
 
-    (tmp_path / "site.yml").write_text("tasks: [{debug: {msg: '{{ target.groups }}'}}]")
-    run = prepare(Request(playbook=tmp_path / "site.yml", targets=("desk",)))
-    assert b"soup" not in pickle.dumps(without_unused_inventory(run.plans, run.playbook))
+    first, second = map(PlanReader(ask).plan, messages)
+    assert (first.vars, second.vars) == ({"n": 1}, {"n": 2})
+    assert first.tasks is second.tasks
+    for each in (first, second):
+        scope = Scope(target=each.names())
+        assert render_text("{{ hostvars.north.url }}", scope) == "http://north:7000"
+    assert ask.call_count == len({call.args for call in ask.call_args_list})

@@ -1,12 +1,14 @@
 """What the pool shares between its workers."""
 
 import asyncio
+from unittest.mock import Mock
 
 from msgspec.structs import replace
 
 from preflight.engine.workers import messages
 from preflight.engine.workers.pool import WorkerPool, WorkerSpec
 from preflight.events import Counts, Diagnostic, TargetFinished
+from preflight.run.sudo.messages import SudoNeed, SudoReply
 from tests.support.runner_harness import RunnerHarness, task
 
 
@@ -32,9 +34,9 @@ class QueueChannel:
         return "exited"
 
 
-def pool_of_two(harness):
+def pool_of_two(harness, **fields):
     channels = QueueChannel(), QueueChannel()
-    specs = [WorkerSpec(channel, b"", "ab") for channel in channels]
+    specs = [WorkerSpec(channel, b"", "ab", **fields) for channel in channels]
     return WorkerPool(specs, harness.context), *channels
 
 
@@ -58,6 +60,7 @@ async def test_later_health_checks_go_to_the_worker_that_knows_the_earlier_ones(
     async with pool, asyncio.timeout(30):
         running = asyncio.gather(*(run.run(None, None) for run in runs))
         for channel in (first, second):
+            assert isinstance(await channel.sent.get(), messages.Plan)
             begin = await channel.sent.get()
             channel.say(TargetFinished(target=begin.target, status="ok", counts=Counts()))
         await running
@@ -65,3 +68,22 @@ async def test_later_health_checks_go_to_the_worker_that_knows_the_earlier_ones(
         assert await second.sent.get() == messages.CheckHealth(target="b")
         second.say(messages.HealthDone(target="b"))
         await checking
+
+
+async def test_clusters_worker_learns_no_secret_of_another():
+    pool, first, second = pool_of_two(RunnerHarness([task("a")]), own_secrets={})
+    async with pool:
+        first.say(messages.Hide(secret="derived"))
+    assert second.sent.empty()
+
+
+async def test_no_secret_or_typed_password_goes_to_a_refused_worker():
+    harness = RunnerHarness([task("a")])
+    harness.context.sudo.operator = operator = Mock()
+    pool, first, _ = pool_of_two(harness, own_secrets={}, refusal="it is unencrypted")
+    async with pool:
+        first.say(messages.ReadSecret(name="computed"))
+        first.say(SudoNeed("a", "admin"))
+    assert first.sent.get_nowait() == messages.SecretValue(error="it is unencrypted")
+    assert first.sent.get_nowait() == SudoReply("a")
+    operator.need.assert_not_called()
