@@ -180,17 +180,18 @@ class ChangeTracker:
             name = f"{file_prefix(target.name)}{_digest([note.project, note.playbook])}.json"
             line = json.dumps(msgspec.to_builtins(note), separators=(",", ":")) + "\n"  # in ASCII
             is_overtaken = is_late and self._is_newer(await read_file(target, name))
-            if not is_overtaken and await write_file(target, name, line.encode()):
+            identity = self._identity_file(target)
+            if not is_overtaken and await write_file(target, name, line.encode(), identity):
                 self.written = note.summary()
                 self._name_unknown_commit()
-                await self._write_identity(target)
             self._has_tried = True
 
-    async def _write_identity(self, target: Target) -> None:
+    def _identity_file(self, target: Target) -> dict[str, str]:
         if self._settings and target.name in self._settings.places:
-            from preflight.notes.identity import write_identity
+            from preflight.notes.identity import identity_to_write
 
-            await write_identity(target, self._settings.places)
+            return identity_to_write(target, self._settings.places)
+        return {}
 
     def _name_unknown_commit(self) -> None:
         """Tell the operator if our note replaces one whose commit a shallow clone does not have.

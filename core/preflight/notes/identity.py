@@ -1,7 +1,7 @@
 """A target's identity note: the name in the inventory under which it was last changed.
 
 Clones share a host key, so only this note shows that two of them have swapped addresses. It is
-written right after the change note, and the login fetches it into ``Account.identity_note``.
+written together with the change note, and the login fetches it into ``Account.identity_note``.
 A clone inherits the note of its original, so the note counts only on the machine that it describes.
 """
 
@@ -14,7 +14,6 @@ from typing import Literal
 import msgspec
 
 from preflight.interfaces.target import Target
-from preflight.notes.storage import write_file
 from preflight.project.inventory.hosts import Place
 from preflight.warnings import NamedWarning, Warn
 
@@ -41,15 +40,16 @@ def other_machine(target: Target, places: Mapping[str, Place]) -> NamedWarning |
     )
 
 
-async def write_identity(target: Target, places: Mapping[str, Place]) -> None:
-    """Write the note, unless it already describes the machine as this host or as its alias."""
+def identity_to_write(target: Target, places: Mapping[str, Place]) -> dict[str, str]:
+    """Return the note by its file's name, unless it already has this host or an alias of it."""
     note = IdentityNote(
         name=target.name, machine_id=target.account.machine_id, hostname=target.info.hostname
     )
     stored = places.get(_stored_name(target))
     if stored is None or not stored.is_same_machine(places[target.name]):
         line = json.dumps(msgspec.to_builtins(note), separators=(",", ":")) + "\n"  # in ASCII
-        await write_file(target, _FILE, line.encode())
+        return {_FILE: line}
+    return {}
 
 
 def _stored_name(target: Target) -> str:

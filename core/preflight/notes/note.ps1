@@ -3,6 +3,13 @@
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 
+function Write-Note([string]$Path, [string]$Text) {
+    $staged = "$Path.$PID"
+    [IO.File]::WriteAllText($staged, $Text)
+    if ([IO.File]::Exists($Path)) { [IO.File]::Replace($staged, $Path, [NullString]::Value) }
+    else { [IO.File]::Move($staged, $Path) }
+}
+
 $base = $env:LOCALAPPDATA
 if (-not $base) { throw 'the account has no profile' }
 $folder = [IO.Path]::Combine($base, 'preflight-tui', 'notes')
@@ -16,8 +23,8 @@ if ($found -and -not $found.Equals($Params.known)) {
 }
 elseif ($Params.text) {
     $null = [IO.Directory]::CreateDirectory($folder)
-    $staged = "$path.$PID"
-    [IO.File]::WriteAllText($staged, $Params.text)
-    if ([IO.File]::Exists($path)) { [IO.File]::Replace($staged, $path, [NullString]::Value) }
-    else { [IO.File]::Move($staged, $path) }
+    Write-Note $path $Params.text
+    foreach ($other in $Params.others) {
+        Write-Note ([IO.Path]::Combine($folder, $other.name)) $other.text
+    }
 }

@@ -6,7 +6,7 @@ The controller has its own record, so a note that cannot be read or written fail
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Literal, TypeVar, cast
 
@@ -157,12 +157,16 @@ async def are_as_at_login(target: Target, change_prefix: str) -> bool:
     return False
 
 
-async def write_file(target: Target, name: str, content: bytes) -> bool:
+async def write_file(
+    target: Target, name: str, content: bytes, others: Mapping[str, str] = {}
+) -> bool:
     """Replace a file in the folder of the notes, and return whether that worked."""
-    return await exchange(target, name, content) is not None
+    return await exchange(target, name, content, others=others) is not None
 
 
-async def exchange(target: Target, name: str, content: bytes, known: bytes = b"") -> str | None:
+async def exchange(
+    target: Target, name: str, content: bytes, known: bytes = b"", others: Mapping[str, str] = {}
+) -> str | None:
     """Write or read a file in the notes folder, in one round trip. Return ``None`` on failure.
 
     - Without ``content``, return the file's text.
@@ -170,6 +174,8 @@ async def exchange(target: Target, name: str, content: bytes, known: bytes = b""
     - With ``known`` too, first compare the file with that text. If another run has written
       something else, leave the file alone and return its text. A missing or empty file is always
       written.
+
+    ``others`` are the texts of additional files, by name, which are written after ``content``.
     """
     with suppress(PreflightError, TimeoutError):
         async with asyncio.timeout(_TIMEOUT_S):
@@ -177,13 +183,21 @@ async def exchange(target: Target, name: str, content: bytes, known: bytes = b""
                 script = f"{_FOLDER}f=$d/{name}\n{_KEEP_IF_CHANGED if known else ''}"
                 script += _WRITE if content else _READ
                 env = {"NOTE": content.decode(), "KNOWN": known.decode()}
+                for number, (other, text) in enumerate(others.items()):
+                    script += f"f=$d/{other} NOTE=$NOTE_{number}\n{_WRITE}"
+                    env[f"NOTE_{number}"] = text
                 result = await target.exec(script, env=env, short=True, keep_bytes=_MAX_BYTES)
                 return result.text if result.exit_code == 0 else None
             if target.info.runtime_kind == "windows-powershell":
                 from importlib.resources import files  # slow to import
 
                 text = (files("preflight.notes") / "note.ps1").read_text(encoding="ascii")
-                params = {"name": name, "text": content.decode(), "known": known.decode()}
+                params = {
+                    "name": name,
+                    "text": content.decode(),
+                    "known": known.decode(),
+                    "others": [{"name": other, "text": others[other]} for other in others],
+                }
                 reply = await cast("ScriptTarget", target).call(
                     Script(name="note", text=text), params
                 )

@@ -25,8 +25,7 @@ async def test_a_login_brings_the_change_notes_of_its_own_target(tmp_path, trans
         assert target.account.change_notes == ()
         for name, key in [(target.name, "a"), (target.name, "b"), ("other", "c")]:
             assert await write_file(target, f"{file_prefix(name)}{key}.json", f"{key}\n".encode())
-        assert await write_file(target, "0123.json", "né".encode())
-        assert await write_file(target, "identity.json", b"lobby\n")
+        assert await write_file(target, "0123.json", "né".encode(), {"identity.json": "lobby\n"})
         target.note_file = "0123.json"
         await target.__aexit__(None, None, None)
         await target.__aenter__()
