@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from functools import partial
 from typing import cast
 
 from msgspec.structs import replace
@@ -230,7 +231,7 @@ class CommandModule:
         finished: list[ExecResult] = []
         results.commands.pop(index, None)  # from an earlier attempt
         if spec.tolerates_failure or spec.failed_when is not None:
-            ctx = replace(ctx, accepts_result=lambda command: self._accepts(index, command))
+            ctx = replace(ctx, accepts_result=partial(self._accepts, index))
         try:
             applied = await self._module.apply(args, replace(ctx, on_command=finished.append))
         except ModuleError as exc:
