@@ -526,6 +526,7 @@ class Engine:
             notes,
             origin=replace(notes.origin, user=by.user, commit=by.commit, has_edits=by.has_edits),
             has_soak=bool(self._rollout and self._rollout.soak_ms),
+            soak_s=self._rollout.soak_ms / 1000 if self._rollout else 0,
         )
         notes = with_halt_settings(self._prepared, notes, self._rollout or self._rollout_of_apply)
         self._config = replace(self._config, notes=notes)

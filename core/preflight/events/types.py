@@ -465,12 +465,16 @@ class TargetWaiting(Event, frozen=True, kw_only=True, tag="target_waiting"):
 
 
 class TargetReady(Event, frozen=True, kw_only=True, tag="target_ready"):
-    """The target answered its probe. ``mac`` belongs to its main network adapter."""
+    """The target answered its probe. ``mac`` belongs to its main network adapter.
+
+    ``soak_left_ms`` is the planned rest of a soak that its note shows for this playbook.
+    """
 
     info: TargetInfo
     mac: str = ""
     last_change: LastChange | None = None
     newer_commit: NewerCommit | None = None
+    soak_left_ms: int = 0
 
 
 class TargetUnreachableEvent(Event, frozen=True, kw_only=True, tag="target_unreachable"):
@@ -514,7 +518,7 @@ class CheckOutcome(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     ``exit_code`` is that of its command, if that has failed.
     ``is_display_down``: it is unknown because the display is absent, switched off or frozen.
     ``is_closed``: it is unknown because of the ``screen_hours``, and does not affect the verdict.
-    ``digest`` identifies the check with its values. Only records of 0.5 have it, and ``is_new``.
+    ``digest`` identifies the check with its values. Only records of 0.5 have ``is_new``.
     """
 
     key: str

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
+import time
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 
@@ -29,6 +30,7 @@ from preflight.notes.storage import (
     Due,
     Note,
     Run,
+    Soak,
     decode_note,
     exchange,
     latest,
@@ -109,6 +111,11 @@ class NoteKeeper:
         return self._settings.has_soak and halts.was_broken(self._note)
 
     @property
+    def soak_left_s(self) -> float:
+        """The planned rest of the soak that the note shows, or 0."""
+        return self._note.soak.seconds_left(time.time()) if self._note.soak else 0
+
+    @property
     def _name(self) -> str:
         return self._target.name if self._target else ""
 
@@ -158,14 +165,28 @@ class NoteKeeper:
         """
         if health.phase == "soak":  # the checks take time, so the login's note may be outdated
             await self._read()
-        await self._update(partial(self._with_health, health, earlier, ends_soak=ends_soak))
+
+        def edit(note: Note) -> Note:
+            note = self._with_health(health, earlier, note, ends_soak=ends_soak)
+            if self._changed_by or "before" not in earlier:  # this rollout does not soak it
+                return note
+            if ends_soak or health.verdict in ("unhealthy", "unknown"):
+                return replace(note, soak=None)
+            return replace(note, soak=self._soak_from_now()) if health.phase == "after" else note
+
+        await self._update(edit)
         if health.phase == "before":
             self._was_healthy = health.verdict == "healthy"
         else:
             self._has_changed = True  # a resumed target may soak without a change
         return replace(health, changed_by=self._changed_by)
 
+    def _soak_from_now(self) -> Soak | None:
+        return Soak(time.time(), self._settings.soak_s) if self._settings.soak_s else None
+
     def _with_change(self, task: str, note: Note) -> Note:
+        if self._run not in note.runs:  # the check after the tasks begins the soak anew
+            note = replace(note, soak=self._soak_from_now())
         if self._was_healthy:  # noted now, because a run that is killed writes nothing more
             note = replace(note, unproven_at=self._run.started_at)
         note = restarts.with_change(self._settings, task, note)

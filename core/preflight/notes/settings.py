@@ -46,6 +46,7 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     builtin_steps: BuiltinSteps = BuiltinSteps()
     has_waves: bool = False
     has_soak: bool = False
+    soak_s: float = 0
     is_at_once: bool = False  # its only wave has all targets, and no soak
     is_bypass: bool = False  # the operator has asked for that with flags
     may_write: bool = False

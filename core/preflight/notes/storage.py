@@ -19,6 +19,7 @@ T = TypeVar("T")
 
 _MAX_HISTORY = 100
 _TIMEOUT_S = 15.0
+_CLOCK_MARGIN_S = 300
 _MAX_BYTES = 16 * 1024 * 1024
 _FOLDER = """\
 case ${XDG_STATE_HOME-} in /*) d=$XDG_STATE_HOME ;; *) d=${HOME:?}/.local/state ;; esac
@@ -104,6 +105,18 @@ class Halt(msgspec.Struct, frozen=True, kw_only=True):
         return self.run, self.target
 
 
+class Soak(msgspec.Struct, frozen=True):
+    """A soak as it is planned. ``start`` is a Unix time on the controller's clock."""
+
+    start: float
+    seconds: float
+
+    def seconds_left(self, now: float) -> float:
+        """Return 0 also if the start is far ahead, so that a wrong clock cannot prolong a soak."""
+        has_begun = now >= self.start - _CLOCK_MARGIN_S
+        return max(0.0, self.start + self.seconds - now) if has_begun else 0.0
+
+
 class Note(msgspec.Struct, frozen=True, kw_only=True):
     """What a target remembers of one playbook. Each time is the start of a run, or empty."""
 
@@ -124,6 +137,7 @@ class Note(msgspec.Struct, frozen=True, kw_only=True):
     broken_by: str = ""  # the id of that run; since 0.11 it stays until a soak has passed
     broken_origin: Origin | None = None  # of that run, since 0.9
     unproven_at: str = ""  # that rollout began a change, and has not ended its soak; since 0.10
+    soak: Soak | None = None  # the one that is running, unless its rollout was stopped; since 0.17
     unproven_tasks: frozenset[str] = frozenset()  # of all rollouts since a soak ended; since 0.17
 
 

@@ -1,8 +1,12 @@
-"""Follow the project's running applies in their records, so that a pass keeps out of the way."""
+"""Follow the running applies, so that a pass keeps out of the way.
+
+This checkout's applies are in its records. Another checkout's rollout shows only in its soaks.
+"""
 
 from __future__ import annotations
 
 import os
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -52,6 +56,22 @@ class Progress(msgspec.Struct):
                 self.unfinished.discard(event.target)
             case _:
                 pass
+
+
+class Soaks:
+    """The soaks that the targets' notes showed at their latest logins."""
+
+    def __init__(self) -> None:
+        self._ends: dict[tuple[str, str], float] = {}  # by playbook and target
+
+    def update(self, playbook: str, event: Event) -> None:
+        if isinstance(event, TargetReady):
+            self._ends[playbook, event.target] = time.monotonic() + event.soak_left_ms / 1000
+
+    def playbooks(self) -> set[str]:
+        """Return the playbooks that are being rolled out."""
+        now = time.monotonic()
+        return {playbook for (playbook, _), end in self._ends.items() if now < end}
 
 
 class Applies:

@@ -229,6 +229,15 @@ class Observation:
         detail = f"{playbook}: {describe_halt_with_fix(halt)}"
         self.found(f"{playbook}#halt:", "drift", detail, "open halt")
 
+    def hide_drift(self, playbook: str) -> None:
+        """Take back a playbook's drift, which leaves its tasks hidden."""
+        tasks = task_cause(playbook, "")
+        self.examined = {
+            cause: found
+            for cause, found in self.examined.items()
+            if not (found and found.kind == "drift" and cause.startswith(tasks))
+        }
+
     def add_health(self, playbook: str, specs: Sequence[TaskSpec], event: HealthChecked) -> None:
         """Note each health check and each item of its loop."""
         if event.verdict == "unknown" and not event.checks:

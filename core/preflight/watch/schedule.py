@@ -101,6 +101,7 @@ class Schedule:
         if self.shared.is_stopped:
             return {}
         self._tell_status(hosts, options)
+        self._hide_drift_of_rollouts()
         outcomes = {host.name: self._outcome(host.name) for host in hosts}
         self._visits = {name: left for name in self._visits if (left := self._unfinished(name))}
         return outcomes
@@ -149,12 +150,23 @@ class Schedule:
         while not all(task.done() for task in begun) and (now := time.monotonic()) < deadline:
             if (count := sum(visit.ended.is_set() for visit in visits)) > ended:
                 ended, quiet_since = count, now
+            self._hide_drift_of_rollouts()
             # Do not let slow visits delay an alert, once no other visit has ended for a while.
             if now - quiet_since > self.shared.patience_s and any(
                 would_alert(visit.target, visit.news()) for visit in visits if not visit.skip_reason
             ):
                 return
             await asyncio.wait(begun, timeout=min(_POLL_S, deadline - now))
+
+    def _hide_drift_of_rollouts(self) -> None:
+        """A target that only waits for its wave has not drifted.
+
+        A visit cannot decide this, because it may end before the soaking target has answered.
+        """
+        for playbook in self.shared.soaks.playbooks():
+            for visits in self._visits.values():
+                for visit in visits:
+                    visit.observation.hide_drift(playbook)
 
     def _outcome(self, target: str) -> Outcome:
         """Combine what the target's visits have found since the last pass. The later visit wins.

@@ -21,6 +21,7 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 
 import msgspec
 from msgspec.structs import replace
@@ -48,7 +49,7 @@ from preflight.status.targets import TargetStatus, fleet_status
 from preflight.system.listing import first_few
 from preflight.warnings import NamedWarning
 from preflight.warnings.policy import without_flag
-from preflight.watch.applies import Applies
+from preflight.watch.applies import Applies, Soaks
 from preflight.watch.imports import causes_in, import_count, needs_own_run
 from preflight.watch.observation import LOGIN, task_cause
 from preflight.watch.playbook_check import PlaybookCheck, as_pass
@@ -82,6 +83,7 @@ class Shared:
         self.engines: set[Engine] = set()  # the live ones
         self.errors: list[str] = []  # since the last report, as are the run_ids
         self.run_ids: list[str] = []
+        self.soaks = Soaks()
         self.is_stopped = False
 
     def hide(self, secret: str) -> None:
@@ -362,6 +364,7 @@ class Survey:
         try:
             async with engine:
                 engine.add_sink(check.on_event)
+                engine.add_sink(partial(shared.soaks.update, playbook.name))
                 await engine.run()
         finally:
             supervisor.cancel()

@@ -112,7 +112,7 @@ class TargetReport:
             )
         )
 
-    def ready(self, target: Target, overtaking_run: str = "") -> None:
+    def ready(self, target: Target, overtaking_run: str = "", soak_left_s: float = 0) -> None:
         """Report a login, and what it has found that the operator must know first.
 
         ``overtaking_run`` is another checkout's run that has come after the run that is retried.
@@ -125,6 +125,7 @@ class TargetReport:
                 mac=account.mac,
                 last_change=last_change(account),
                 newer_commit=self.change_tracker.newer_commit(account),
+                soak_left_ms=round(soak_left_s * 1000),
             )
         )
         self.objection = None

@@ -132,7 +132,7 @@ class TargetRun:
                 return partial(report.cancelled_early, stop.request)
             except PreflightError as exc:
                 return partial(report.unreachable, exc)
-            report.ready(target, self._note.overtaking_run)
+            report.ready(target, self._note.overtaking_run, self._note.soak_left_s)
             async with self._target_context(target, scope) as context:
                 ending = await self._take_steps(context, slot, barriers, is_first=is_first)
             if ending is None and is_first:
@@ -152,7 +152,7 @@ class TargetRun:
             return partial(self.report.cancelled_early, stop.request)
         except PreflightError as exc:
             return partial(self.report.unreachable, exc)
-        self.report.ready(target, self._note.overtaking_run)
+        self.report.ready(target, self._note.overtaking_run, self._note.soak_left_s)
         async with self._target_context(target, scope) as context:
             return await self._take_steps(context, slot, barriers, is_first=False)
 
