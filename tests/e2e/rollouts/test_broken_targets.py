@@ -236,6 +236,7 @@ def test_a_fresh_checkout_begins_with_the_broken_target_until_it_is_left_out(sit
 
 @pytest.mark.tier("full")
 def test_a_halt_that_another_controller_has_settled_is_forgotten(site):
+    site.edit("preflight.yml", '{"inv', '{"warnings": {"checkout_outdated": "warn"}, "inv')
     site.apply("-e", "style=bad", "--run-id", "halted", code=1)
     site.apply_elsewhere("-e", "style=new", "--run-id", "ci")
     site.write("a.dead", "")
@@ -321,6 +322,7 @@ def test_a_broken_target_that_is_switched_off_holds_its_change_in_other_checkout
 def test_a_retry_does_not_undo_a_later_apply_of_another_checkout(site, later, code):
     clear = {"file": {"dest": "{{ screen }}.cache", "ensure": "absent"}}
     site.configure(clear, sh("touch {{ screen }}.cache"), style="v2")
+    site.edit("preflight.yml", '{"inv', '{"warnings": {"checkout_outdated": "warn"}, "inv')
     site.write("c.cache", "")
     with switched_off(site, "c"):
         site.apply(code=1)

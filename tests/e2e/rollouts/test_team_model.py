@@ -16,6 +16,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+import yaml
 from hypothesis import HealthCheck, Phase, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import (
@@ -31,7 +32,7 @@ from preflight.run.rollout.driver import Rollout
 from preflight.targets.local.target import LocalTarget
 from preflight.warnings import Warn
 from preflight_tui.command.main import run
-from tests.support.site import sh
+from tests.support.site import Site, sh
 
 NAMES = "abc"
 checkouts = st.sampled_from(["laptop", "ci"])  # the CI job's is fresh each time
@@ -48,10 +49,18 @@ class Team(RuleBasedStateMachine):
         self.wanted = self.last_good = "version 0"
         self.versions, self.offer, self.repaired = 0, None, set()
         self.page, self.has_waves, self.levels = "", True, {}
-        self.task_name = "Show"
+        self.task_name, self.vault = "Show", None
         self.switched_off = set()
         for name in NAMES:
             (self.folder / name).write_text(self.wanted)
+
+    def add_secret(self):
+        """Give the playbook a task that reads a secret, which every checkout pulls."""
+        self.vault = Site(self.folder / "vault")
+        self.vault.targets(*NAMES)
+        self.vault.write("value", "open sesame")
+        self.vault.run("secret", "identity", "generate", "--out", "key.txt")
+        self.vault.run("secret", "encrypt", "word", "--from-file", "value", "--identity", "key.txt")
 
     def content(self, name):
         return (self.folder / name).read_text()
@@ -75,6 +84,9 @@ class Team(RuleBasedStateMachine):
         project.mkdir(exist_ok=True)
         hosts = [{"name": name, "transport": "local"} for name in NAMES]
         config = {"inventory": {"hosts": hosts}, "warnings": self.levels}
+        if self.vault:
+            shutil.copytree(self.vault.folder, project, dirs_exist_ok=True)
+            config = yaml.safe_load(self.vault.read("preflight.yml")) | config
         (project / "preflight.yml").write_text(json.dumps(config))
         screen = f"{self.folder}/{{{{ target.name }}}}"
         is_dark = f"grep -q 'darkens [a-c]*{{{{ target.name }}}}' {screen}"
@@ -85,6 +97,8 @@ class Team(RuleBasedStateMachine):
         }
         if not self.has_waves:
             del playbook["rollout"]
+        if self.vault:
+            playbook["tasks"].append({"file": {"dest": f"{screen}.key", "content": "secret:word"}})
         if self.page:
             page = {"dest": f"{screen}.page", "content": self.page}
             playbook["tasks"].append({"tags": "content", "file": page})
@@ -408,15 +422,16 @@ def replace_machine(team, name):
 def test_no_history_breaks_a_second_machine_and_the_offers_lead_to_the_fix(new_team, seed):
     team, random = new_team(), Random(seed)
     team.page = "first"
+    team.add_secret()
     team.edit(f"darkens {NAMES}")
     bad, diary = team.wanted, []
     if has_halted := random.random() < 0.6:
         apply_with(team, by="laptop")
     else:
         cancel_in_soak(team, "laptop")
-    for day in range(7):
+    events = ["edit", "rename", "rekey", "revert", "cancel", "off", "replace", "single"]
+    for day, event in enumerate(random.sample(events, len(events))):
         # Only the laptop knows of a cancelled soak while its machine is off or has been replaced.
-        event = random.choice(["edit", "rename", "revert", "cancel", "off", "replace", "single"])
         needs_record = event in ("off", "replace", "single", "revert") and not has_halted
         checkout = "laptop" if needs_record else random.choice(["laptop", "ci"])
         diary.append((event, checkout))
@@ -427,6 +442,8 @@ def test_no_history_breaks_a_second_machine_and_the_offers_lead_to_the_fix(new_t
             bad = team.wanted
         elif event == "rename":
             team.task_name = f"Show {day}"
+        elif event == "rekey":
+            team.vault.run("secret", "rekey")
         elif event == "revert":  # and somebody restores the change before a has had the revert
             team.wanted = team.last_good
             apply_with(team, "-t", "b,c", by=checkout)
