@@ -72,7 +72,6 @@ from preflight.secrets.vault import Vault, pop_identity_variable
 from preflight.system.listing import first_few
 from preflight.templating.template import UnknownKey
 from preflight.validation.action_inputs import BadInputs, bad_inputs, mistake_warnings
-from preflight.validation.action_paths import unexpanded_paths
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
 from preflight.validation.ansible_vault import encrypted_variables
@@ -81,7 +80,6 @@ from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
 from preflight.validation.false_words import false_words
 from preflight.validation.host_variables import overridden_host_vars
-from preflight.validation.joined_overrides import joined_overrides
 from preflight.validation.letter_case import miscased_vars
 from preflight.validation.lint import duplicate_addresses, lint_playbook
 from preflight.validation.misread_values import suspect_values
@@ -92,12 +90,10 @@ from preflight.validation.misused_names import (
     overridden_import_vars,
     unknown_groups,
 )
-from preflight.validation.readable_secrets import world_readable_warnings
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
 from preflight.validation.template_files import TemplateFiles, template_files
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
-from preflight.validation.unquoted_secrets import unquoted_secrets
 from preflight.validation.variables import (
     ansible_vars_in_roles,
     guarded_ansible_vars,
@@ -295,20 +291,29 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             self.playbook, self.project, self.plans, self.templates, overrides
         )
         warnings += lost_overrides(self.playbook, self.project, self.plans, overrides)
-        warnings += joined_overrides(
-            self.playbook, self.project, self.plans, self.templates, self.request.overrides
-        )
+        if self.request.overrides:
+            from preflight.validation.joined_overrides import joined_overrides  # few runs need it
+
+            warnings += joined_overrides(
+                self.playbook, self.project, self.plans, self.templates, self.request.overrides
+            )
         if not self.request.bundle:  # a bundle knows only its own host
             warnings += unknown_groups(self.playbook, self.project, self.plans)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
-        warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
-        warnings += unquoted_secrets(self.plans, self.vault.names, self.playbook)
-        warnings += copied_templates(self.playbook, self.plans)
-        if not self.request.bundle and any(task.action for task in self.playbook.tasks):
-            from preflight.validation.hidden_files import hidden_action_files  # few runs need it
+        if self.vault.names:
+            from preflight.validation.readable_secrets import world_readable_warnings
+            from preflight.validation.unquoted_secrets import unquoted_secrets
 
-            warnings += hidden_action_files(self.playbook, self.plans)
-        warnings += unexpanded_paths(self.plans)
+            warnings += world_readable_warnings(self.plans, self.vault.names, self.playbook)
+            warnings += unquoted_secrets(self.plans, self.vault.names, self.playbook)
+        warnings += copied_templates(self.playbook, self.plans)
+        if any(task.action for task in self.playbook.tasks):
+            from preflight.validation.action_paths import unexpanded_paths
+            from preflight.validation.hidden_files import hidden_action_files
+
+            if not self.request.bundle:
+                warnings += hidden_action_files(self.playbook, self.plans)
+            warnings += unexpanded_paths(self.plans)
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit
             warnings += lost_become(self.playbook, self.project, self.plans)
         warnings += mistake_warnings(self.project, self.plans)

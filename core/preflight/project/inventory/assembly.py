@@ -135,18 +135,18 @@ class _Assembly:
         self._problems += _host_problems(entries, self._groups)
         # Placeholders count only while the inventory has no other host.
         entries = [entry for entry in entries if not entry.host.placeholder] or entries
-        hosts, jump_violations = make_hosts([entry.host for entry in entries])
+        known_hosts = str(self._folder.absolute() / ".preflight" / "state" / "known_hosts")
+        hosts, jump_violations = make_hosts([entry.host for entry in entries], known_hosts)
         for index, item in jump_violations:
             self._problems.append(entries[index].problem(item._replace(path=("jump", *item.path))))
         if self._problems:
             raise ConfigError(_distinct(self._problems))
 
         # Add the groups that contain a host's groups. Ansible's hosts already have them.
-        known_hosts = str(self._folder.absolute() / ".preflight" / "state" / "known_hosts")
         for index, host in enumerate(hosts):
-            is_from_ansible = host.name in variables.ansible_hosts
-            groups = host.groups if is_from_ansible else tree.expand(host.groups)
-            hosts[index] = replace(host, groups=groups, project_known_hosts=known_hosts)
+            if host.name not in variables.ansible_hosts:
+                groups = tree.expand(host.groups)
+                hosts[index] = host if groups is host.groups else replace(host, groups=groups)
 
         self._warnings += _ambiguous_names(entries, hosts, self._groups)
         for entry in entries:

@@ -182,14 +182,16 @@ class _NamedHop(msgspec.Struct, frozen=True):
 _Routes = dict[str, list[_NamedHop | Jump]]
 
 
-def make_hosts(entries: list[HostEntry]) -> tuple[list[Host], list[tuple[int, Violation]]]:
+def make_hosts(
+    entries: list[HostEntry], project_known_hosts: str = ""
+) -> tuple[list[Host], list[tuple[int, Violation]]]:
     """Resolve jump hosts. Return the hosts, and any violations with the index of their entry.
 
     ``jump`` is a comma-separated string, a map, or a list of both. A string may name another target
     and override its user and port. Only the first hop uses its own ``jump``; each later hop is
     reached from the previous one.
     """
-    direct = {entry.name: _direct_host(entry) for entry in entries}
+    direct = {entry.name: _direct_host(entry, project_known_hosts) for entry in entries}
     routes: _Routes = {}
     problems: list[tuple[int, Violation]] = []
     for index, entry in enumerate(entries):
@@ -296,7 +298,7 @@ def _resolve_route(
     return resolved[name]
 
 
-def _direct_host(entry: HostEntry) -> Host:
+def _direct_host(entry: HostEntry, project_known_hosts: str) -> Host:
     """Convert an entry to a host, ignoring its ``jump``."""
     fields = msgspec.structs.asdict(entry)
     default_address = "localhost" if entry.transport == "local" else entry.name
@@ -306,7 +308,7 @@ def _direct_host(entry: HostEntry) -> Host:
     )
     fields.update(_credentials(entry))
     del fields["placeholder"]
-    return Host(**fields)
+    return Host(**fields, project_known_hosts=project_known_hosts)
 
 
 def _credentials(login: HostEntry | Jump) -> dict[str, str]:

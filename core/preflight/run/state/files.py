@@ -17,7 +17,6 @@ from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited
 from preflight.run.state.digests import KEY_NAME, Digests
 from preflight.run.state.model import PlaybookState
-from preflight.run.state.old_formats import read_old_tasks
 from preflight.system.atomic import atomic_write, sync_directory
 from preflight.system.locks import file_lock
 
@@ -103,6 +102,8 @@ def read_state(path: Path, target: str, digests: Digests) -> PlaybookState:
         if not version:  # never overwrite an unrelated file
             raise ConfigError(f"{path} is not a state file: specify another file")
         if version < VERSION:
+            from preflight.run.state.old_formats import read_old_tasks  # few runs need it
+
             return PlaybookState(
                 version=VERSION, target=target, tasks=read_old_tasks(data, digests)
             )

@@ -20,7 +20,6 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.review.task_review import TaskReview
 from preflight.run.state.model import PartialApply, UnfinishedWork
-from preflight.run.target.earlier_results import without_differences
 from preflight.run.target.outcomes import Outcomes
 from preflight.run.target.prefetch import CheckPrefetcher
 from preflight.run.task.results import absent_results, with_earlier_changes
@@ -184,6 +183,8 @@ class TaskPass:
         reading = self._plan.earlier_readings.get(spec.key)
         if reading is None:
             return result
+        from preflight.run.target.earlier_results import without_differences  # few runs need it
+
         return without_differences(result, reading, task_run.report.found)
 
     def _warn(self, spec: TaskSpec, warning: NamedWarning) -> None:

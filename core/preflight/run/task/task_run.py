@@ -62,7 +62,6 @@ from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources, machine_id
 from preflight.run.task.lost_commands import require_ended
 from preflight.run.task.pipeline import Pipeline
-from preflight.run.task.plugin_loop import PluginLoopScheduler
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
 from preflight.run.task.task_report import TaskReport
@@ -403,7 +402,12 @@ class TaskRun:
             elif self._checks is not None:
                 module = CheckedThrough(module, self._checks.single)
         together = self._checks.together if self._checks else check_batch
-        scheduler = (PluginLoopScheduler if self._takes_all_items(module) else ItemScheduler)(
+        scheduler_class = ItemScheduler
+        if self._takes_all_items(module):
+            from preflight.run.task.plugin_loop import PluginLoopScheduler  # few runs need it
+
+            scheduler_class = PluginLoopScheduler
+        scheduler = scheduler_class(
             module,
             items,
             ctx,

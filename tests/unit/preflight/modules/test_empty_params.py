@@ -58,10 +58,10 @@ def test_variable_chooses_between_exclusive_params(tmp_path):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
     (tmp_path / "source").write_text("copied")
     (tmp_path / "site.yml").write_text(f"""
-        vars: {{none: ""}}
+        vars: {{blank: ""}}
         tasks:
-          - file: {{dest: {tmp_path}/one, content: inline, src: "{{{{ vars.none }}}}"}}
-          - file: {{dest: {tmp_path}/two, content: "{{{{ vars.none }}}}", src: source}}
+          - file: {{dest: {tmp_path}/one, content: inline, src: "{{{{ vars.blank }}}}"}}
+          - file: {{dest: {tmp_path}/two, content: "{{{{ vars.blank }}}}", src: source}}
             when: ""
     """)
     outcome = preflight(tmp_path, "apply", "site.yml")
