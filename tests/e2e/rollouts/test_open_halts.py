@@ -140,9 +140,9 @@ def test_a_blank_replacement_closes_nothing_in_a_run_that_skips_the_renamed_task
 
 
 def test_the_failure_limit_never_excuses_the_broken_machine(site):
-    site.edit("site.yml", '"setting": "bad"', '"setting": "bad{{ at }}"')
-    site.apply(*WAVES, "--max-failed", "2", code=1)
-    assert [site.read(name) for name in "abc"] == ["bada", "good", "good"]
+    output = site.apply(*WAVES, "--max-failed", "2", code=1)
+    assert "bring a online" not in output
+    assert [site.read(name) for name in "abc"] == ["bad", "good", "good"]
 
 
 def test_a_record_whose_last_event_lists_many_halts_is_read(site, monkeypatch):
@@ -252,3 +252,21 @@ def test_a_halt_outlasts_edits_that_fix_nothing(tmp_path, edit):
         site.write("slides/Thumbs.db", "1")
     assert "rollout_stopped" in site.apply(code=1)
     assert site.having("bad setting") == "a"
+
+
+def test_a_timer_recovers_once_the_bad_poster_is_removed(tmp_path):
+    site = Screens(tmp_path)
+    site.inventory()
+    slides = {"src": "slides", "dest": f"{tmp_path}/{{{{ at }}}}.slides", "delete": True}
+    site.playbook({"sync": slides}, health=[sh("! grep -rqs bad {{ at }}.slides")])
+    timer = *WAVES, "--allow-offline"
+    site.write("slides/welcome", "good")
+    site.apply(*timer)
+    poster = site.write("slides/poster", "bad")
+    site.apply(*timer, code=1)
+    site.write("slides/news", "good")
+    site.apply(*timer, code=1)
+    assert (site.having("bad", ".slides/poster"), site.having("good", ".slides/news")) == ("a", "a")
+    poster.unlink()
+    assert "halt is open" not in site.apply(*timer)
+    assert site.having("good", ".slides/news") == "abc"

@@ -484,7 +484,9 @@ def test_a_replacement_that_already_has_the_change_must_pass_its_soak(waiting):
     waiting.switched_off = set()
     (waiting.folder / "a").write_text(waiting.wanted)
     with restarted(waiting):
-        assert apply_with(waiting)[0] == 1
+        assert "halted in wave 1: a is unhealthy" in " ".join(
+            apply_with(waiting)[1].lower().split()
+        )
     assert waiting.having(waiting.wanted) == ["a"]
 
 
