@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects
 from preflight.interfaces.module import TaskContext
+from preflight.interfaces.resources import path_resource
 from preflight.interfaces.target import MayDiscardChanges
 from preflight.warnings import Warn
 
@@ -20,7 +21,8 @@ def written_paths(effects: Effects) -> list[str]:
         return named
     # An account, a package or a cron job is stored next to the files that configure it.
     unnamed = (touch.resource for touch in effects.reads if not touch.path)
-    return ["/" + "/".join(resource[1:]) for resource in unnamed if resource[:1] == ("path",)][:1]
+    root = path_resource("/")
+    return ["/" + "/".join(resource[1:]) for resource in unnamed if resource[:1] == root][:1]
 
 
 async def warn_of_lost_change(paths: Sequence[str], ctx: TaskContext) -> None:

@@ -58,8 +58,9 @@ async def test_fresh_checkout_restarts_once(site, tasks):
     review = (await site.check()).approve()
     await fail_to_restart(site, review=review)
     forget(site)
-    for _ in range(2):
-        assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
+    code_of_repeat = 1 if "stop" in tasks else 0  # its command must not run twice
+    for code in (0, code_of_repeat):
+        assert ((await site.run(review=review)).code, site.read("log")) == (code, "b")
     forget(site)
     assert ((await site.run(review=review)).code, site.read("log")) == (0, "b")
 

@@ -101,10 +101,12 @@ async def test_what_this_run_creates_may_be_deleted(site):
     assert applied.outcomes["clean"] == "changed"
 
 
-async def test_review_applies_again_after_its_work_is_done(site):
+async def test_review_with_a_command_applies_again_only_on_request(site):
     review = await approved(site, {"always": run("true"), "write": write("a")})
     await site.run(review=review)
-    assert (await site.run(review=review)).outcomes == {"always": "changed", "write": "ok"}
+    assert (await site.run(review=review)).outcomes == {}  # the command would run twice
+    again = await site.run(review=review, ignored_warnings=["review_already_applied"])
+    assert again.outcomes == {"always": "changed", "write": "ok"}
 
 
 async def test_task_whose_check_needs_an_earlier_change_is_applied(site):
