@@ -141,7 +141,7 @@ def test_a_blank_replacement_closes_nothing_in_a_run_that_skips_the_renamed_task
 
 def test_the_failure_limit_never_excuses_the_broken_machine(site):
     output = site.apply(*WAVES, "--max-failed", "2", code=1)
-    assert "bring a online" not in output
+    assert "halted in wave 1: a is unhealthy" in " ".join(output.lower().split())
     assert [site.read(name) for name in "abc"] == ["bad", "good", "good"]
 
 
