@@ -45,11 +45,11 @@ def test_health_check_needs_neither_the_sample_tasks_nor_their_variables(tmp_pat
 
 
 @pytest.mark.tier("full")
-def test_example_has_the_same_errors(tmp_path):
+def test_new_projects_keep_the_default_levels_of_warnings(tmp_path):
     preflight(tmp_path, "init", "small")
     preflight(tmp_path, "init", "--example", "museum")
     first, second = (yaml.safe_load(file.read_text()) for file in tmp_path.glob("*/preflight.yml"))
-    assert first["warnings"] == second["warnings"]
+    assert ("warnings" in first, "warnings" in second) == (False, False)
 
 
 @pytest.mark.tier("full")
