@@ -83,6 +83,8 @@ def _reserved_names(
         for name in sorted(_RESERVED.intersection((task.register, task.loop_var))):
             yield task.problem(_refusal(name))
     for text in overrides:
+        if text.lstrip().startswith("vars."):
+            continue  # unused_override refuses this, and says to leave out the prefix
         if (name := text.partition("=")[0].partition(".")[0].strip()) in _RESERVED:
             yield Problem(f"-e {name}: {_refusal(name)}")
 
