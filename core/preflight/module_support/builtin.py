@@ -95,6 +95,14 @@ class Builtin(NamedTuple):
     """The params that hold a command which it runs beside its change, for a review to show."""
     scripts: tuple[str, ...] = ()
     """The params that a shell reads as code, for the warning about unquoted secrets."""
+    runs_powershell: bool = False
+    """Whether PowerShell reads those params on every platform."""
+    guard_path_param: str = ""
+    """The param of a command with a path whose existence shows that the task is done."""
+    changed_meaning: Callable[[Args], str] = lambda _: ""
+    """Says how a task runs differently than before 0.17.0, if it does. Params may be unrendered."""
+    only_reports: bool = False
+    """Whether its params only decide what the operator is told, and never reach a target."""
     ansible: Mapping[str, str] = {}
     """Maps names of Ansible modules, separated by spaces, to equivalent params in YAML."""
     param_hints: Mapping[str, str] = {}

@@ -105,6 +105,7 @@ BUILTIN = Builtin(
     },
     param_hints={"msg": "write `fail_msg: the reason`", "quiet": "remove it: success is quiet"},
     read_only=True,
+    only_reports=True,
     expressions=("that",),
     conditions=("that",),
 )

@@ -85,5 +85,6 @@ BUILTIN = Builtin(
     ansible={"debug": "{msg: Hello}"},
     param_hints={"verbosity": "remove it, and use 'when' or 'tags' to hide the text"},
     read_only=True,
+    only_reports=True,
     expressions=("var",),
 )

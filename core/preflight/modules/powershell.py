@@ -351,6 +351,11 @@ def _tests_only_a_path(args: Args) -> bool:
     return not has_check and args.get("creates") is not None
 
 
+def _changed_meaning(args: Args) -> str:
+    is_unset = args.get("stop_on_error") is None
+    return "PowerShell without stop_on_error now stops at an error" if is_unset else ""
+
+
 def _effects(args: Args) -> Effects:
     return command_effects(args, "check_script", "check_file")
 
@@ -370,6 +375,9 @@ BUILTIN = Builtin(
     ),
     lint=partial(lint_command, guard="check_script"),
     scripts=("script", "check_script"),
+    runs_powershell=True,
+    guard_path_param="creates",
+    changed_meaning=_changed_meaning,
     ansible={"win_shell win_powershell": "{script: Clear-DnsClientCache}"},
     param_hints={
         "chdir": "write 'working_dir'",

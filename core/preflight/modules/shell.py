@@ -687,6 +687,11 @@ def _intent(args: Args) -> str:
     return " ".join(map(str, words))
 
 
+def _changed_meaning(args: Args) -> str:
+    has_shebang = read_shebang(str(args.get("script")))
+    return "a script now runs in the program that its #! line names" if has_shebang else ""
+
+
 def _effects(args: Args) -> Effects:
     return command_effects(args, "unless")
 
@@ -701,6 +706,8 @@ BUILTIN = Builtin(
     intent=_intent,
     lint=_lint,
     scripts=("script",),
+    guard_path_param="creates",
+    changed_meaning=_changed_meaning,
     ansible={
         "command": "{cmd: ldconfig, args: [-v]}",
         "shell raw script": "{script: 'ls /srv | wc -l'}",

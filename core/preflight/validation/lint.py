@@ -43,7 +43,6 @@ _LOWERCASE_SYSTEMS = (
     *("linuxmint", "raspbian", "rhel", "rocky", "ubuntu"),
 )
 _COMMENT = lazy_pattern(r"(?im)(?:^|\s)(?:#|//|/\*|<!--).*|^\s*(?:;|::|rem\s).*")
-_MESSAGE_MODULES = ("assert", "debug")  # their params never reach a target
 _TEMPLATE = lazy_pattern(r"\{\{.*?\}\}", re.DOTALL)
 _ACCOUNT_VARIABLE = lazy_pattern(
     r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
@@ -65,8 +64,8 @@ def lint_playbook(
         # dict.fromkeys drops a step's repeated warnings, and keeps their order.
         yield from map(step.warning, dict.fromkeys(_expression_warnings(step, modules)))
         yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
-        module = step.module if isinstance(step, TaskSpec) else ""
-        if secrets and module not in _MESSAGE_MODULES:
+        builtin = BUILTINS.get(step.module) if isinstance(step, TaskSpec) else None
+        if secrets and not (builtin and builtin.only_reports):
             yield from map(step.warning, _literal_secrets(_argument_texts(step), secrets))
     for name, value in playbook.vars.items():
         for warning in _literal_secrets(texts_in(value), secrets) if secrets else ():

@@ -82,7 +82,7 @@ class _Finder:
         # Without its apostrophe, the stand-in does not disturb the script's own quotes.
         word = STAND_IN.replace("'", "_")
         text = re.sub(STAND_IN, word, str(whole.value), flags=re.IGNORECASE)
-        found = occurrences(word, text, powershell=task.module == "powershell")
+        found = occurrences(word, text, powershell=BUILTINS[task.module].runs_powershell)
         return any(place != "literal" for _, place in found) and not is_secret_script
 
     def _in_placeholder(self, task: TaskSpec, placeholder: str, scope: Scope) -> bool:

@@ -78,6 +78,9 @@ class ModuleInputs(NamedTuple):
     builds_digest: Callable[[], str] = str  # of the builds for all platforms, if it has several
     is_command: bool = False  # its params are the user's code
     scripts: tuple[str, ...] = ()  # the params that a shell interprets
+    runs_powershell: bool = False
+    guard_path_param: str = ""
+    changed_meaning: Callable[[Args], str] = lambda _: ""
     only_waits: bool = False
     check_sources: tuple[str, ...] = ()
     effects: Callable[[Args], Effects] = undeclared

@@ -15,7 +15,6 @@ from preflight.plan.tags import NEVER
 from preflight.project.playbook.literal_tags import LITERAL_TAGS
 from preflight.project.playbook.used_vars import task_vars, texts_of
 from preflight.run.inputs.task_inputs import TaskInputs
-from preflight.scripting.shebang import read_shebang
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.tags import has_tags
 
@@ -31,14 +30,10 @@ def changed_meaning(inputs: TaskInputs) -> str:
         return NEVER_IS_NEW
     if spec.builtin_action:
         return ""
-    if spec.module in ("shell", "powershell") and not inputs.is_plugin:
+    if inputs.module.is_command:
         for args in inputs.items.known_args().values() or [spec.params]:
-            script = args.get("script", spec.params.get("script"))
-            if spec.module == "shell" and read_shebang(str(script)):
-                return _REFUSAL.format("a script now runs in the program that its #! line names")
-            stops = args.get("stop_on_error", spec.params.get("stop_on_error"))
-            if spec.module == "powershell" and stops is None:
-                return _REFUSAL.format("PowerShell without stop_on_error now stops at an error")
+            if change := inputs.module.changed_meaning({**spec.params, **args}):
+                return _REFUSAL.format(change)
     if (spec.reads or spec.is_health) and _renders_tags(inputs):
         return RENDERS_DIFFERENTLY
     return ""

@@ -38,7 +38,8 @@ def guard_scripts(inputs: TaskInputs, ctx: TaskContext) -> None:
     params = [name for name in inputs.module.scripts if "{{" in str(spec.params.get(name))]
     if not params:
         return
-    powershell = spec.module == "powershell" or ctx.target.info.runtime_kind == "windows-powershell"
+    is_windows = ctx.target.info.runtime_kind == "windows-powershell"
+    powershell = inputs.module.runs_powershell or is_windows
     for index, _ in items.runnable(params):
         if not inputs.secrets:
             continue

@@ -314,7 +314,8 @@ class TaskRun:
         module = self._context.modules.get(spec.module)
         if spec.is_health and self._context.modules.is_plugin(spec.module):
             module = HealthCheckPlugin(module)
-        may_accept_failure = spec.tolerates_failure and "creates" in spec.params
+        has_guard_path = self._inputs.module.guard_path_param in spec.params
+        may_accept_failure = spec.tolerates_failure and has_guard_path
         if (spec.handles_result or may_accept_failure) and self._inputs.module.is_command:
             module = CommandModule(module, self._results)
         elif spec.read_only:
