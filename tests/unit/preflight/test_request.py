@@ -44,6 +44,7 @@ def test_every_request_field_is_saved(tmp_path: Path) -> None:
         trace_wire=Path("wire.ndjson"),
         folder=tmp_path,
         state_file=Path("state.json"),
+        if_busy="leave",
         cluster="tcp://scheduler:8786",
         bundle=True,
         signers=Path("signers"),

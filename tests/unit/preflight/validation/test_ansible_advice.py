@@ -50,7 +50,7 @@ def test_a_folder_as_dest_is_no_conflict(tmp_path):
 @pytest.mark.parametrize(
     ("variables", "playbook", "advice"),
     [
-        ("ansible_become=true", TASKS, "set become in the playbook"),
+        ("ansible_become=true", TASKS, "set become in the playbook, to true or to false"),
         ("ansible_become=true ansible_become_user=root", f"become: true\n{TASKS}", ""),
         ("ansible_become=true", "tasks: [{become: true, file: {dest: /a}}]", ""),
         ("ansible_become=false", TASKS, ""),

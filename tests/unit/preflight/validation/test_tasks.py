@@ -62,7 +62,7 @@ inventory:
 """
 VARS = """\
 vars:
-  {port: 80, ring: "{{ vars.ring }}", mode: "999", slash: /x/, none: [], gone: nope.txt,
+  {port: 80, ring: "{{ vars.ring }}", mode: "999", slash: /x/, empty: [], gone: nope.txt,
    led: "{{ vars.mode }}", facts: "{{ facts.cpus | default(999) }}",
    chosen: "{{ 999 if env else 888 }}"}
 """
@@ -103,7 +103,7 @@ def test_params_that_depend_only_on_variables_are_validated_early(
         "file: {dest: /x, mode: '{{ vars.chosen }}'}",
         "file: {dest: /x, mode: '{{ facts.cpus | default(999) }}'}",
         "file: {dest: /x, mode: '{{ vars.mode }}'}, when: vars.mode != '999'",
-        "file: {dest: /x, mode: '{{ vars.mode }}'}, for_each: '{{ vars.none }}'",
+        "file: {dest: /x, mode: '{{ vars.mode }}'}, for_each: '{{ vars.empty }}'",
         "file: {dest: /x, mode: '{{ vars.mode }}'}, for_each: '{{ facts.disks }}'",
     ],
 )
