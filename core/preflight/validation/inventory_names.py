@@ -35,6 +35,7 @@ def explain_undefined(inventory: Inventory, name: str) -> str:
     from jinja2 import UndefinedError
 
     from preflight.templating.inventory_maps import InventoryMap
+    from preflight.templating.values import Missing
 
     root, *steps = name.split(".")
     parent = InventoryMap(inventory, (root,))
@@ -45,6 +46,7 @@ def explain_undefined(inventory: Inventory, name: str) -> str:
             parent, key = InventoryMap(inventory, (root, host)), steps[length]
             break
     try:
-        parent.missing(key).fail()
+        if isinstance(value := parent.missing(key), Missing):
+            value.fail()
     except UndefinedError as exc:
         return str(exc)

@@ -10,6 +10,7 @@ import glob
 import os
 import re
 import shlex
+import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Mapping
@@ -325,6 +326,7 @@ class _ShellProcess:
 
 def _was_signalled(pid: int) -> bool:
     """Return whether a signal may have ended a child that has exited, without reaping the child."""
+    assert sys.platform != "win32"  # a Windows controller does not use this file
     try:
         status = os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
     except ChildProcessError:  # SIGCHLD is ignored, so the exit code is lost

@@ -47,7 +47,7 @@ else {
     Assert-Missing $path
 }
 if ($Params.url) {
-    $state.url_digest = [string](Read-PathNote 'url' $path)
+    $state.url_digest = "$(Read-PathNote 'url' $path)"
     $mayWrite = $Params.url.mode -eq 'replace' -or ($Params.url.mode -eq 'adopt' -and -not $state.url_digest)
     if ($mayWrite -and $state.kind -eq 'file' -and $state.sha256 -eq $Params.sha256 -and $state.url_digest -ne $Params.url.digest) {
         $state.url_digest = $Params.url.digest
