@@ -326,7 +326,8 @@ class _ShellProcess:
 
 def _was_signalled(pid: int) -> bool:
     """Return whether a signal may have ended a child that has exited, without reaping the child."""
-    assert sys.platform != "win32"  # a Windows controller does not use this file
+    if sys.platform == "win32":  # only for the type checker, since Windows does not use this file
+        return True
     try:
         status = os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
     except ChildProcessError:  # SIGCHLD is ignored, so the exit code is lost
