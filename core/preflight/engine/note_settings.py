@@ -15,6 +15,7 @@ from preflight.errors import ConfigError
 from preflight.events import Basis, RunStarted, TaskFinished
 from preflight.events.types import timestamp
 from preflight.history.past_applies import last_changes, past_applies
+from preflight.history.target_history import summarize_runs
 from preflight.notes.answers import Stop
 from preflight.notes.changes import ChangeNote, ChangeSettings
 from preflight.notes.settings import NoteSettings
@@ -22,7 +23,7 @@ from preflight.notes.storage import Origin, Run
 from preflight.project.checkout import read_checkout
 from preflight.project.playbook.builtin_steps import BuiltinSteps
 from preflight.project.rollout import RolloutOptions
-from preflight.records.run_folders import is_script_in, runs_folder
+from preflight.records.run_folders import is_script_in, list_runs, runs_folder
 from preflight.request import load_request
 from preflight.run.rollout.outcome import PastApply, RolloutOutcome
 from preflight.run.state.digests import Digests
@@ -53,6 +54,7 @@ def note_settings(
         retried_bases=_common_bases(retried) if retried else {},
         recorded_stops={name: _stop(prepared, name, run, outcome) for name, run, outcome in halted},
         unchecked=frozenset(plan.host.name for plan in prepared.plans if not plan.health),
+        trusted_checks=_trusted_checks(prepared) if has_waves else {},
         origin=origin_of(request.rollout.over(playbook.rollout)),
         has_tags=bool(request.tags or request.skip_tags),
         changing_tasks=frozenset(task.key for task in playbook.main_tasks if not task.read_only),
@@ -62,6 +64,16 @@ def note_settings(
         has_waves=has_waves,
         may_write=not request.dry_run,
     )
+
+
+def _trusted_checks(prepared: Prepared) -> dict[str, frozenset[str]]:
+    if not any(plan.health for plan in prepared.plans):
+        return {}
+    folder, playbook = prepared.project.folder, prepared.playbook_name
+    return {
+        name: frozenset(history.trusted_checks.get(playbook, {}).values())
+        for name, history in summarize_runs(folder, list_runs(folder)).items()
+    }
 
 
 def recorded_origin(prepared: Prepared, started: RunStarted) -> Origin | None:

@@ -741,12 +741,14 @@ class WaveChanged(Event, frozen=True, kw_only=True, tag="wave_changed"):
 class TargetJudged(Event, frozen=True, kw_only=True, tag="target_judged"):
     """What a target says about the change, so far. ``reason`` reads on from the target's name.
 
-    A ``proving`` target counts as evidence that the change is good.
+    A ``proving`` target counts as evidence that the change is good. ``awaited_change`` means that
+    the checks which it failed before the change may only have expected that change.
     """
 
     wave: int
     judgement: Judgement
     reason: str = ""
+    awaited_change: bool = False
 
 
 class RolloutChanged(Event, frozen=True, kw_only=True, tag="rollout_changed"):

@@ -56,7 +56,7 @@ class NoteKeeper:
         # The exact text is kept for comparisons, since encoding again may reorder the note's sets.
         self._stored_text = msgspec.json.encode(self._stored)
         self._has_changed = False
-        self._was_healthy = False  # in a rollout's first check
+        self._was_healthy = False  # in a rollout's first check, or presumed so
         self._changed_by = ""  # the id of another run that changed the target after this one did
         self._handlers_asked: set[str] = set()  # the handlers that the state has been told about
         self._writing = asyncio.Lock()  # background tasks share the note
@@ -132,6 +132,21 @@ class NoteKeeper:
             done=[due for due in self._found.done if due.handler == handler],
             has_later_apply=self._has_apply_since_halt(),
         )
+
+    def trusted_checks(self, health: HealthChecked) -> frozenset[str]:
+        """Return the keys of the checks that have suited the target with their present values.
+
+        This checkout's records say nothing about that once another has changed the target.
+        """
+        settings, runs = self._settings, self._found.runs
+        if runs and runs[-1].id not in settings.known_runs:
+            return frozenset()
+        digests = settings.trusted_checks.get(self._name, ())
+        return frozenset(c.key for c in health.checks if c.digest and c.digest in digests)
+
+    def presume_healthy(self) -> None:
+        """Disregard the faults of the first check, because they may only await the change."""
+        self._was_healthy = True
 
     async def before_change(self, task: str) -> None:
         """Note a change by ``task`` in advance, in case the run dies during that change."""
@@ -223,7 +238,8 @@ class NoteKeeper:
             return note
         in_rollout = health.phase != "before" and "before" in earlier
         if health.verdict in ("unhealthy", "unknown"):
-            has_broken = in_rollout and any(each.verdict == "healthy" for each in earlier.values())
+            has_passed = any(each.verdict == "healthy" for each in earlier.values())
+            has_broken = in_rollout and (has_passed or (self._was_healthy and self._has_changed))
             return halts.broken(self._settings, self._found, note) if has_broken else note
         if ends_soak or (health.phase == "after" and not self._settings.has_soak):
             owes_earlier_soak = self._found.unproven_at or halts.was_broken(note)

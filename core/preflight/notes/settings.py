@@ -33,6 +33,8 @@ class NoteSettings(msgspec.Struct, frozen=True, kw_only=True):
     # The inventory's targets, except those that the run excludes by name.
     awaitable: frozenset[str] = frozenset()
     unchecked: frozenset[str] = frozenset()  # the targets without health checks
+    # By target, the digests in `TargetHistory.trusted_checks`. Only a rollout has them.
+    trusted_checks: dict[str, frozenset[str]] = {}
     origin: Origin = Origin()  # of this run
     playbook_origin: Origin = Origin()  # of a run without flags
     # The run has --tags or --skip-tags, so it may leave out tasks.

@@ -51,6 +51,7 @@ class Team(RuleBasedStateMachine):
         self.page, self.has_waves, self.levels = "", True, {}
         self.task_name, self.vault = "Show", None
         self.switched_off = set()
+        self.checks_version = False  # a health check then fails until the machine has the change
         for name in NAMES:
             (self.folder / name).write_text(self.wanted)
 
@@ -95,6 +96,10 @@ class Team(RuleBasedStateMachine):
             "tasks": [{"name": self.task_name, "file": {"dest": screen, "content": self.wanted}}],
             "health": [sh(f"test -e ../no-harm-yet || ! {is_dark}")],
         }
+        if self.checks_version:
+            shows = f"grep -qxF '{{{{ wanted }}}}' {screen}"
+            playbook["vars"] = {"wanted": self.wanted}
+            playbook["health"] = [sh(f"{shows} && (test -e ../no-harm-yet || ! {is_dark})")]
         if not self.has_waves:
             del playbook["rollout"]
         if self.vault:
@@ -417,10 +422,11 @@ def replace_machine(team, name):
 
 
 @pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0")
+@pytest.mark.tier("ci", "0", "1")
 @pytest.mark.parametrize("seed", range(int(os.environ.get("PREFLIGHT_TEST_INPUTS", "8"))))
 def test_no_history_breaks_a_second_machine_and_the_offers_lead_to_the_fix(new_team, seed):
     team, random = new_team(), Random(seed)
+    team.checks_version = seed % 2 == 1
     team.page = "first"
     team.add_secret()
     team.edit(f"darkens {NAMES}")
@@ -696,7 +702,7 @@ def test_a_refusal_for_an_unselected_machine_offers_a_command_that_goes_on(waiti
 
 @pytest.mark.tier("full", "False")
 @pytest.mark.parametrize("is_revert", [True, False])
-def test_no_warning_of_a_halt_that_another_checkout_has_ended(waiting, is_revert):
+def test_no_warning_once_another_checkout_has_ended_the_halt(waiting, is_revert):
     waiting.wanted, waiting.switched_off = waiting.last_good if is_revert else "mended", set()
     assert waiting.apply("ci")[0] == 0
     waiting.edit()

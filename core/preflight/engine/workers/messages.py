@@ -22,6 +22,7 @@ Method: TypeAlias = Literal[
     "admit",
     "report",
     "begin",
+    "may_await_change",
     "ask",
     "acquire",
     "release",

@@ -132,6 +132,9 @@ class RemoteScheduler:
     async def begin(self, target: str, sources: Sources) -> bool:
         return bool(await self._main.ask(Call("begin", target, sources=sources)))
 
+    async def may_await_change(self, target: str) -> bool:
+        return bool(await self._main.ask(Call("may_await_change", target)))
+
     async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:
         call = Call("ask", target, change=change, sources=sources)
         return cast("Answer", await self._main.ask(call))

@@ -137,6 +137,8 @@ class RemoteTargetRun(TargetRun):
                 return await gate.report(self.name, call.first_check)
             case "begin" if gate:
                 return await gate.begin(self.name, call.sources)
+            case "may_await_change" if gate:
+                return await gate.may_await_change(self.name)
             case "ask" if gate and call.change:
                 return await gate.ask(self.name, call.change, call.sources)
             case "acquire":

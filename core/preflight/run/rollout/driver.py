@@ -66,6 +66,7 @@ from preflight.run.rollout.members import (
     State,
 )
 from preflight.run.rollout.planning import broken_target_absent
+from preflight.run.rollout.prior_faults import may_await_change
 from preflight.run.rollout.proof import Proof
 from preflight.run.rollout.unhealthy_holders import UnhealthyHolders, free_to_change
 from preflight.run.rollout.versions import Versions
@@ -419,7 +420,7 @@ class Rollout:
         member.is_resumed &= not first_check.earlier.has_later_apply
         self._proof.record(member, [*first_check.has, *first_check.needs])
         if not first_check.is_up_to_date:
-            member.health = self._runs[target].health.get("before")
+            member.health = member.health_before = self._runs[target].health.get("before")
             self._set_aside(member, State.QUEUED)
         if self._halts.notes and target not in self._halts.notes:  # it has come online late
             self._recall_halts()
@@ -437,6 +438,11 @@ class Rollout:
         owes_soak = member.first_check.earlier.unproven_at and not member.is_unhealthy_or_unknown
         member.is_changed = member.is_resumed or bool(owes_soak)
         return await self._until(lambda: not self._is_blocked()) and self._are_unedited(sources)
+
+    async def may_await_change(self, target: str) -> bool:
+        member = self._members[target]
+        member.may_await_change = may_await_change(member, self._members)
+        return member.may_await_change
 
     async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:
         member = self._members[target]
@@ -589,8 +595,15 @@ class Rollout:
         self._emit(WaveChanged(wave=self._wave, name=wave.name, state=state, targets=names))
 
     def _emit_judgement(self, member: Member, judgement: Judgement) -> None:
-        wave, reason = self._wave or 1, member.reason
-        self._emit(TargetJudged(target=member.name, wave=wave, judgement=judgement, reason=reason))
+        self._emit(
+            TargetJudged(
+                target=member.name,
+                wave=self._wave or 1,
+                judgement=judgement,
+                reason=member.reason,
+                awaited_change=member.may_await_change,
+            )
+        )
 
     def _emit_state(self) -> None:
         state: RolloutState = "paused" if self._is_paused else "running"

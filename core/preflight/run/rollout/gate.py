@@ -56,6 +56,8 @@ class FirstCheckResult(msgspec.Struct, frozen=True, kw_only=True):
     has: list[TaskChange] = []
     done: frozenset[str] = frozenset()  # the tasks that a retried run has completed
     checks: frozenset[str] = frozenset()  # digests of its health checks and of their variables
+    # The keys of the health checks that are known to suit the target without its changes.
+    trusted_checks: frozenset[str] = frozenset()
     # What the target's note says about earlier rollouts.
     earlier: EarlierRollouts = EarlierRollouts()
 
@@ -73,6 +75,10 @@ class Gate(Protocol):
 
     async def begin(self, target: str, sources: Sources) -> bool:
         """Return whether a called target may run its first task."""
+        ...
+
+    async def may_await_change(self, target: str) -> bool:
+        """Return whether a called target may be unhealthy only because it needs its changes."""
         ...
 
     async def ask(self, target: str, change: TaskChange, sources: Sources) -> Answer:

@@ -42,8 +42,8 @@ def failed_checks(health: HealthChecked | None) -> set[tuple[str, ...]]:
 class RolloutOutcome(msgspec.Struct):
     """What a run's events say about its rollout, however the run ended.
 
-    ``unproven`` holds the targets that it ``changed``, but that passed no wave. One that fails only
-    the checks which it failed before counts as neither: the rollout did not break it.
+    ``unproven`` holds the targets that it ``changed``, but that passed no wave. One that was broken
+    before (``prior_faults.py``), and fails no additional check, counts as neither.
     """
 
     changed: set[str] = set()
@@ -165,7 +165,8 @@ class RolloutOutcome(msgspec.Struct):
     def _judge(self, event: TargetJudged) -> None:
         target = event.target
         faults = failed_checks(self._latest.get(target))
-        if faults and faults <= failed_checks(self._before.get(target)):
+        before = None if event.awaited_change else self._before.get(target)
+        if faults and faults <= failed_checks(before):
             self.unproven.discard(target)
             self.changed.discard(target)
         elif event.judgement != "inconclusive":

@@ -24,6 +24,7 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.changes import hash_sources, identify
 from preflight.run.rollout.gate import FirstCheckResult, Gate, Sources, Stage, TaskChange
+from preflight.run.rollout.outcome import failed_checks
 from preflight.run.scheduling.barriers import BarrierGroup
 from preflight.run.scheduling.limiter import Slot
 from preflight.run.task.task_run import resolve_task
@@ -45,6 +46,7 @@ class Turn:
         self._barriers = barriers
         self._needs: dict[str, TaskChange] = {}
         self._has: dict[str, TaskChange] = {}
+        self._has_fault = False  # in the first check
         self._asking = asyncio.Lock()  # background tasks share the target's slot
 
     async def admit(self, stage: Stage) -> bool:
@@ -80,7 +82,10 @@ class Turn:
         for spec in plan.health:
             if spec.key in checks:
                 checks |= identify(resolve_task(context, spec), plan, ()).values
-        await self._gate.report(self._name, replace(self._result(), checks=frozenset(checks)))
+        self._has_fault = bool(failed_checks(health))
+        trusted = self._note.trusted_checks(health) if health else frozenset[str]()
+        first_check = replace(self._result(), checks=frozenset(checks), trusted_checks=trusted)
+        await self._gate.report(self._name, first_check)
 
     async def stay(self, target: Target) -> bool:
         """Try to take the turn on the first check's login. After False, use :meth:`wait`."""
@@ -104,7 +109,10 @@ class Turn:
         for spec in self._plan.tasks:
             if spec.key in self._needs or spec.key in self._has:
                 sources |= await hash_sources(resolve_task(context, spec))
-        return await self._gate.begin(self._name, sources)
+        may_begin = await self._gate.begin(self._name, sources)
+        if may_begin and self._has_fault and await self._gate.may_await_change(self._name):
+            self._note.presume_healthy()
+        return may_begin
 
     async def ask(self, inputs: TaskInputs, results: Sequence[ItemResult]) -> bool:
         """The ``on_checked`` of the real pass. Raises if the change must not be made."""

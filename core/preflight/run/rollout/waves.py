@@ -47,6 +47,12 @@ def is_all_at_once(plan: RolloutPlan) -> bool:
     return [wave.kind for wave in plan.waves] == ["rest"] and not plan.soak_ms
 
 
+def _how_broken(member: Member) -> tuple[bool, int]:
+    """Put a target that a rollout broke last, since the others may only await the change."""
+    faults = failed_checks(member.health)
+    return bool(faults and member.first_check.earlier.broken_at), len(faults)
+
+
 class WaveFormer:
     """Hands out one wave after another. A percentage is a share of ``total`` targets."""
 
@@ -64,7 +70,7 @@ class WaveFormer:
             return PlannedWave(name="resumed", kind="resumed", targets=[m.name for m in resumed])
         names = [member.name for member in queue if not member.is_unhealthy_or_unknown]
         if not names or self._is_all_at_once:
-            names = [m.name for m in sorted(queue, key=lambda m: len(failed_checks(m.health)))]
+            names = [m.name for m in sorted(queue, key=_how_broken)]
         for entry in self._entries:
             if (wave := self._fill(entry, names)).targets:
                 self._entries.remove(entry)
