@@ -56,8 +56,10 @@ from preflight.secrets.vault import Vault
 from preflight.sources.digests import BUNDLED_LINKS
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
 from preflight.system.git import NoAnswerError, ask_git
+from preflight.system.listing import first_few
 from preflight.templating.inventory import Answers
 from preflight.transfers.excludes import Excludes
+from preflight.transfers.listed_files import ListedFile, identity_of, written_among
 from preflight.transfers.source_folder import scan_now
 from preflight.warnings import NamedWarning, Warn
 
@@ -189,13 +191,20 @@ def stage(
         else write_bundle(path, windows=is_windows, private=manifest.secrets_in_clear)
     ) as writer:
         writer.add(PLAN_NAME, encode_plan(bundled_plan))
+        unsettled: list[ListedFile] = []
         for name, file in sorted(files.items()):
             if not file.is_dir():
-                writer.add(name, file, mode=file.stat().st_mode & 0o755)
+                status = file.stat()
+                writer.add(name, file, mode=status.st_mode & 0o755)
+                listed = ListedFile(str(file), identity_of(status), writer.files[name].sha256)
+                # Any other copy is of a complete version, even if the file is saved again later.
+                if listed.may_have_writer() or listed.is_touched():
+                    unsettled.append(listed)
             elif name not in parents:
                 writer.add(f"{name}/{EMPTY_MARKER}", b"")
             if links := dependencies.links.get(file):
                 writer.add(f"{name}/{BUNDLED_LINKS}", msgspec.json.encode(links, order="sorted"))
+        _refuse_written(unsettled)
         add_private_sources(writer, files, config.vault)
         _add_origins(writer, files, dependencies, config.memory)
         # This follows the files, so that a real preflight.yml among them wins over the empty one.
@@ -204,6 +213,15 @@ def stage(
             writer.add(manifest.secrets[name], content, mode=0o600)
         entries = [_add_module(writer, name, config, machine) for name in modules]
         return writer.finish(msgspec.structs.replace(manifest, modules=entries), config.sign)
+
+
+def _refuse_written(files: Iterable[ListedFile]) -> None:
+    """Raise if a source is still being written. The wait counts from the file's last write."""
+    if paths := written_among(files):
+        raise ConfigError(
+            f"{first_few(paths)} changed while it was staged: "
+            "stage again when it is completely written"
+        )
 
 
 def _add_origins(

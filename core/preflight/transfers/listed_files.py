@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -88,8 +88,9 @@ class ListedFile(NamedTuple):
             return True
 
 
-def _written_among(files: Sequence[ListedFile]) -> list[str]:
+def written_among(listed: Iterable[ListedFile]) -> list[str]:
     """Watch the files together, so that their waits never add up. Blocks."""
+    files = [file for file in listed if not file.is_log]
     watched = [file for file in files if file.may_have_writer()]
     while watched := [file for file in watched if file.is_fresh() and not file.is_touched()]:
         stop_if_cancelled()
@@ -99,7 +100,7 @@ def _written_among(files: Sequence[ListedFile]) -> list[str]:
 
 async def expect_unwritten(files: Iterable[ListedFile]) -> None:
     """Raise if one of these sources was written to after it was listed."""
-    if paths := await run_in_thread(lambda: _written_among([f for f in files if not f.is_log])):
+    if paths := await run_in_thread(lambda: written_among(files)):
         raise ModuleError(
             f"{first_few(paths)} changed while it was sent, so nothing was replaced: "
             f"try again when it is completely written{ParamAdvice.OR_EXCLUDE}"
