@@ -134,6 +134,8 @@ class Effects(NamedTuple):
     """Whether its path is a file or a link, so that a deletion takes nothing else with it."""
     may_delete_in: object = None
     """A path in which it deletes although no touch says so, such as a registry key."""
+    mirrors: object = None
+    """The source that decides what it deletes, because it removes what the source does not have."""
     alters_accounts: bool = False
     """Whether it can change what a process gets from its account, such as the groups."""
     task: Planned | None = None
@@ -150,8 +152,9 @@ class Effects(NamedTuple):
 
     @property
     def deleting_paths(self) -> list[str]:
-        """The paths at or in which it may delete anything, as its params have them."""
-        return [*(each.path for each in self.deletions), *texts_in(self.may_delete_in)]
+        """The paths that decide what it deletes, as its params have them."""
+        others = texts_in([self.may_delete_in, self.mirrors])
+        return [*(each.path for each in self.deletions), *others]
 
     @property
     def reads(self) -> list[Touch]:

@@ -134,6 +134,7 @@ from preflight.transfers.deletion import (
     expect_deletable,
     expect_valid_build,
     is_content,
+    mirrored_source,
 )
 from preflight.transfers.excludes import Excludes, keep_patterns
 from preflight.transfers.goal import Goal, Item, Items
@@ -631,7 +632,11 @@ def _effects(args: Args) -> Effects:
     )
     claims = claims_on(args, "path", "dest") + deletion_claims(args)
     return Effects(
-        touches, claims=claims, guard_path=guard_path_of(args), may_delete_in=build_folder(args)
+        touches,
+        claims=claims,
+        guard_path=guard_path_of(args),
+        may_delete_in=build_folder(args),
+        mirrors=mirrored_source(args),
     )
 
 

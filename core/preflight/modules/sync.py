@@ -91,6 +91,7 @@ from preflight.transfers.deletion import (
     expect_valid_build,
     is_content,
     is_placeholder,
+    mirrored_source,
 )
 from preflight.transfers.excludes import Excludes, keep_patterns
 from preflight.transfers.goal import Goal, Item, Items
@@ -506,7 +507,12 @@ def _effects(args: Args) -> Effects:
     if dest and args.get("backup") is True:
         dest += on_path("edits", dest[0].path.rstrip("/\\") + ".saved")
     touches = dest + on_path("reads", args.get("remote_src"))
-    return Effects(touches, claims=deletion_claims(args), may_delete_in=build_folder(args))
+    return Effects(
+        touches,
+        claims=deletion_claims(args),
+        may_delete_in=build_folder(args),
+        mirrors=mirrored_source(args),
+    )
 
 
 def _intent(args: Args) -> str:

@@ -98,6 +98,12 @@ def build_folder(args: Args) -> object:
     return args.get("dest") if args.get("build") is True else None
 
 
+def mirrored_source(args: Args) -> object:
+    """Return the source of a task that deletes the files which its source does not have."""
+    deletes = args.get("delete") is True or args.get("build") is True
+    return (args.get("src") or args.get("remote_src")) if deletes else None
+
+
 def deletion_claims(args: Args) -> tuple[Claim, ...]:
     """Return the claim of a task that would delete the files of another such task."""
     if args.get("build") is True and not args.get("keep"):

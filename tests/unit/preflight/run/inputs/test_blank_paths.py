@@ -74,6 +74,15 @@ def test_modules_declare_where_they_delete(module, param, deleting):
     assert effects({param: "/m/x"}).deleting_paths == []
 
 
+@pytest.mark.parametrize("module", ["sync", "archive"])
+@pytest.mark.parametrize("param", ["src", "remote_src"])
+@pytest.mark.parametrize("deleting", ["delete", "build"])
+def test_source_decides_what_is_deleted(module, param, deleting):
+    effects, args = BUILTINS[module].effects, {param: "/from", "dest": "/to"}
+    assert "/from" in effects({**args, deleting: True}).deleting_paths
+    assert effects(args).deleting_paths == []
+
+
 def write_project(folder, task, room):
     action = {
         "name": "clear",
@@ -100,10 +109,11 @@ REMOVE_ITEM = {"directory": {"path": "{{ item }}", "ensure": "absent"}}
     "task",
     [
         {"sync": {"src": "films", "dest": PATH, "delete": True}},
+        {"sync": {"src": "films/{{ room }}", "dest": "{{ media }}", "delete": True}},
         {"uses": "clear", "with": {"path": PATH}},
         {**REMOVE_ITEM, "for_each": ["{{ media }}/old", PATH]},
     ],
-    ids=["sync", "action", "loop"],
+    ids=["sync", "source", "action", "loop"],
 )
 @pytest.mark.parametrize("room", [None, "{{ facts.hostname[:0] }}"], ids=["known", "from-a-fact"])
 def test_blank_variable_deletes_nothing(tmp_path, task, room):
@@ -120,10 +130,11 @@ def test_blank_variable_deletes_nothing(tmp_path, task, room):
     "task",
     [
         {"sync": {"src": "films", "dest": "{{ media }}/{{ room | default('') }}", "delete": True}},
-        {"sync": {"src": "films", "dest": PATH}},
+        {"sync": {"src": "films/{{ room | default('') }}", "dest": "{{ media }}", "delete": True}},
+        {"sync": {"src": "films/{{ room }}", "dest": PATH}},
         {"directory": {"path": PATH, "ensure": "absent"}, "when": "room"},
     ],
-    ids=["optional", "no-deletion", "skipped"],
+    ids=["optional", "optional-source", "no-deletion", "skipped"],
 )
 def test_harmless_blank_variable_is_allowed(tmp_path, task):
     write_project(tmp_path, task, None)
