@@ -83,6 +83,10 @@ The machine marks the path as unfinished in a
 or a CI job repeats the command too, even if the task was renamed or moved. If you repair the file
 by hand, the command still runs once more.
 
+The checkout in which the command failed also remembers the failure. That checkout repeats the
+command once, even if a colleague's run has completed the path in the meantime. If a command must
+not run again after it has succeeded, use `unless` instead of `creates`.
+
 A command that restarts the machine can look interrupted, and would then run again. Use the
 param `unless` for such a command, instead of `creates`.
 
