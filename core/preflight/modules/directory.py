@@ -156,7 +156,7 @@ class DirectoryModule(PosixModule[DirectoryParams, PathState]):
         absent = params.ensure == "absent"
         guard = _removal_guard(params.path) if absent else permissions.guard_script(ctx)
         return path_script(
-            params.path,
+            _without_slash(params.path) if absent else params.path,
             ctx,
             stat=bool(permissions),
             guard=guard,
@@ -236,8 +236,21 @@ def _diff_absent(path: str, state: PathState) -> Diff:
     if state.kind != "directory" and not state.link:
         message = f"{path} is not a directory: remove it with the 'file' module"
         raise ModuleError(message, obstacle=path)
-    changes = [Change(path=path, before="a directory")]
-    return Diff(changes=changes, message=f"{path} would be removed", reusable=True, removes=[path])
+    if state.link:
+        path = _without_slash(path)
+    changes, message = [Change(path=path, before="a directory")], f"{path} would be removed"
+    return Diff(
+        changes=[Change(path=path, before="a link")] if state.link else changes,
+        message=message,
+        as_reviewed=(changes, message) if state.link else None,
+        reusable=True,
+        removes=[path],
+    )
+
+
+def _without_slash(path: str) -> str:
+    """A trailing slash would lead through a link, but a removal takes only the link itself."""
+    return path.rstrip("/")
 
 
 def _removal_guard(path: str) -> str:

@@ -449,7 +449,7 @@ def by_task(groups: Iterable[Difference]) -> list[list[Difference]]:
 
 def _with_contents(change: Change) -> Change:
     """Say that a removed directory took its contents along, which only a check lists."""
-    if change.attribute or change.after is not None:
+    if change.attribute or change.after is not None or change.before == "a link":
         return change
     return msgspec.structs.replace(change, before=f"{change.before}, with everything in it")
 

@@ -199,6 +199,14 @@ def test_a_built_in_script_appears_once_and_readable(site):
         assert len(re.findall(r'<script \w+>,"sh","(check|apply)"]', out)) == 4
 
 
+def test_a_removed_link_takes_nothing_with_it(site):
+    (site / "old" / "films").mkdir(parents=True)
+    (site / "now").symlink_to("old")
+    (site / "tidy.yml").write_text(f"tasks: [{{directory: {{path: {site}/now/, ensure: absent}}}}]")
+    assert "deletes with it" not in preflight(site, "check", "tidy.yml", "-t", "cafe").out
+    assert "/now  removed: a link\n" in preflight(site, "apply", "tidy.yml", "-t", "cafe").out
+
+
 def test_an_apply_says_that_a_folder_went_with_its_contents(site):
     (site / "old" / "films").mkdir(parents=True)
     (site / "tidy.yml").write_text(f"tasks: [{{directory: {{path: {site}/old, ensure: absent}}}}]")

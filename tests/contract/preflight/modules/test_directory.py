@@ -106,3 +106,15 @@ async def test_change_is_verified_in_the_same_round_trip(bench: Workbench) -> No
     bench.change_context(checked_state=(await bench.check("directory", **params)).state)
     await bench.apply("directory", **params)
     assert bench.target.exec_count == 2
+
+
+@pytest.mark.parametrize("slash", ["", "/"])
+@pytest.mark.parametrize("to", ["kept", "missing"])
+async def test_diff_of_a_removed_link_has_only_the_link(bench: Workbench, to: str, slash: str):
+    (bench.folder / "kept").mkdir()
+    link = bench.folder / "link"
+    link.symlink_to(to)
+    check = await bench.converge("directory", path=f"{link}{slash}", ensure="absent")
+    assert [(change.path, change.before) for change in check.changes] == [(str(link), "a link")]
+    assert check.removes == [str(link)]
+    assert not link.is_symlink()
