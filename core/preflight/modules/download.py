@@ -254,15 +254,16 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
         expect_file(path, state, if_folder="add the file's name to dest")
         outdated, permissions = params.is_outdated(state), params.permissions_for(state)
         changes = permissions.diff(path, state, replaced=outdated)
+        implied = permissions.implied_mode(path, state)
         if not outdated:
-            return Diff(changes=changes + diff_leftover(path, state))
+            return Diff(changes=changes + diff_leftover(path, state), implied=implied)
         if not state.link:
             expect_writable(path, state)
         before = display_digest(state.sha256) if params.sha256 else Side("a file from another URL")
         after = display_digest(params.sha256) if params.sha256 else Side("a downloaded file")
         return Diff(
             changes=[content_change(path, ABSENT if missing else before, after), *changes],
-            implied=permissions.implied_owner(path, state),
+            implied=implied + permissions.implied_owner(path, state),
             steps={"fetch": True},
             message=f"{path} would be downloaded",
         )

@@ -414,8 +414,9 @@ class FileModule(StateModule[DesiredFile, PathState]):
         expect_file(path, state, if_folder=_folder_advice(file.params))
         differs = not missing and file.content is not None and file.content.sha256 != state.sha256
         changes = file.permissions.diff(path, state, replaced=differs)
+        implied = file.permissions.implied_mode(path, state)
         if not (missing or differs):
-            return Diff(changes=changes + diff_leftover(path, state))
+            return Diff(changes=changes + diff_leftover(path, state), implied=implied)
         # A Git LFS pointer never replaces real content.
         if lacking and differs and state.content != b"" and not read_pointer(state.content):
             raise SourceError(lacking, str(file.params.src))
@@ -429,7 +430,7 @@ class FileModule(StateModule[DesiredFile, PathState]):
         size = file.content.size if file.content and not file.content.remote_path else 0
         return Diff(
             changes=[content_change(path, _display_existing(state), after), *changes],
-            implied=file.permissions.implied_owner(path, state),
+            implied=implied + file.permissions.implied_owner(path, state),
             steps={"write": True},
             message=f"{path} would be {'created' if missing else 'changed'}",
             reusable=reusable,

@@ -221,6 +221,16 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
             return []
         return shown_owner(path, "owner", state.heir, state.heir_name)
 
+    def implied_mode(self, path: str, state: PathState) -> list[Change]:
+        """Return the mode that a new owner or group leaves a file with, for the diff."""
+        keeps_both = self._has_owner(state) and self._has_group(state)
+        if keeps_both or self.mode is not None or state.kind != "file":
+            return []
+        # Linux keeps the setgid bit of a file that its group cannot run.
+        cleared = stat.S_ISUID | (stat.S_ISGID if state.mode & stat.S_IXGRP else 0)
+        before, after = f"{state.mode:04o}", f"{state.mode & ~cleared:04o}"
+        return [Change.of(path, "mode", before=before, after=after)] if before != after else []
+
     def _goes_to_heir(self, *, is_folder: bool) -> bool:
         return self.allows_heir or (is_folder and not (self.owner or self.group))
 

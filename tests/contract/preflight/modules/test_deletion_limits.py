@@ -122,6 +122,20 @@ async def test_new_owner_or_group_clears_setuid(bench, dest, module, change):
 
 
 @needs_root
+@pytest.mark.parametrize("content", [b"old", b"new"])
+@pytest.mark.parametrize("mode", [0o6755, 0o2750, 0o6744, 0o2644, 0o755])
+@pytest.mark.parametrize("keys", [{"owner": 1}, {"group": 1}, {"group": 0, "content": "other"}])
+async def test_diff_shows_the_bits_that_chown_clears(bench, dest, content, mode, keys):
+    helper = dest / "helper"
+    helper.write_bytes(content)
+    helper.chmod(mode)
+    check = await bench.converge("file", **{"dest": str(helper), "content": "new", **keys})
+    after = stat.S_IMODE(helper.stat().st_mode)
+    expected = [(f"{mode:04o}", f"{after:04o}")] if after != mode else []
+    assert [(change.before, change.after) for change in check.implied] == expected
+
+
+@needs_root
 @pytest.mark.parametrize("module", ["file", "sync"])
 async def test_new_mode_with_the_same_owner_keeps_capabilities(bench, dest, module):
     (dest / "helper").write_bytes(b"new")
