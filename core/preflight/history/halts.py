@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from preflight.events import HaltNotice
+from preflight.events import HaltNotice, TargetFinished
 from preflight.system.listing import first_few
 
 _MAX_TASKS = 3
@@ -11,6 +11,11 @@ _SENTENCES = {
     "open": "a halt is open at {machine}, where a rollout{with_tasks} stopped",
     "broken": "a rollout{with_tasks} failed on {machine}",
     "unproven": "a rollout changed {machine}{with_tasks}, but ended before confirming its health",
+}
+_FIXES = {
+    "broken": "fix or revert the change, and apply in waves",
+    "unproven": "apply in waves to close the halt",
+    "held": "fix or revert the change if {machine} is unhealthy, and apply in waves",
 }
 
 
@@ -29,5 +34,13 @@ def describe_halt(halt: HaltNotice) -> str:
 
 def describe_halt_with_fix(halt: HaltNotice) -> str:
     """Also say how to close a halt, for a place that offers no next command."""
-    fix = ": fix or revert the change, and apply in waves" if halt.is_open else ""
-    return describe_halt(halt) + fix
+    if not halt.is_open:
+        return describe_halt(halt)
+    fix = _FIXES.get(halt.kind, _FIXES["broken"]).format(machine=halt.broke)
+    return f"{describe_halt(halt)}: {fix}"
+
+
+def closed_halt_runs(event: TargetFinished) -> list[str]:
+    """Return the ids of the runs whose halts the target's note shows as closed."""
+    gone_on = event.noted_halts.gone_on if event.noted_halts else {}
+    return sorted(run_id for run_id, is_closed in gone_on.items() if is_closed)

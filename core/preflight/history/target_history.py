@@ -61,6 +61,7 @@ from preflight.history.evidence import (
     summarize_error,
     with_plugin,
 )
+from preflight.history.halts import closed_halt_runs
 from preflight.records.run_folders import PastRun, RecordReader, is_pass
 from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
@@ -162,6 +163,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
 
     ``trusted_checks`` has, by playbook and key, the digest with which each health check last suited
     the target. With another digest, the check may expect a change that the target has not got.
+    ``closed_halts`` has, by playbook, the runs whose halts the target's note last showed as closed.
     """
 
     results: list[Result] = []
@@ -173,6 +175,7 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     trusted_checks: dict[str, dict[str, str]] = {}
     applied_with: dict[str, list[str]] = {}
     halts: dict[str, list[HaltNotice]] = {}
+    closed_halts: dict[str, list[str]] = {}
     loops_to_restart: dict[str, str] = {}
     raw_ledger: msgspec.Raw = msgspec.field(default=_NO_LEDGER, name="ledger")
     legacy_drift: dict[str, _LegacyDrift] = msgspec.field(default={}, name="drift")
@@ -624,6 +627,22 @@ class _Summary:
         latest = {each.broke: each for each in (*([] if is_through else earlier), *event.halts)}
         if latest:
             halts[playbook] = [*latest.values()]
+        known, closed = self._history(event.target).closed_halts, closed_halt_runs(event)
+        has_news = bool(closed) and closed != known.get(playbook)
+        if has_news:
+            known[playbook] = closed
+        if has_news or event.target in latest:
+            self._close_outdated_halts(playbook)
+
+    def _close_outdated_halts(self, playbook: str) -> None:
+        """A machine that was excluded from the closing rollout still notes its halt as open."""
+        histories = self._targets
+        closed = {run for each in histories.values() for run in each.closed_halts.get(playbook, ())}
+        for name, history in histories.items():
+            halts = history.halts.get(playbook, [])
+            for index, halt in enumerate(halts):
+                if halt.broke == name and halt.applied.run_id in closed:
+                    halts[index] = replace(halt, is_open=False)
 
     def _settle_halts(self, reader: _Reader, event: RunFinished) -> None:
         """Store the halts that a rollout has opened and closed, for the targets concerned."""

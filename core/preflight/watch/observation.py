@@ -84,6 +84,10 @@ class Observation:
         self.has_newer_commit = False  # than this checkout, so its drift cannot be judged
         self.is_dark = False  # because of its screen_hours, which hides the screen checks
         self.is_partial = False  # so all that it has not examined is hidden
+        self.is_waiting = False  # for a change that a running apply has yet to bring
+        self.closed_halts: set[str] = set()  # the runs whose halts its notes show as closed
+        # By the run of a halt at this target: what each cause would be without that halt.
+        self._without_halt: dict[str, dict[str, Finding | None]] = {}
         self._hidden: set[str] = set()  # each with all causes below it
         self._with_health: set[str] = set()  # the playbooks with no health check left to run
         self._follows: dict[str, str] = {}
@@ -215,28 +219,42 @@ class Observation:
         lead = f"{playbook}: the last apply failed ({failure});" if failure else playbook
         halt = next((each for each in halts if each.is_open), None)
         for key, name in changes.items():
-            if halt and key not in expected:
-                detail = f"{playbook}: {describe_halt_with_fix(halt)}"
-                self.found(task_cause(playbook, key), "drift", detail, name)
-            elif key in expected:
-                self.passed(task_cause(playbook, key))
-            else:
-                detail = f"{lead} would change: {name}"
-                self.found(task_cause(playbook, key), "drift", detail, name)
+            cause = task_cause(playbook, key)
+            if key in expected:
+                self.passed(cause)
+                continue
+            self.found(cause, "drift", f"{lead} would change: {name}", name)
+            if halt:
+                self._found_halt(playbook, cause, halt, name)
 
     def add_own_halt(self, playbook: str, halt: HaltNotice) -> None:
         """Note a halt that is open at this target, even if the target has been repaired."""
-        detail = f"{playbook}: {describe_halt_with_fix(halt)}"
-        self.found(f"{playbook}#halt:", "drift", detail, "open halt")
+        self._found_halt(playbook, f"{playbook}#halt:", halt, "open halt")
+
+    def _found_halt(self, playbook: str, cause: str, halt: HaltNotice, subject: str) -> None:
+        if halt.kind != "held":  # a plain apply still heeds the entry of a machine that waits
+            self._without_halt.setdefault(halt.applied.run_id, {})[cause] = self.examined.get(cause)
+        self.found(cause, "drift", f"{playbook}: {describe_halt_with_fix(halt)}", subject)
+
+    def close_halts(self, runs: Collection[str]) -> None:
+        """Take back the halts at this target that another target's note shows as closed."""
+        for run in [each for each in self._without_halt if each in runs]:
+            for cause, finding in self._without_halt.pop(run).items():
+                if finding is None:
+                    self.examined.pop(cause, None)
+                elif cause in self.examined:
+                    self.examined[cause] = finding
 
     def hide_drift(self, playbook: str) -> None:
         """Take back a playbook's drift, which leaves its tasks hidden."""
         tasks = task_cause(playbook, "")
-        self.examined = {
+        kept = {
             cause: found
             for cause, found in self.examined.items()
             if not (found and found.kind == "drift" and cause.startswith(tasks))
         }
+        self.is_waiting |= len(kept) < len(self.examined)
+        self.examined = kept
 
     def add_health(self, playbook: str, specs: Sequence[TaskSpec], event: HealthChecked) -> None:
         """Note each health check and each item of its loop."""

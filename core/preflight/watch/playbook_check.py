@@ -23,6 +23,7 @@ from preflight.events import (
     TargetUnreachableEvent,
     TaskFinished,
 )
+from preflight.history.halts import closed_halt_runs
 from preflight.history.target_history import TargetHistory
 from preflight.plan.planner import TargetPlan
 from preflight.plugins.pins import pin_problems
@@ -198,6 +199,7 @@ class PlaybookCheck:
         else:
             visit.give_up(name, f"{name}: {event.message or event.status}")
 
+        observation.closed_halts.update(closed_halt_runs(event))
         for halt in event.halts:
             if halt.is_open and halt.broke == target:
                 observation.add_own_halt(name, halt)
@@ -205,7 +207,9 @@ class PlaybookCheck:
         # What an apply is about to change has not drifted, nor has what a newer commit changed.
         changes = self._changes.pop(target, None)
         unchecked = self._unchecked.pop(target, ())
-        if changes and not (self._applies.is_due(target) or observation.has_newer_commit):
+        if changes and not observation.has_newer_commit:
             expected = always_pending(self._prepared, self._plans[target], changes, unchecked)
             failure = visit.failed_applies.get(name, "")
             observation.add_drift(name, changes, expected, event.halts, failure)
+            if self._applies.is_due(target):
+                observation.hide_drift(name)

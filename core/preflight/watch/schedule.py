@@ -55,6 +55,7 @@ class Outcome(NamedTuple):
     is_display_down: bool = False
     no_network: bool = False  # on the watcher's side
     is_dark: bool = False  # because of its screen_hours, and that is no fault
+    is_waiting: bool = False  # for a change that a running apply has yet to bring
 
 
 class Schedule:
@@ -101,7 +102,7 @@ class Schedule:
         if self.shared.is_stopped:
             return {}
         self._tell_status(hosts, options)
-        self._hide_drift_of_rollouts()
+        self._compare_notes()
         outcomes = {host.name: self._outcome(host.name) for host in hosts}
         self._visits = {name: left for name in self._visits if (left := self._unfinished(name))}
         return outcomes
@@ -150,7 +151,7 @@ class Schedule:
         while not all(task.done() for task in begun) and (now := time.monotonic()) < deadline:
             if (count := sum(visit.ended.is_set() for visit in visits)) > ended:
                 ended, quiet_since = count, now
-            self._hide_drift_of_rollouts()
+            self._compare_notes()
             # Do not let slow visits delay an alert, once no other visit has ended for a while.
             if now - quiet_since > self.shared.patience_s and any(
                 would_alert(visit.target, visit.news()) for visit in visits if not visit.skip_reason
@@ -158,15 +159,18 @@ class Schedule:
                 return
             await asyncio.wait(begun, timeout=min(_POLL_S, deadline - now))
 
-    def _hide_drift_of_rollouts(self) -> None:
-        """A target that only waits for its wave has not drifted.
+    def _compare_notes(self) -> None:
+        """Take back the drift that another target's note explains: by a soak, or a closed halt.
 
-        A visit cannot decide this, because it may end before the soaking target has answered.
+        A visit cannot decide this, because it may end before the other target has answered.
         """
-        for playbook in self.shared.soaks.playbooks():
-            for visits in self._visits.values():
-                for visit in visits:
-                    visit.observation.hide_drift(playbook)
+        observations = [visit.observation for visits in self._visits.values() for visit in visits]
+        closed = {run for observation in observations for run in observation.closed_halts}
+        playbooks = self.shared.soaks.playbooks()
+        for observation in observations:
+            observation.close_halts(closed)
+            for playbook in playbooks:
+                observation.hide_drift(playbook)
 
     def _outcome(self, target: str) -> Outcome:
         """Combine what the target's visits have found since the last pass. The later visit wins.
@@ -208,6 +212,7 @@ class Schedule:
             is_display_down=any(it.is_display_down for it in findings),
             no_network=any(it.no_network for it in findings),
             is_dark=latest.observation.is_dark,
+            is_waiting=latest.observation.is_waiting,
         )
 
     def _tell_status(self, hosts: Sequence[Host], options: SurveyOptions) -> None:

@@ -128,6 +128,8 @@ class _Setup(msgspec.Struct, frozen=True):
 
 def _report(name: str, outcome: Outcome) -> TargetReport:
     problems = outcome.problems
+    if outcome.is_waiting and outcome.status == "ok" and not problems:
+        return TargetReport.of(name, "busy")
     if outcome.is_dark and outcome.status == "ok" and not problems:
         return TargetReport(name, "closed", state=State.IN_ORDER)
     return TargetReport.of(name, problems[0].kind if problems else outcome.status, problems)

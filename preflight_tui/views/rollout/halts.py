@@ -6,7 +6,16 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from preflight.events import Diagnostic, Event, HaltNotice, RunFinished, RunStarted, TargetFinished
+from preflight.errors import Reason
+from preflight.events import (
+    Diagnostic,
+    Event,
+    HaltNotice,
+    RunFinished,
+    RunStarted,
+    TargetFinished,
+    TaskFinished,
+)
 from preflight.history.halts import describe_halt
 from preflight.project.rollout import RolloutOptions
 from preflight.warnings import Warn
@@ -14,6 +23,7 @@ from preflight_tui.views.rollout.old_halts import OldHalts
 from preflight_tui.views.text.sanitize import one_line
 
 OPEN_HALT_HEADING = "A halt is open: an earlier rollout stopped at"
+CLOSED_HALT_HEADING = "The halt is now closed at"
 ONE_FIRST = RolloutOptions(waves="1,rest")
 """Stands in for the waves of a halt whose note does not have them."""
 _RELEVANCE = ("held", "broken", "unproven", "edited")
@@ -63,6 +73,9 @@ class OpenHalts:
         self._gone_on: dict[str, bool] = {}  # by the halted run, if a machine has waited in it
         self._last_pass = ""
         self._after_rollout: list[HaltNotice] | None = None
+        self._selected_tasks: set[str] = set()
+        self.closed_at: list[str] = []
+        """The machines whose halts this rollout has closed."""
         self._old = OldHalts()
 
     def __call__(self, event: Event) -> None:
@@ -71,6 +84,8 @@ class OpenHalts:
             self._has_waves = bool(event.rollout or event.rollout_of_apply)
             self._is_apply = event.mode == "apply"
             self._is_rollout = event.rollout is not None
+        elif isinstance(event, TaskFinished) and event.reason != Reason.TAG_FILTERED:
+            self._selected_tasks.add(event.task)
         elif isinstance(event, TargetFinished):
             if halts := [halt for halt in event.halts if halt.kind != "edited"]:
                 self._by_target[event.target] = halts
@@ -85,6 +100,10 @@ class OpenHalts:
             self._stopped_at.update(halt.broke for halt in still_open)
         elif isinstance(event, RunFinished) and event.open_halts is not None:
             self._after_rollout = [h for h in event.open_halts if h.applied.run_id != event.run_id]
+            # The event also lists the halts that another checkout had closed already.
+            met = {h.broke for halts in self._by_target.values() for h in halts if h.is_open}
+            closed = met.intersection(halt.broke for halt in event.closed_halts)
+            self.closed_at = sorted(closed.difference(halt.broke for halt in event.open_halts))
         elif isinstance(event, Diagnostic) and event.code == Warn.ROLLOUT_STOPPED:
             self._has_warned = not self._has_waves
             self.has_refused |= self._is_apply and bool(event.target) and event.level == "error"
@@ -104,6 +123,11 @@ class OpenHalts:
         halts = (h for name in sorted(self._by_target) for h in self._by_target[name] if h.is_open)
         unrepaired = self._stopped_at | self._offline
         return [halt for halt in halts if halt.broke in unrepaired and not self._is_over(halt)]
+
+    @property
+    def lacks_a_task(self) -> bool:
+        """Whether the run has left out a task that changed a machine with an open halt."""
+        return any(not self._selected_tasks.issuperset(halt.tasks) for halt in self.notices)
 
     def _is_over(self, halt: HaltNotice) -> bool:
         """Return whether the others have gone on. If none was waiting, a later pass shows it."""

@@ -88,7 +88,8 @@ def arguments(invocation: Invocation, command: str) -> Iterator[str]:
         yield from flag("-t", selector)
     yield from flag("--tags", ",".join(request.tags))
     yield from flag("--skip-tags", ",".join(request.skip_tags))
-    for override in request.overrides:
+    # A retry may repeat an -e of its first run. The last one counts, so that one stays.
+    for override in reversed(dict.fromkeys(reversed(request.overrides))):
         if _looks_secret(override, invocation.mask):
             yield from flag("--secret-var", override.partition("=")[0])  # asks for the value
         else:

@@ -2,10 +2,12 @@
 
 import json
 import shlex
+import shutil
 import socket
 
 import pytest
 
+from tests.support.command import RunningCommand
 from tests.support.halted_site import FLAGS, OPEN, halted_site
 
 
@@ -167,3 +169,57 @@ def test_with_the_broken_machine_off_the_offered_command_goes_on_without_it(site
             *shlex.split(output.partition("To go on without a: preflight ")[2].splitlines()[0])
         )
     assert site.read("b") == site.read("c") == "volume=5"
+
+
+def test_after_tags_have_bypassed_the_halt_the_offered_rollout_closes_it(site):
+    site.edit("site.yml", "home", "news")
+    command = ["apply", "site.yml", "-e", "x=1", *FLAGS]
+    advice = f"another cause.\nTo close the halt: preflight {shlex.join(command)}\n"
+    assert advice in site.apply("--tags", "page", "-e", "x=1", code=1)
+    assert advice in site.run("retry", "-e", "x=1", code=1)
+    assert advice in site.apply("--tags", "page", "-e", "x=1", *FLAGS, code=1)
+    site.edit("site.yml", "volume=bad", "volume=5")
+    assert "The halt is now closed at a\n" in site.run(*command)
+
+
+def test_tags_that_select_the_halted_task_stay_in_the_offered_command(site):
+    output = site.apply("--skip-tags", "page", *FLAGS, code=1)
+    assert offer(output) == ["apply", "site.yml", "--skip-tags", "page", *FLAGS]
+    assert "now closed" not in output
+
+
+def test_nobody_is_told_to_fix_a_machine_that_is_healthy_again(site):
+    site.edit("site.yml", "volume=bad", "volume=4")
+    output = site.apply()
+    assert "To close the halt: " in output
+    assert "Fix or revert" not in output
+    assert "To close the halt, apply with" in site.run("check", "site.yml", "--output", "markdown")
+    table = site.run("status")
+    assert f"{OPEN}: apply in waves to close the halt" in table
+    assert table.count("fix or revert the change if a is unhealthy") == 2
+    site.apply(*FLAGS)
+    assert "**The halt is now closed at** a" in site.run("replay", "--output", "markdown")
+
+
+@pytest.mark.parametrize("order", [("a", "b"), ("b", "a")])
+def test_a_halt_that_a_colleague_closed_without_its_machine_is_not_shown_as_open(site, order):
+    site.edit("site.yml", "volume=bad", "volume=5")
+    site.apply("-t", "!a", *FLAGS)
+    shutil.rmtree(site.folder / ".preflight")
+    for name in order:
+        site.run("check", "site.yml", "-t", name)
+    assert "halt is open" not in site.run("status")
+    output = site.run("watch", code=1)
+    assert "a: pending: site.yml would change: Player\n" in output
+    assert "halt is open" not in output + site.run("status")
+
+
+def test_watch_does_not_count_machines_as_up_to_date_during_a_colleagues_soak(site):
+    site.edit("site.yml", "volume=bad", "volume=5")
+    site.apply(*FLAGS)
+    site.edit("site.yml", "home", "news")
+    rollout = ["apply", "site.yml", "--waves", "1,rest", "--soak", "1h"]
+    with RunningCommand(site.folder, rollout, events=True) as apply:
+        apply.wait_for("wave_changed", state="soaking")
+        (site.folder / ".preflight").rename(site.folder / ".colleague")
+        assert site.run("watch").endswith(" 1 up to date, 2 running\n")

@@ -293,7 +293,7 @@ def test_a_rollout_leaves_its_finished_targets_to_the_watcher(site):
     ) as apply:
         apply.wait_for("wave_changed", state="soaking")
         site.write("dark-a", "")
-        assert statuses(site, code=1) == {"a": "unhealthy", "b": "ok"}  # b has not drifted
+        assert statuses(site, code=1) == {"a": "unhealthy", "b": "busy"}  # b has not drifted
 
 
 def test_a_watcher_that_cannot_save_alerts_at_once(site, server):

@@ -115,8 +115,21 @@ class _Run:
         return [n for n in halt.waits_for if n in offline or n not in selected] if halt else []
 
     @property
+    def bypassed_halt_with_tags(self) -> bool:
+        """Whether the tags left out a task of an open halt, so that no repeat can close it."""
+        if self.invocation is None or self.review is not None or not self.is_complete:
+            return False
+        request = self.invocation.request
+        is_held = self.halts.has_refused or self.awaited
+        return bool(request.tags or request.skip_tags) and not is_held and self.halts.lacks_a_task
+
+    @property
+    def fix_first(self) -> str:
+        return "" if self.results.are_halted_machines_healthy else _FIX_FIRST
+
+    @property
     def halt_caveat(self) -> str:
-        caveats = [_FIX_FIRST] if self.halts.to_begin_with else []
+        caveats = [self.fix_first] if self.halts.to_begin_with and self.fix_first else []
         if self.invocation and self.invocation.request.rollout is ONE_FIRST:
             caveats.append(_UNKNOWN_SOAK)
         return " ".join(caveats)
@@ -257,7 +270,7 @@ def _close_halt(run: _Run) -> Step | None:
     request = replace(request, tags=[], skip_tags=[], targets=[], rollout=rollout)
     command = "check" if run.invocation.request.targets else "apply"  # which has more machines
     words = [command, *arguments(run.invocation._replace(request=request), command)]
-    return Step("To close the halt", typed(words), _FIX_FIRST)
+    return Step("To close the halt", typed(words), run.fix_first)
 
 
 def _retry(run: _Run) -> Step:
@@ -290,6 +303,7 @@ _AFTER_AN_APPLY: Sequence[_Rule] = (
     (lambda run: run.end.status == "ok", _nothing),
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
+    (lambda run: run.bypassed_halt_with_tags, _close_halt),
     (lambda run: run.overlooks_broken_machine, _check_all),
     (lambda run: bool(run.awaited), _go_on_without),
     (lambda run: run.halts.has_refused, lambda run: _same_apply(run, "Next")),

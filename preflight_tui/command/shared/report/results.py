@@ -60,6 +60,13 @@ class Results:
         """Whether a warning that is an error has failed the run, but no machine."""
         return bool(self.loose_errors.lines()) and set(self.statuses.values()) <= {"ok"}
 
+    @property
+    def are_halted_machines_healthy(self) -> bool:
+        """Whether each machine with an open halt is healthy. A check goes by the notes."""
+        halts = self.problems.halts
+        noted = {halt.broke for halt in halts.notices if self.is_check and halt.kind == "unproven"}
+        return self.healthy.union(noted).issuperset(halts.stopped_at)
+
     def shortfalls(self) -> list[Shortfall]:
         return self._outcomes.shortfalls()
 

@@ -6,7 +6,7 @@ from preflight.events import RunFinished
 from preflight_tui.command.shared.report.next_command import next_step
 from preflight_tui.command.shared.report.results import Results
 from preflight_tui.views.review.markdown import escape
-from preflight_tui.views.rollout.halts import OPEN_HALT_HEADING
+from preflight_tui.views.rollout.halts import CLOSED_HALT_HEADING, OPEN_HALT_HEADING
 from preflight_tui.views.rollout.waves import list_names
 from preflight_tui.views.text.command_line import rollout_flags
 
@@ -14,18 +14,22 @@ _MAX_REASON_CHARS = 2000  # the comment has to fit, whatever a health check has 
 
 
 def rollout_markdown(results: Results, end: RunFinished) -> str:
-    """Return the paragraphs that follow the totals, or "" if no rollout is in trouble."""
+    """Return the paragraphs that follow the totals, or "" if there is nothing to tell."""
     waves, halts = results.waves, results.problems.halts
     paragraphs = [
         f"**{words}** {escape(list_names(names))}. {advice}"
         for words, names, advice in waves.earlier_troubles()
     ]
+    if halts.closed_at:
+        paragraphs.append(f"**{CLOSED_HALT_HEADING}** {escape(list_names(halts.closed_at))}")
     if halts.stopped_at:
         paragraphs.append(f"**{OPEN_HALT_HEADING}** {escape(list_names(halts.stopped_at))}")
     if described := halts.lines():
         paragraphs.append(escape("; ".join(described)[:_MAX_REASON_CHARS]))
     if halts.notices and (flags := " ".join(rollout_flags(halts.rollout()))):
         advice = "Fix or revert the change, unless the halt had another cause. Then apply with"
+        if results.are_halted_machines_healthy:
+            advice = "To close the halt, apply with"
         paragraphs.append(f"{advice} {escape(flags)}")
     if lines := waves.halt_lines():
         paragraphs.append(f"**The rollout halted** {escape(lines[0][:_MAX_REASON_CHARS])}")

@@ -20,7 +20,7 @@ from preflight_tui.views.changes.change_text import ChangeText
 from preflight_tui.views.results.outcomes import FAILED, UNHEALTHY, UP_TO_DATE
 from preflight_tui.views.results.problems import NOTICES, Cause, Kind, Problem
 from preflight_tui.views.results.warnings import RunWarning, folded
-from preflight_tui.views.rollout.halts import OPEN_HALT_HEADING
+from preflight_tui.views.rollout.halts import CLOSED_HALT_HEADING, OPEN_HALT_HEADING
 from preflight_tui.views.text.clock import format_duration
 from preflight_tui.views.text.command_line import Invocation, typed
 from preflight_tui.views.text.layout import INDENT, Layout
@@ -72,6 +72,8 @@ def report_lines(
     closing: list[Parts] = []
     for text in halves if 0 < width < len(totals) and results.outcomes() else [totals]:
         closing += layout.wrap(text, "bold", indent="") if text else []
+    if closed := results.problems.halts.closed_at:
+        closing += layout.heading([(CLOSED_HALT_HEADING, "")], closed, _MAX_NAMES)
     if uploads := results.uploads.describe(is_check=results.is_check):
         closing += layout.wrap(uploads, indent="")
     step = next_step(results, end, invocation)
