@@ -708,4 +708,4 @@ def test_no_warning_once_another_checkout_has_ended_the_halt(waiting, is_revert)
     waiting.edit()
     code, output = apply_with(waiting, "-t", "b,c", by="laptop")
     assert code == 0
-    assert "halt" not in output
+    assert not re.search(r"\bhalt", output)  # the name of the test's folder has "_halt"
