@@ -10,7 +10,7 @@ pytestmark = shares_powershell("powershell-modules")
 
 TASKS = {
     "registry": {"path": r"HKLM\SOFTWARE\X", "values": {"A": 1}},
-    "automatic_logon": {"username": "kiosk", "password": "hunter2"},
+    "automatic_logon": {"username": "guide", "password": "hunter2"},
     "environment": {"name": "A", "value": "b"},
     "firewall_rule": {"name": "Web"},
     "power_plan": {"name": "Exhibit"},
@@ -24,7 +24,10 @@ TASKS = {
 @pytest.fixture(autouse=True)
 def existing_objects(machine):
     machine["services"] = {"Player": {"title": "Show", "status": "Stopped", "startup": "Manual"}}
-    machine["users"] = {"kiosk": {"password": "old", "member": []}}
+    machine["users"] = {
+        "kiosk": {"password": "old", "member": []},
+        "guide": {"password": "hunter2", "member": []},
+    }
     machine["features"] = {"Telnet": "Enabled"}
 
 

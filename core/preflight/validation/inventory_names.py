@@ -50,3 +50,4 @@ def explain_undefined(inventory: Inventory, name: str) -> str:
             value.fail()
     except UndefinedError as exc:
         return str(exc)
+    return f"{name} is not defined"

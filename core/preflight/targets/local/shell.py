@@ -326,15 +326,12 @@ class _ShellProcess:
 
 def _was_signalled(pid: int) -> bool:
     """Return whether a signal may have ended a child that has exited, without reaping the child."""
-    if sys.platform == "win32":  # only for the type checker, since Windows does not use this file
-        return True
-    try:
-        status = os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
-    except ChildProcessError:  # SIGCHLD is ignored, so the exit code is lost
-        return True
-    if status is None or status.si_code != os.CLD_EXITED:
-        return True
-    return status.si_status >= FIRST_SIGNAL_CODE
+    if sys.platform != "win32":
+        with suppress(ChildProcessError):  # SIGCHLD is ignored, so the exit code is lost
+            status = os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT)
+            if status is not None and status.si_code == os.CLD_EXITED:
+                return status.si_status >= FIRST_SIGNAL_CODE
+    return True
 
 
 def _spawn(script: str, env: Mapping[str, str]) -> Process:

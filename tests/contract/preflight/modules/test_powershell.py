@@ -143,7 +143,7 @@ async def test_invalid_check_script_result_is_an_error(
 async def test_creates_is_relative_to_working_dir(bench: Workbench) -> None:
     folder = str(bench.folder)
     await bench.converge("powershell", script="touch m", creates="m", working_dir=folder)
-    assert bench.target.exec_count == 3
+    assert bench.target.exec_count == 5  # two checks, the script, and the two steps of its mark
 
 
 @pytest.mark.usefixtures("log")
