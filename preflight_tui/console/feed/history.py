@@ -62,16 +62,20 @@ def with_liveness(run: PastRun) -> KnownRun:
     return KnownRun(run, run.finished is None and is_listening(run.folder))
 
 
-@cache
 def not_as_reviewed_count(folder: Path, finished: RunFinished) -> int:
     """Count the targets that differed from their review, and had no other problem.
 
     The engine reports those as ok, and gives the reason only with the skipped task.
     """
+    return 0 if finished.status == "ok" else _count_not_as_reviewed(folder, finished.ts)
+
+
+@cache
+def _count_not_as_reviewed(folder: Path, _finished_at: str) -> int:
     differing: set[str] = set()
     ok_but_differing = 0
     with contextlib.suppress(OSError, ValueError):
-        if finished.status != "ok" and _record_contains(folder, Reason.NOT_AS_REVIEWED):
+        if _record_contains(folder, Reason.NOT_AS_REVIEWED):
             for event in _read_events(folder, "task_finished", "target_finished"):
                 if isinstance(event, TaskFinished) and event.reason == Reason.NOT_AS_REVIEWED:
                     differing.add(event.target)
