@@ -65,7 +65,7 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--timeout", type=duration, metavar="TIME", help="overall time limit, such as 30s"
     )
     parser.add_argument(
-        "--values-of-env", action="store_true", help="show the values of environment variables"
+        "--reveal-env", action="store_true", help="show the values of environment variables"
     )
     # The console's menu asks only for the apps, and reads the stored answers.
     parser.add_argument("--for-menu", action="store_true", help=SUPPRESS)
@@ -104,7 +104,7 @@ def run(args: Namespace) -> int:
         results = run_until_signal(with_sudo_questions(args, gathering))
     failed = [(host.name, result) for host, result in results if isinstance(result, PreflightError)]
     facts = {
-        host.name: _mask_environment(result, shows_values=args.values_of_env)
+        host.name: _mask_environment(result, shows_values=args.reveal_env)
         for host, result in results
         if isinstance(result, dict)
     }

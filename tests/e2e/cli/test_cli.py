@@ -271,7 +271,7 @@ def test_facts_prints_json_and_yaml(project: Path) -> None:
 def test_facts_shows_the_environment_on_request_and_masks_tokens(project: Path) -> None:
     env = environment(project, GITHUB_TOKEN="gh-4711", STAGE="night")
     assert "STAGE: '******'" in preflight(project, "facts", "a", env=env).out
-    result = preflight(project, "facts", "a", "--values-of-env", env=env)
+    result = preflight(project, "facts", "a", "--reveal-env", env=env)
     assert "STAGE: night" in result.out
     assert "GITHUB_TOKEN: '******'" in result.out
     assert "gh-4711" not in result.out

@@ -52,9 +52,8 @@ def test_keywords_are_not_variables(word: str) -> None:
 
 
 @pytest.mark.parametrize("word", ["item", "index"])
-def test_reserved_names_are_rejected(word: str) -> None:
-    with pytest.raises(PreflightError, match=word):
-        parse(f"{{{{ {word} }}}}", condition=False)
+def test_loop_names_are_variables_outside_a_loop(word: str) -> None:
+    assert parse(f"{{{{ {word} }}}}", condition=False) == VALUES.parse(f"{{{{ vars.{word} }}}}")
 
 
 def test_constant_expression_error_has_a_line_number() -> None:
