@@ -136,7 +136,7 @@ def _bundled_plugins(bundle: UnpackedBundle) -> Discovery:
     ]
     plugins = [as_bundled(plugin, modules.get(plugin.name), bundle.start) for plugin in found]
     if bundle.manifest.format_version < _PARAMS_AS_WRITTEN_SINCE:
-        plugins = [replace(plugin, is_from_old_bundle=True) for plugin in plugins]
+        plugins = [replace(plugin, expects_full_paths=True) for plugin in plugins]
     if problems := [Problem(plugin.problem) for plugin in plugins if plugin.problem]:
         raise ConfigError(problems)
     return replace(discovery, plugins=plugins).running_in(bundle.plugin_folder)

@@ -430,6 +430,9 @@ def try_prepare(
     discovery = pinned or discovery
     if is_command_line(folder):
         discovery = discovery.running_in(Path.cwd())
+    if request.review is not None and not request.review.oldest_format.meanings:
+        plugins = [msgspec.structs.replace(it, expects_full_paths=True) for it in discovery.plugins]
+        discovery = msgspec.structs.replace(discovery, plugins=plugins)
 
     hosts: list[Host] = []
     if project is not None:

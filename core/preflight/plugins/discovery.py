@@ -80,8 +80,8 @@ class DiscoveredPlugin(msgspec.Struct, frozen=True, kw_only=True):
     run_began_at: float = float("inf")  # in Unix time
     is_unfetched: bool = False
     """Whether it comes from Git, and only needs ``plugin fetch``."""
-    is_from_old_bundle: bool = False
-    """Whether its bundle is from before 0.17.0, and expects full paths in undeclared params."""
+    expects_full_paths: bool = False
+    """Whether undeclared params get full paths, as a bundle or review before 0.17.0 expects."""
 
     @property
     def last_source_folder(self) -> Path:

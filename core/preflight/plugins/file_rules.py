@@ -98,7 +98,7 @@ class FileRules:
         if (mode := known_mode(args.get("mode"))) is not None:
             self._modes[index] = f"{mode:04o}"
         lookup = self._lookup(ctx)
-        if plugin.is_from_old_bundle:
+        if plugin.expects_full_paths:
             return lookup.with_full_paths(args, schema, guess_from=plugin.folder)
         for warning in lookup.undeclared_paths(args, schema, plugin.folder):
             if ctx.run.warning_gate.policy.is_error(warning.name):

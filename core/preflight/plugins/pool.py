@@ -180,7 +180,7 @@ class PluginPool:
             raise PluginError(Reason.PLUGIN_CONFIGURE, message)
         lookup = SourceLookup(self._config_folders or [ctx.folder], plugin.last_source_folder)
         schema = handshake.config_schema
-        if plugin.is_from_old_bundle:
+        if plugin.expects_full_paths:
             return lookup.with_full_paths(config, schema, guess_from=plugin.folder)
         for warning in lookup.undeclared_paths(config, schema, plugin.folder):
             is_error = ctx.run.warning_gate.policy.is_error(warning.name)

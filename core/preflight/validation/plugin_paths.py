@@ -25,7 +25,7 @@ def undeclared_paths(
     config_schema: object,
 ) -> Iterator[NamedWarning]:
     """Yield ``plugin_path_undeclared`` for the plugin's tasks that are certain to run."""
-    if plugin.is_from_old_bundle:
+    if plugin.expects_full_paths:
         return
 
     def find(

@@ -97,6 +97,9 @@ def test_review_refuses_an_edit(site, task):
 @as_root
 def test_state_is_up_to_date_except_for_its_due_handler_which_runs(applied):
     assert outdated_tasks(applied) == {"Restart"}
+    assert "plugin_path_undeclared" in applied.run("apply", PLAYBOOK, code=2)
+    declared = 'source: str = field(default="", metadata={"format": "controller-path"})'
+    applied.edit("plugins/preflight-plugin-slide", 'source: str = ""', declared)  # the upgrade step
     assert "tasks 8 ok, 1 changed" in applied.run("apply", PLAYBOOK)
     assert read_tree(applied.folder / "out") == RESTARTED
 

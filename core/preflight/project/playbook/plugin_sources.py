@@ -155,8 +155,8 @@ class SourceLookup(NamedTuple):
     ) -> dict[str, object]:
         """Replace each declared path. A map in a param stays as it is.
 
-        A bundle from before 0.17.0 also relies on the full path of each undeclared source that
-        cannot be opened from its plugin's folder, which is ``guess_from``.
+        A bundle or review from before 0.17.0 also relies on the full path of each undeclared source
+        that cannot be opened from its plugin's folder, which is ``guess_from``.
         """
 
         def located(key: str, value: object, schema: dict[str, object]) -> object:
