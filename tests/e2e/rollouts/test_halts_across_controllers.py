@@ -193,4 +193,6 @@ def test_plugin_digests_of_0_12_match_on_their_platform(fleet, platforms, releas
     assert "a halt is open at a" in fleet.apply_on(platforms[0], code=1)
     fleet.playbook({"module": "lights"}, targets="b")
     fleet.run_on(earlier, "check", "site.yml", "--save", "r.json")
-    assert "1 changed" in fleet.run_on(platforms[0], "apply", "--reviewed", "r.json")
+    apply = platforms[0], "apply", "--reviewed", "r.json"
+    assert "a halt is open at a" in fleet.run_on(*apply, code=1)  # whatever was edited
+    assert "1 changed" in fleet.run_on(*apply, "--ignore-warning", "rollout_stopped")
