@@ -74,7 +74,7 @@ def test_a_colleagues_soak_hides_drift_only_for_its_planned_time(site):
         apply.send(signal.SIGKILL)
         apply.finish()
     shutil.rmtree(site.folder / ".preflight")
-    assert site.watched(code=0) == ["ok", "ok", "ok"]
+    assert site.watched(code=0) == ["ok", "busy", "busy"]
 
     notes = {file: decode_note(file.read_text()) for file in site.folder.rglob("notes/*.json")}
     ((file, note),) = [(file, note) for file, note in notes.items() if note.soak]
