@@ -35,8 +35,7 @@ class BlankPaths:
             if name is not None:
                 problem = f"{name or 'a placeholder'} is blank, so {param} is {path}"
                 fix = "give it a value, or end the placeholder in | default('') if it is optional"
-                harm = "the wrong files" if param.endswith("src") else "in the wrong place"
-                message = f"{problem}, and the task would delete {harm}: {fix}"
+                message = f"{problem}, and the task would delete the wrong files: {fix}"
                 raise PreflightError(Reason.TEMPLATE_ERROR, message)
 
     def _item_scope(self, index: int) -> Scope:
