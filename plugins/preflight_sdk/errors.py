@@ -12,8 +12,6 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from preflight_sdk.results import RunResult
 
-_QUOTED_LINES = 5
-
 PARSE_ERROR = -32700
 INVALID_REQUEST = -32600
 METHOD_NOT_FOUND = -32601
@@ -57,8 +55,8 @@ class CommandFailed(HandleError):
     """A script that was run with ``check=True`` exited with another code than 0.
 
     The message begins with the line that explains the failure, and then quotes the other last
-    lines. It quotes stderr as a terminal would show it, or else stdout, where many tools report
-    errors. ``result`` has the output unchanged.
+    lines, as a terminal would show them. It quotes a line of stdout only if that line reports a
+    problem. ``result`` has the output unchanged.
     """
 
     def __init__(self, result: RunResult) -> None:
@@ -68,16 +66,11 @@ class CommandFailed(HandleError):
 
 def _describe_failure(result: RunResult) -> str:
     # Imported late, because compiling its patterns would slow every plugin's start.
-    from preflight_sdk.failed_output import cause_index, terminal_lines
+    from preflight_sdk.failed_output import quoted_lines, terminal_lines
 
     ended = f"the command ended with exit code {result.exit_code}"
-    lines = terminal_lines(result.stderr) or terminal_lines(result.stdout)
-    if not lines:
-        return ended
-    cause = cause_index(lines, result.exit_code)
-    last = range(len(lines))[-_QUOTED_LINES:]
-    others = [lines[at] for at in last if at != cause]
-    return "\n".join([f"{lines[cause].strip()} ({ended})", *others])
+    cause, *others = quoted_lines(terminal_lines(result.stderr), terminal_lines(result.stdout))
+    return "\n".join([f"{cause.strip()} ({ended})" if cause else ended, *others])
 
 
 class OpTimeout(HandleError):

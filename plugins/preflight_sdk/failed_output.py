@@ -9,9 +9,24 @@ from __future__ import annotations
 
 import re
 
-_SEARCHED_LINES = 20
-_CANNOT_RUN = (126, 127)  # the exit codes of a shell for a command that it could not start
-_SHELL_REFUSALS = ("not found", "Permission denied", "No such file or directory")
+_SEARCHED_LINES = 50
+_QUOTED_LINES = 5  # the last lines that CommandFailed quotes besides the cause
+
+# No repeat in these patterns can scan a long line again and again.
+_REASON = re.compile(
+    r"(?i)\b(no (such|space)|not (found|exists?|permitted|recognized)|denied|refused|rejected"
+    r"|timed out|unreachable|in use|read-only|busy|unknown|unrecognized|invalid|unexpected"
+    r"|undefined|missing|conflicts?|expired)\b"
+)
+_LABEL = re.compile(r"(?i)(error|exception|fatal|panic)(\[\w{1,20}\]| [a-z]{0,5}\d{1,6})?:|^E: ")
+_COMPLAINT = re.compile(r"(?i)\b(errors?|fail(s|ed|ure)?|fatal|cannot|unable|not|no)\b|n['’]t\b")
+_SIGN_OFF = re.compile(r"(?i)\bexit(ing|ed)?\b|(?<!\*)\*\*\*(?!\*)")
+# This is wider than what masking takes for a credential, since a wrong match only skips a line.
+_CREDENTIAL = re.compile(
+    r"(?i)(pass(word|wd|phrase)?|pwd|secret|token|psk|key|credentials?|auth(orization)?"
+    r"""|sig(nature)?)["']?([ \t]*[=:>]|\s+value=)"""
+    r"|--(pass(word)?|token|api-key) |\bBearer \S|://[^\s/@]+@|PRIVATE KEY-----|AGE-SECRET-KEY-"
+)
 
 _COLOUR = re.compile(r"\x1b\[[\d;:]*m")
 _TO_FIRST_COLUMN = re.compile(r"\x1b\[[01]?G")
@@ -33,16 +48,37 @@ def terminal_lines(output: str) -> list[str]:
     return [line for line in lines if line]
 
 
-def cause_index(lines: list[str], exit_code: int) -> int:
-    """Return the index of the line that explains a failure. ``lines`` must not be empty."""
-    last = len(lines) - 1
-    if exit_code in _CANNOT_RUN:  # the rest of a pipeline complains after the shell's refusal
-        refusals = [at for at, line in enumerate(lines) if line.endswith(_SHELL_REFUSALS)]
-        return refusals[-1] if refusals else last
-    for at in range(max(0, len(lines) - _SEARCHED_LINES), len(lines)):
-        if "error:" in lines[at] or "fatal:" in lines[at]:
-            return at
-    return last
+def likely_cause(stderr: list[str], stdout: list[str]) -> str:
+    """Return the line that explains a failure, or "" if there is none to quote."""
+    errors = [line for line in stderr[-_SEARCHED_LINES:] if not _SIGN_OFF.search(line)]
+    printed = [line for line in _quotable(stdout[-_SEARCHED_LINES:]) if not _SIGN_OFF.search(line)]
+    searches = (
+        (_REASON, reversed(errors)),
+        (_LABEL, reversed(errors)),
+        (_REASON, reversed(printed)),
+        (_LABEL, reversed(printed)),
+        (_COMPLAINT, errors),
+        (_COMPLAINT, printed),
+    )
+    found = (line for pattern, lines in searches for line in lines if pattern.search(line))
+    return next(found, stderr[-1] if stderr else "")
+
+
+def quoted_lines(stderr: list[str], stdout: list[str]) -> list[str]:
+    """Return the lines of the SDK's ``CommandFailed``: the cause, and the other last lines."""
+    cause = likely_cause(stderr, stdout)
+    last = stderr[-_QUOTED_LINES:] or _quotable(stdout[-_QUOTED_LINES:])
+    return [cause, *(line for line in last if line != cause)]
+
+
+def _quotable(stdout: list[str]) -> list[str]:
+    """Return the lines that report a problem. The others are data, which may be confidential."""
+    return [
+        line
+        for line in stdout
+        if any(pattern.search(line) for pattern in (_REASON, _LABEL, _COMPLAINT))
+        and not _CREDENTIAL.search(line)
+    ]
 
 
 def _without_controls(text: str) -> str:

@@ -118,3 +118,11 @@ async def test_an_error_names_no_line_of_a_script_that_the_user_did_not_write(be
     bench.change_context(folder=BUILTIN_FOLDERS[0] / "windows-app")
     with pytest.raises(ModuleError, match=r"^bad \(the script ended with exit code 1\)$"):
         await bench.apply("shell", script="throw 'bad'")
+
+
+@pytest.mark.tier("full")
+@pytest.mark.parametrize("stream", [1, 2])
+async def test_a_program_in_a_script_fails_with_its_likely_cause(bench, stream):
+    script = f"sh -c 'echo Access denied >&{stream}; echo See the manual >&2; exit 3'"
+    with pytest.raises(ModuleError, match=r"^Access denied \(the script ended with exit code 3\)$"):
+        await bench.apply("powershell", script=script)

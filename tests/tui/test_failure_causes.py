@@ -14,8 +14,8 @@ from tests.tui.harness import open_app
 INVENTORY = "inventory: {hosts: [{name: lobby, transport: local}, {name: hall, transport: local}]}"
 PROGRAMS = {
     "curl": ("curl --noproxy '*' -f -o /dev/null {url}", "curl: (22) The requested URL"),
-    "gcc": ("gcc -fdiagnostics-color=always -fsyntax-only a.c", "a.c:1:25: error: 'x' undeclared"),
-    "git": ("git ls-remote ./gone", "fatal: './gone' does not appear"),
+    "gcc": ("gcc -fdiagnostics-color=always -fsyntax-only a.c", "a.c:1:29: error: 'y' undeclared"),
+    "git": ("git ls-remote ./gone", "fatal: Could not read from"),
 }
 
 

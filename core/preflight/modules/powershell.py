@@ -10,7 +10,8 @@
 The script runs on every apply, unless `check_script`, `check_file` or `creates` shows that it is
 not needed. If the script runs external programs, such as an `.exe`, the task also fails if the last
 of these programs fails. To ignore that program's exit code, end the script with `exit 0`. A failed
-task reports the last PowerShell error and its line, even if that error was harmless.
+task reports the PowerShell error that ends stderr, and its line, even if that error was harmless.
+Otherwise it reports the likely cause, [as `shell` does](shell.md#find-out-why-a-command-failed).
 
 The script stops, and the task fails, at the first PowerShell command that fails. Where an error is
 expected, add `-ErrorAction SilentlyContinue` to that command, or set `stop_on_error: false`. What a
@@ -86,6 +87,7 @@ from preflight.modules.shell import (
     validate_env,
 )
 from preflight.project.playbook.model import OtherModule, is_builtin_action
+from preflight.scripting.failed_output import failure_cause, last_error_line
 
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
 _FIND_PWSH = (
@@ -314,11 +316,18 @@ def _expect_success(
         raise NotStartedError(problem)
     if result.exit_code != 0:
         cause, line = last_error(result, ctx.mask)
+        cause = cause or _cause_in_output(without_record(result), ctx)
         ended = f"{name} ended with exit code {result.exit_code}"
         hint = f"see line {line}" if line and not is_builtin_action(ctx.folder) else ""
         if hint and result.exit_code != 1:  # an error that stops a script always gives 1
             hint = f"it continued after that error in line {line}"
         raise command_error(ended, result, excerpt(cause, MAX_MESSAGE_CHARS), hint)
+
+
+def _cause_in_output(result: ExecResult, ctx: TaskContext) -> str:
+    if is_builtin_action(ctx.folder):  # our scripts end with their own diagnosis
+        return last_error_line(result, ctx.mask)
+    return failure_cause(result, ctx.mask)
 
 
 def env_of(params: PowershellParams) -> dict[str, str]:

@@ -43,7 +43,10 @@ def without_record(result: ExecResult) -> ExecResult:
 
 
 def last_error(result: ExecResult, mask: Callable[[str], str]) -> tuple[str, str]:
-    """Return the masked message of the error that ends stderr, and its line number or ""."""
+    """Return the masked message of the error that ends stderr, and its line number or "".
+
+    The message is empty if stderr does not end with an error of PowerShell.
+    """
     lines = error_lines(without_record(result))[-60:]
     classic = _classic_head(lines)
     for number, command, encoded in re.findall(_RECORD, result.error_text):
@@ -53,7 +56,7 @@ def last_error(result: ExecResult, mask: Callable[[str], str]) -> tuple[str, str
             is_last = squeeze("".join(lines)).endswith(squeeze(text))
             if message and (is_last or squeeze(text) in squeeze("".join(classic))):
                 return " ".join(mask(text).split()), number
-    wrapped = _classic_message(classic) or _concise_message(lines) or lines[-1:]
+    wrapped = _classic_message(classic) or _concise_message(lines)
     return mask("\n".join(wrapped)).replace("\n", " "), ""
 
 

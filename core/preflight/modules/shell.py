@@ -58,15 +58,24 @@ in `env`.
 
 ## Find out why a command failed
 
-The task's error begins with one line of the command's stderr, which is the likely cause:
+The task's error begins with one line of the command's output, which is the likely cause:
 
 ```text
 main.c:2:3: error: 'x' undeclared (first use in this function) (gcc ended with exit code 1)
 ```
 
-That line is the first of the last 20 lines that contains `error:` or `fatal:` in lower case, or
-else the last line. Exit codes 126 and 127 mean that a program could not start, so for these codes
-the error quotes the shell's message, such as `not found`.
+preflight searches the last 50 lines of stderr and of stdout, in any letter case, and quotes:
+
+1. the last line of stderr that gives a reason, such as `not found`, `denied` or `timed out`, or
+   else the last line with a label, such as `error:`, `KeyError:` or `E:`;
+2. otherwise such a line of stdout;
+3. otherwise the first line that complains, with a word such as `failed`, `cannot` or `not`, again
+   from stderr before stdout;
+4. otherwise the last line of stderr.
+
+The searches skip sign-offs, which contain `exit`, `exiting`, `exited` or `***`. A line of stdout
+that looks like a credential, such as `token=…`, is never quoted. The search can pick an earlier
+error that the command tolerated, so also read the last lines of output, which follow the error.
 
 The line is quoted as a terminal would show it, without colours or other control sequences. Of a
 line that was redrawn with carriage returns, such as a progress bar, only the last state counts. A
@@ -169,8 +178,8 @@ from preflight.parsing.nested import as_list
 from preflight.parsing.text_file import MISTYPED, UNEXPANDED
 from preflight.project.playbook.model import TaskSpec, is_builtin_action
 from preflight.scripting.failed_output import (
-    CANNOT_RUN,
     failure_cause,
+    last_error_line,
     terminal_lines,
     without_decoration,
 )
@@ -184,6 +193,7 @@ _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _MAX_DISPLAY_CHARS = 60
 # Matches a command line mistaken for an executable: whitespace before any slash.
 _COMMAND_LINE = re.compile(r"[^/]*\s(/.*|[^/]*)", re.DOTALL)
+_CANNOT_RUN = (126, 127)  # the exit codes of a shell for a command that it could not start
 # These markers distinguish our failures from a command's own exit code 126 or 127.
 _NOT_FOUND = "preflight: no such executable"
 # The errors for a missing interpreter, such as "/bin/sh\r". Dash and BusyBox name the program as it
@@ -539,9 +549,9 @@ def _failure(params: ShellParams, result: ExecResult, ctx: TaskContext) -> Modul
         fix = "install that, or save the script with LF line endings"
         return command_error(f"{params.cmd} is {problem}: {fix}", result)
     name = params.cmd or "the script"
-    last = "".join(terminal_lines(result.error_text, ctx.mask)[-1:]).strip()
+    last = last_error_line(result, ctx.mask)
     is_our_script = is_launcher(name) or is_builtin_action(ctx.folder)
-    if is_our_script and result.exit_code not in CANNOT_RUN:
+    if is_our_script and result.exit_code not in _CANNOT_RUN:
         cause = last  # our scripts end with their own diagnosis
     else:
         cause = failure_cause(result, ctx.mask)
@@ -560,9 +570,13 @@ def _lacks_interpreter(cmd: str, result: ExecResult) -> bool:
 
     A program that ``cmd`` has tried to start causes similar messages, which must not count.
     """
-    if result.exit_code not in CANNOT_RUN:
+    if result.exit_code not in _CANNOT_RUN:
         return False
-    refusal = failure_cause(result, str)
+    # The program never ran, so the shell's refusal is at the end. Bash may add one more line.
+    return any(_is_refusal_of(cmd, line) for line in terminal_lines(result.error_text)[-2:])
+
+
+def _is_refusal_of(cmd: str, refusal: str) -> bool:
     if found := re.fullmatch(_NO_INTERPRETER, refusal):
         return found["program"] == cmd
     if found := re.fullmatch(_NO_INTERPRETER_IN_BASH, refusal):

@@ -244,3 +244,13 @@ async def test_wrapped_error_is_reported_whole(
     monkeypatch.setenv("DOTNET_SYSTEM_GLOBALIZATION_INVARIANT", "1")
     with pytest.raises(ModuleError, match=r"^The term 'Get-Nothing' is not recognized"):
         await bench.check("powershell", script="1", check_script="[bool](Get-Nothing)")
+
+
+@pytest.mark.parametrize(("is_builtin", "cause"), [(False, "port in use"), (True, "bye")])
+@pytest.mark.usefixtures("log")
+async def test_only_a_users_script_is_searched_for_the_cause(
+    bench: Workbench, monkeypatch: pytest.MonkeyPatch, is_builtin: bool, cause: str
+) -> None:
+    monkeypatch.setattr("preflight.modules.powershell.is_builtin_action", lambda _: is_builtin)
+    with pytest.raises(ModuleError, match=rf"^{cause} \(the script ended with exit code 3\)$"):
+        await bench.apply("powershell", script="echo port in use; echo bye >&2; exit 3")

@@ -242,3 +242,15 @@ async def test_warns_when_a_background_child_is_killed(bench: Workbench) -> None
 async def test_advice_for_a_home_suits_a_become_user(bench: Workbench) -> None:
     with pytest.raises(ModuleError, match="or the full path for a become user"):
         await bench.check("shell", cmd="true", creates="$HOME/once")
+
+
+@pytest.mark.parametrize("owner", ["launcher", "built-in action"])
+async def test_our_own_scripts_keep_their_last_line(
+    bench: Workbench, monkeypatch: pytest.MonkeyPatch, owner: str
+) -> None:
+    program = bench.folder / ("preflight-app" if owner == "launcher" else "tool")
+    program.write_text("#!/bin/sh\necho 'font not found' >&2; echo 'it is down' >&2; exit 1\n")
+    program.chmod(0o755)
+    monkeypatch.setattr("preflight.modules.shell.is_builtin_action", lambda _: owner != "launcher")
+    with pytest.raises(ModuleError, match=r"^it is down"):
+        await bench.apply("shell", cmd=str(program))

@@ -1,6 +1,7 @@
 """The engine and the SDK find the same cause in a failed command's output."""
 
 import random
+import time
 
 import pytest
 
@@ -27,13 +28,19 @@ def sdk_message(stderr, exit_code=1, stdout=""):
     ("stderr", "exit_code", "cause"),
     [
         ("one\n  two\n\n", 1, "two"),
-        ("a.c: In main:\na.c:1: error: x\na.c:2: error: y\nmake: stop\n", 2, "a.c:1: error: x"),
+        ("a.c: In main:\na.c:1: error: x\na.c:2: error: y\nmake: stop\n", 2, "a.c:2: error: y"),
         ("fatal: no repository\nSee the manual.", 128, "fatal: no repository"),
-        ("ERROR: one\nKeyError: two\nthree", 1, "three"),
-        ("error: recent\n" + "line\n" * 19, 1, "error: recent"),
-        ("error: old\n" + "line\n" * 20, 1, "line"),
+        ("ERROR: one\nKeyError: two\nthree", 1, "KeyError: two"),
+        ("error[E0308]: types\nmore", 1, "error[E0308]: types"),
+        ("E: broken\nmore", 1, "E: broken"),
+        ("a: Missing\nb: Access DENIED\nerror: gave up", 1, "b: Access DENIED"),
+        ("busybox undefinedThing\nlast", 1, "last"),
+        ("start\ncan't open\nfailed\nlast", 1, "can't open"),
+        ("error: x\nmake: *** missing\nerror: exit status 1", 2, "error: x"),
+        ("one\nfailed, exiting", 1, "failed, exiting"),
+        ("error: recent\n" + "line\n" * 49, 1, "error: recent"),
+        ("error: old\n" + "line\n" * 50, 1, "line"),
         ("error: early\nsh: 1: x: not found\ntar: no archive", 127, "sh: 1: x: not found"),
-        ("error: early\nlast", 126, "last"),
         ("\r10% ........\r20% ........\rno disk\r\n", 1, "no disk"),
         ("error: 0\rdone\n", 1, "done"),
         ("no disk\n10%\r\x1b[K", 1, "no disk"),
@@ -50,10 +57,56 @@ def test_the_cause_comes_first(stderr, exit_code, cause):
     assert first_line == f"{cause} (the command ended with exit code {exit_code})"
 
 
-def test_the_sdk_keeps_the_other_last_lines_and_falls_back_to_stdout():
-    output = "0\n1\n2\nerror: x\n  ^\n10%\r20%\n"
-    expected = "error: x (the command ended with exit code 1)\n1\n2\n  ^\n20%"
-    assert sdk_message(output) == sdk_message("\x1b[0m\n", stdout=output) == expected
+def causes(stdout, stderr=""):
+    """Return the cause that the engine finds, and the one that the SDK finds."""
+    result = ExecResult(exit_code=1, stdout=stdout.encode(), stderr=stderr.encode())
+    in_sdk = sdk_message(stderr, stdout=stdout).rpartition(" (the command ended")[0]
+    return {failure_cause(result, str), in_sdk}
+
+
+@pytest.mark.parametrize(
+    ("stdout", "stderr", "cause"),
+    [
+        ("port in use\nbye", "could not start", "port in use"),
+        ("error: x\nbye", "could not start", "error: x"),
+        ("cache not found, downloading", "fatal: x", "fatal: x"),
+        ("no changes", "could not start", "could not start"),
+        ("2 tests failed\nbye", "warning", "2 tests failed"),
+        ("some data", "warning", "warning"),
+        ("some data", "", ""),
+    ],
+)
+def test_stdout_is_quoted_only_if_it_reports_a_problem(stdout, stderr, cause):
+    assert causes(stdout, stderr) == {cause}
+
+
+@pytest.mark.parametrize(
+    "credential",
+    [
+        *("password=hunter2", '"api_key": "hunter2"', "DB_PASS=hunter2", "--token hunter2"),
+        *("https://me:hunter2@host/", "https://host/?sig=hunter2", "Bearer hunter2"),
+        *("AWS_SECRET_ACCESS_KEY=hunter2", "Authorization: Basic hunter2"),
+        *('key="password" value="hunter2"', "AGE-SECRET-KEY-hunter2"),
+    ],
+)
+def test_a_credential_on_stdout_is_never_quoted(credential):
+    stdout = f"could not log in\nerror: {credential} is invalid\n"
+    assert causes(stdout) == {"could not log in"}
+    assert "hunter2" not in sdk_message("", stdout=stdout)
+
+
+@pytest.mark.parametrize("piece", ["a", "error[", "Error ", "key ", "://", "*", "\x9d", "\b"])
+def test_a_very_long_line_is_searched_quickly(piece):
+    started = time.process_time()
+    assert causes("not " + piece * 30_000, "error: x") == {"error: x"}
+    assert time.process_time() - started < 3
+
+
+def test_the_sdk_keeps_the_other_last_lines():
+    output = "0\n1\nno luck\nerror: x\n  ^\n10%\r20%\n"
+    first = "error: x (the command ended with exit code 1)"
+    assert sdk_message(output) == f"{first}\n1\nno luck\n  ^\n20%"
+    assert sdk_message("\x1b[0m\n", stdout=output) == f"{first}\nno luck"
     assert CommandFailed(RunResult("", output, 1)).result.stderr == output
 
 
@@ -63,19 +116,23 @@ def test_other_modules_quote_no_colours_or_links():
 
 
 def test_the_engine_and_the_sdk_agree():
-    pieces = [*CONTROLS, "error: x", "word", " ", "x: not found"]
-    for seed in range(1000):
+    pieces = [*CONTROLS, "error: x", "word", " ", "x: not found", " no ", " exit ", "token=", "日"]
+    for seed in range(500):
         rng = random.Random(seed)
-        output, code = "".join(rng.choices(pieces, k=rng.randint(0, 60))), rng.choice([1, 127])
-        lines = failed_output.terminal_lines(output)
-        assert lines == sdk_output.terminal_lines(output), seed
-        assert "".join(lines).isprintable(), seed
-        if lines:
-            assert failed_output.cause_index(lines, code) == sdk_output.cause_index(lines, code)
+        outputs = ["".join(rng.choices(pieces, k=rng.randint(0, 60))) for _ in range(2)]
+        streams = list(map(failed_output.terminal_lines, outputs))
+        assert streams == list(map(sdk_output.terminal_lines, outputs)), seed
+        assert "".join(streams[0]).isprintable(), seed
+        assert failed_output.quoted_lines(*streams) == sdk_output.quoted_lines(*streams), seed
+
+
+@pytest.mark.parametrize("name", ["_REASON", "_LABEL", "_COMPLAINT", "_SIGN_OFF", "_CREDENTIAL"])
+def test_the_engine_and_the_sdk_search_for_the_same_words(name):
+    assert getattr(failed_output, name).pattern == getattr(sdk_output, name).pattern
 
 
 @pytest.mark.parametrize(
-    "stderr",
+    "output",
     [
         f"key {SECRET}\rerror: x",
         f"error: {SECRET[:9]}\n",
@@ -90,12 +147,15 @@ def test_the_engine_and_the_sdk_agree():
         *(f"error: {SECRET[:7]}{control}{SECRET[7:]}" for control in ("\a", "\0", "\x1b(B")),
     ],
 )
-def test_no_part_of_a_secret_is_quoted(stderr):
-    secrets, result = Secrets([SECRET]), ExecResult(exit_code=1, stderr=stderr.encode())
+@pytest.mark.parametrize("stream", ["stderr", "stdout"])
+def test_no_part_of_a_secret_is_quoted(output, stream):
+    texts = {"stderr": "a warning", "stdout": "", stream: output}
+    secrets = Secrets([SECRET])
+    result = ExecResult(exit_code=1, **{name: text.encode() for name, text in texts.items()})
     assert set(SECRET).isdisjoint(failure_cause(result, secrets.mask))
     for line in lines_with_secret_parts(result, secrets.mask):
         secrets.add(line)
-    assert set(SECRET).isdisjoint(secrets.mask(sdk_message(stderr)))
+    assert set(SECRET).isdisjoint(secrets.mask(sdk_message(**texts)))
 
 
 @pytest.mark.parametrize("control", CONTROLS)
