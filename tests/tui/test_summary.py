@@ -37,7 +37,7 @@ async def test_similar_failures_share_a_line(console: Opener) -> None:
         await ui.sees(
             "Problems (26)",
             "▸ ✗ 24 machines   01 fetch the film  refused",
-            "  ! pc-04, pc-31  Offline            no route to pc-04",
+            "  ! pc-04, pc-31  Offline            no route to pc-…",
         )
 
 
@@ -92,7 +92,7 @@ async def test_summary_is_copied_in_full(console: Opener, monkeypatch: pytest.Mo
         lines = ui.app.clipboard.splitlines()
     assert lines[0] == "site.yml, apply"
     assert lines[2] == "machines 24 failed, 2 offline, 14 up to date  12 at a time"
-    assert lines[-1] == "! pc-04, pc-31  Offline            no route to pc-04"
+    assert lines[-1] == "! pc-04, pc-31  Offline            no route to pc-…"
 
 
 async def test_keys_apply_to_the_selected_problem(console: Opener) -> None:

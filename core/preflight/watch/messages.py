@@ -15,6 +15,8 @@ from typing import Literal
 import msgspec
 
 from preflight.events.masking import truncate
+from preflight.grouping.causes import common_text, group_by_cause
+from preflight.grouping.own_names import OwnNames
 from preflight.project.watch import Kind
 from preflight.system.listing import first_few
 from preflight.text import escape_controls
@@ -53,6 +55,8 @@ class Message(msgspec.Struct):
     notices: list[Notice]
     id: str
     failures: int = 0
+    addresses: dict[str, str] | msgspec.UnsetType = msgspec.UNSET
+    """Each target's address, for grouping. It is set only while sending, and is never stored."""
 
     @classmethod
     def of(cls, notices: Sequence[Notice], failures: int = 0) -> Message:
@@ -67,7 +71,7 @@ class Message(msgspec.Struct):
         return f"{_inert(project)}: {summary}"
 
     def body(self, limit: int = MAX_TEXT_CHARS) -> str:
-        """Return a line for each finding, with the targets that share it.
+        """Return a line for each cause, with the targets that share it.
 
         To fit into ``limit`` characters, the details go first, and then one name after another.
         """
@@ -84,14 +88,27 @@ class Message(msgspec.Struct):
         return {"id": self.id, "project": project, "text": text, "alerts": self.notices}
 
     def _lines(self, max_names: int, *, with_details: bool) -> list[str]:
-        targets: dict[tuple[str, str], dict[str, None]] = {}
+        by_label: dict[tuple[str, str], list[Notice]] = {}
         for notice in self._latest():
-            key = _label(notice), _detail(notice) if with_details else ""
-            targets.setdefault(key, {})[_inert(notice.target)] = None
-        return [
-            ": ".join(filter(None, [label, first_few(list(names), max_names), detail]))
-            for (label, detail), names in targets.items()
-        ]
+            key = _label(notice), notice.problem if with_details else ""
+            by_label.setdefault(key, []).append(notice)
+        lines: list[str] = []
+        for (label, _), notices in by_label.items():
+            for group in self._by_cause(notices) if with_details else [notices]:
+                names = list(dict.fromkeys(_inert(notice.target) for notice in group))
+                detail = _detail(group) if with_details else ""
+                lines.append(": ".join(filter(None, [label, first_few(names, max_names), detail])))
+        return lines
+
+    def _by_cause(self, notices: Sequence[Notice]) -> list[list[Notice]]:
+        """Group notices that are about the same kind of problem."""
+        names = OwnNames()
+        for target, address in (self.addresses or {}).items():
+            names.add(target, address)
+        errors = [(notice.target, notice.detail) for notice in notices]
+        is_about_login = notices[0].problem in ("offline", "no_login")
+        groups = group_by_cause(errors, names, is_about_login=is_about_login)
+        return [[notices[index] for index in group] for group in groups]
 
     def _latest(self) -> list[Notice]:
         """Return the state of each alert at the end of this message, the bad news first."""
@@ -116,8 +133,9 @@ def _label(notice: Notice) -> str:
     return labels.get(notice.event, notice.event)
 
 
-def _detail(notice: Notice) -> str:
-    quoted = f"`{_inert(notice.detail)}`" if notice.detail else ""
+def _detail(group: Sequence[Notice]) -> str:
+    notice, detail = group[0], common_text(each.detail for each in group)
+    quoted = f"`{_inert(detail)}`" if detail else ""
     if not notice.is_closing:
         return quoted
     was = f"was {notice.problem.replace('_', ' ')}"

@@ -123,6 +123,8 @@ class _Setup(msgspec.Struct, frozen=True):
     async def send(self, destination: str, message: Message) -> None:
         folder = self.project.folder
         name = self.project.project or folder.name
+        addresses = {host.name: host.address for host in self.project.hosts}
+        message = msgspec.structs.replace(message, addresses=addresses)
         await send(self.destinations[destination], message, name, folder, self.secrets)
 
 

@@ -42,11 +42,11 @@ from preflight.events import (
     TaskFinished,
     TaskStarted,
 )
+from preflight.grouping.own_names import OwnNames
 from preflight.plan.review import Review
 from preflight.plan.review_formats import VERSION
 from preflight_tui.views.changes.diff import may_omit_deletions
 from preflight_tui.views.changes.outlook import deleted_paths, is_waiting
-from preflight_tui.views.changes.own_names import OwnNames
 from preflight_tui.views.tasks.task_keys import builtin_action_of, enclosing_actions
 
 

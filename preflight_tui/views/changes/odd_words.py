@@ -18,8 +18,8 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from preflight.grouping.own_names import OwnNames, Pattern
 from preflight.system.patterns import lazy_pattern
-from preflight_tui.views.changes.own_names import OwnNames, Pattern
 
 _WORD = lazy_pattern(r"([^\W_]+)")
 _VALUE = lazy_pattern(r"\w[\w -]*")  # "east-wing" has the shape of "lobby"

@@ -28,11 +28,11 @@ from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
 
+from preflight.grouping.own_names import OwnNames, Pattern
 from preflight_tui.views.changes.diff import change_kind, edited_lines
 from preflight_tui.views.changes.differences import Difference, Differences
 from preflight_tui.views.changes.odd_words import Oddity, Phrase, WordComparison, outlines
 from preflight_tui.views.changes.outlook import DELETES_UNLISTED, detail_lines
-from preflight_tui.views.changes.own_names import OwnNames, Pattern
 
 _FOLDER_AND_NAME = re.compile(r"(.*[/\\]|)(.*)", re.DOTALL)
 _HIDDEN = "hidden content (not compared)"

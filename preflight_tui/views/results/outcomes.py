@@ -159,7 +159,7 @@ class Outcomes:
         return {outcome: machines for outcome, machines in found.items() if machines}
 
     def shortfalls(self) -> list[Shortfall]:
-        """List each cause of a failure, and then the machines that a cancel or a halt stopped."""
+        """List the causes, the largest group first, and then what a cancel or a halt stopped."""
         found = [
             Shortfall(
                 sorted(cause.texts),
@@ -168,8 +168,9 @@ class Outcomes:
             )
             for problem in self._problems.all()
             if problem.kind not in NOTICES
-            for cause in problem.causes.values()
+            for cause in problem.causes
         ]
+        found.sort(key=lambda shortfall: -len(shortfall.machines))
         machines = self.machines()
         stopped = (outcome for outcome in (CANCELLED, NOT_STARTED) if outcome in machines)
         halt = ", because the rollout halted" if self._waves.is_halted else ""

@@ -10,7 +10,6 @@ The report, JUnit and the console's summary read :class:`Problems`, which has th
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Callable, Sequence
 from enum import Enum
@@ -40,11 +39,11 @@ from preflight.events import (
 )
 from preflight.events.warning_gate import was_left_alone
 from preflight.events.whole_lines import LineTail
+from preflight.grouping.causes import group_by_cause
 from preflight.interfaces.target import UNCONFIRMED
 from preflight.warnings import Warn
 from preflight_tui.views.changes.differences import Differences
 from preflight_tui.views.changes.outlook import is_waiting
-from preflight_tui.views.changes.own_names import Pattern
 from preflight_tui.views.rollout.halts import OpenHalts
 from preflight_tui.views.text.reasons import explain
 from preflight_tui.views.text.sanitize import plain, plain_output
@@ -52,8 +51,6 @@ from preflight_tui.views.text.wording import pluralize
 
 _MAX_ITEMS = 10
 _TAIL_LINES = 3
-# Key fingerprints, the names of temporary files, ports and line numbers.
-_INCIDENTAL = re.compile(r"SHA256:[\w+/]+|\b(?=[a-f]*[0-9])[0-9a-f]{6,}\b|:[0-9]+")
 
 
 class Kind(Enum):
@@ -124,8 +121,8 @@ class Problem(msgspec.Struct):
     subject: str
     """The headline as it reads after its targets."""
     reports: list[_Report] = []
-    causes: dict[Pattern, Cause] = {}
-    """The reports in groups. ``Problems.all`` fills it."""
+    causes: list[Cause] = []
+    """The reports in groups, the largest first. ``Problems.all`` fills it."""
 
     def saying(self, text: str) -> str:
         """Return the problem with one cause, as in "Copy failed: disk full"."""
@@ -163,26 +160,33 @@ class Problems:
         self.lacks_own_commit = False  # one that was applied from this very checkout
 
     def all(self) -> list[Problem]:
+        """Return the problems by kind. Within a kind, the one with the largest group is first."""
         found = [each for each in self._problems.values() if each.reports]
         for problem in found:
-            problem.causes = problem.causes or self._causes(problem.reports)
+            problem.causes = problem.causes or self._causes(problem)
+        found.sort(key=lambda problem: -len(problem.causes[0].texts))
         return [each for kind in Kind for each in found if each.kind is kind]
 
-    def _causes(self, reports: Sequence[_Report]) -> dict[Pattern, Cause]:
-        causes: dict[Pattern, Cause] = {}
-        texts = [(report.target, [report.text]) for report in reports]
-        patterns = self._differences.own_names.patterns(texts, _INCIDENTAL)
-        for (pattern,), (target, text, output) in zip(patterns, reports, strict=True):
-            cause = causes.setdefault(pattern, Cause())
-            cause.texts[target] = text
-            if output:
-                cause.outputs.setdefault(output, []).append(target)
+    def _causes(self, problem: Problem) -> list[Cause]:
+        groups = group_by_cause(
+            [(report.target, report.text) for report in problem.reports],
+            self._differences.own_names,
+            is_about_login=problem.kind in (Kind.OFFLINE, Kind.NO_LOGIN),
+        )
+        causes: list[Cause] = []
+        for group in groups:
+            cause = Cause()
+            for target, text, output in (problem.reports[index] for index in group):
+                cause.texts[target] = text
+                if output:
+                    cause.outputs.setdefault(output, []).append(target)
+            causes.append(cause)
         return causes
 
     def without_causes(self, reason: str) -> str:
         """Shorten the reason for a halt by the causes that are listed with their machines."""
         for problem in self.all():
-            for cause in problem.causes.values():
+            for cause in problem.causes:
                 for text in cause.texts.values():
                     reason = reason.replace(f": {text}", "") if text else reason
         return reason
@@ -371,7 +375,7 @@ class Problems:
             self._kinds[target].remove(kind)
             problem = self._problems[kind, ""]
             problem.reports = [each for each in problem.reports if each.target != target]
-            problem.causes = {}
+            problem.causes = []
 
     def _add(
         self,
@@ -385,7 +389,7 @@ class Problems:
         headline, subject = kind.wording(name)
         problem = self._problems.setdefault((kind, key), Problem(kind, key, headline, subject))
         problem.reports.append(_Report(event.target, text, tuple(output)))
-        problem.causes = {}
+        problem.causes = []
         self._kinds.setdefault(event.target, set()).add(kind)
         if kind is Kind.IGNORED:
             self._ignored.setdefault(event.target, set()).add(key)

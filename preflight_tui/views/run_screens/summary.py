@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from preflight.errors import Reason
+from preflight.grouping.causes import common_text, group_by_cause
 from preflight.text import format_bytes
 from preflight_tui.views.changes.change_text import ChangeText
 from preflight_tui.views.results.problems import NOTICES, Cause, Problem
@@ -94,7 +95,7 @@ def change_lines(store: Store, width: int) -> list[Parts]:
 
 
 def find_problems(store: Store, width: int = 0) -> list[ProblemRow]:
-    """Return a line for each cause of the failures that the report lists, in the grid's order.
+    """Return a line for each cause of the failures that the report lists, the largest first.
 
     With a ``width``, target and task names get at most 30% each, leaving space for the reason.
     Without one, names are not abbreviated.
@@ -103,10 +104,11 @@ def find_problems(store: Store, width: int = 0) -> list[ProblemRow]:
         (line.rows[0], line.column, line.reason): line
         for problem in store.problems.all()
         if problem.kind not in NOTICES
-        for cause in problem.causes.values()
+        for cause in problem.causes
         for line in _problem_rows(store, problem, cause)
     }
-    found = [lines[place] for place in sorted(lines)]
+    in_grid_order = [lines[place] for place in sorted(lines)]
+    found = sorted(in_grid_order, key=lambda line: -len(line.rows))
     available = width * 3 // 10 or _UNLIMITED
     names = _align([_target_list(store, each.rows, available) for each in found], available)
     subjects = _align([each.subject for each in found], available)
@@ -125,10 +127,12 @@ def _problem_rows(store: Store, problem: Problem, cause: Cause) -> Iterator[Prob
         row = rows[0]
         state = grid.state(row, column) if column >= 0 else State.FAILED
         if column < 0 or state is State.UNREACHABLE:
-            subject, reason = plain(problem.subject), one_line(cause.texts[grid.rows[row].target])
+            subject = plain(problem.subject)
+            reasons = [one_line(cause.texts[grid.rows[each].target]) for each in rows]
         else:
-            subject, reason = store.outline.title(row, column), state_reason(store, row, column)
-        yield ProblemRow(rows, column, glyph(state), subject, reason)
+            subject = common_text(store.outline.title(each, column) for each in rows)
+            reasons = [state_reason(store, each, column) for each in rows]
+        yield ProblemRow(rows, column, glyph(state), subject, common_text(reasons))
 
 
 def _cell_of(store: Store, row: int, problem: Problem) -> int:
@@ -208,16 +212,27 @@ def _other_results(store: Store) -> list[str]:
         for outcome in outcomes:
             found.setdefault((outline.number(column), outcome), {}).setdefault(row, column)
     lines: list[str] = []
-    for (_, outcome), columns in sorted(found.items())[:_MAX_FAILURES]:
+    for (_, outcome), columns in sorted(found.items()):
         row, column = min(columns.items())
         action = outline.builtin_at(column)
         name = grid.action_on(row, action.action) if action else grid.name_on(row, column)
-        cause = f": {state_reason(store, row, column)}" if outcome.has_cause else ""
-        targets = _target_list(store, sorted(columns), _MAX_PADDING)
-        lines.append(f"  {outcome.label} on {targets}: {name}{cause}")
-    if len(found) > _MAX_FAILURES:
-        lines.append(f"  and {len(found) - _MAX_FAILURES} more")
+        groups = _by_cause(store, columns) if outcome.has_cause else [(sorted(columns), "")]
+        for rows, cause in groups:
+            targets = _target_list(store, rows, _MAX_PADDING)
+            lines.append(f"  {outcome.label} on {targets}: {name}{cause and f': {cause}'}")
+    if len(lines) > _MAX_FAILURES:
+        lines[_MAX_FAILURES:] = [f"  and {len(lines) - _MAX_FAILURES} more"]
     return lines
+
+
+def _by_cause(store: Store, columns: dict[int, int]) -> list[tuple[list[int], str]]:
+    """Given a column for each row, return the rows of each cause with their common reason."""
+    rows = sorted(columns)
+    errors = [(store.grid.rows[row].target, state_reason(store, row, columns[row])) for row in rows]
+    return [
+        ([rows[index] for index in group], common_text(errors[index][1] for index in group))
+        for group in group_by_cause(errors, store.differences.own_names)
+    ]
 
 
 def exit_summary(

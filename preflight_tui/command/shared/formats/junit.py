@@ -230,7 +230,7 @@ class _Report:
     def _name_shared_causes(self) -> None:
         """Each target keeps its own case, so a failure names the group that it belongs to."""
         for problem in self._results.problems.all():
-            groups = (sorted(cause.texts) for cause in problem.causes.values())
+            groups = (sorted(cause.texts) for cause in problem.causes)
             for targets in (each for each in groups if len(each) > 1):
                 line = f"the same problem on {plain(join_names(targets, _MAX_NAMES))}"
                 for target in targets:

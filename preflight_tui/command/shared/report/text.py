@@ -113,16 +113,15 @@ def problem_lines(problem: Problem, layout: Layout, *, shows_output: bool = Fals
     style = "warning" if problem.kind in NOTICES else "failed"
     targets = problem.targets
     lines = layout.heading([(f"! {plain(problem.headline)}", style)], targets, _MAX_NAMES)
-    causes = sorted(
-        problem.causes.values(), key=lambda cause: (-len(cause.texts), min(cause.texts))
-    )
+    causes = problem.causes
     count = layout.allowed(len(causes), _MAX_CAUSES)
     for cause in causes[:count]:
         names = sorted(cause.texts)
         body = [line for text in plain_lines(cause.texts[names[0]]) for line in layout.wrap(text)]
         body = layout.cut(body, _MAX_CAUSE_LINES)
         if names != targets:
-            body = layout.with_note(body, f"on {layout.names(names, 5)}")
+            whose = f"; as worded on {plain(names[0])}" if cause.note else ""
+            body = layout.with_note(body, f"on {layout.names(names, 5)}{whose}")
         elif cause.note:
             body = layout.with_note(body, cause.note)
         lines += body

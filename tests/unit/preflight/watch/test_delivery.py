@@ -17,7 +17,7 @@ from tests.support.webhook import webhook
 
 
 def fleet_message(count):
-    seen = {f"pc-{number}": offline(f"port {number}\udcff" * 99) for number in range(count)}
+    seen = {f"pc-{number}": offline(f"code {number}\udcff" * 99) for number in range(count)}
     return Message.of(Passes(alert_after=1, audience=seen).make(seen))
 
 
@@ -30,7 +30,7 @@ def test_a_fleet_fits_one_short_message():
 
 def test_a_text_gives_up_its_details_before_its_names():
     message = fleet_message(3)
-    assert "port 2" in message.body()
+    assert "code 2" in message.body()
     assert message.body(160) == "offline: pc-0, pc-1, pc-2"
     assert message.body(24) == "offline: pc-0 and 2 more"
 

@@ -120,3 +120,18 @@ def test_every_form_groups_failures_alike():
         *(f"Copy failed: {errors[name]}\nthe same problem on a, b, c" for name in "abc"),
         "Copy failed: disk full",
     ]
+
+
+def test_the_largest_group_is_first_and_shows_nothing_that_is_untrue_of_a_machine():
+    errors = {"a": ("t", "disk full"), "b": ("u", "got 404")}
+    errors |= {name: ("u", f"got 503 at 12:00:0{n}") for n, name in enumerate("cde")}
+    events = [
+        TaskFinished(target=name, task=task, name=task, status="failed", error=error)
+        for name, (task, error) in errors.items()
+    ]
+    run = whole_run(errors, events, statuses=dict.fromkeys(errors, "failed"))
+    for form in FORMS:
+        assert form(run).index("got 503") < min(map(form(run).index, ["got 404", "disk full"]))
+    assert "got 503 at 12:00:00  (on c, d, e; as worded on c)" in as_text(run)
+    reasons = [problem.reason for problem in find_problems(store_of(run))]
+    assert reasons == ["got 503 at …", "disk full", "got 404"]

@@ -19,7 +19,8 @@ from typing import NamedTuple, TypeAlias
 from urllib.parse import quote
 
 _Reading: TypeAlias = str | int
-"""Plain text, or a number for the machine's own name (0), that name in a URL (1) or address (2)."""
+"""Plain text, or a number for the machine's own name (0), that name in a URL (1), its address (2),
+or its name in capitals, as Windows prints it (3)."""
 
 Pattern: TypeAlias = tuple[_Reading, ...]
 """A line in a form that can be compared across machines."""
@@ -52,25 +53,21 @@ class OwnNames:
         self._spans: dict[str, set[tuple[int, int]]] = {}
 
     def add(self, machine: str, address: str = "") -> None:
-        own = machine, quote(machine, errors="replace"), _USER_AND_PORT.sub("", address)
+        host = _USER_AND_PORT.sub("", address)
+        own = machine, quote(machine, errors="replace"), host, machine.upper()
         self._own[machine] = own
         for name in own:
             if word := _WORD.search(name):
                 self._all.add(name)
                 self._spans.setdefault(word[0], set()).add((word.start(), len(name)))
 
-    def patterns(
-        self, texts: Sequence[tuple[str, Sequence[str]]], ignored: re.Pattern[str] | None = None
-    ) -> list[list[Pattern]]:
-        """Given machines with their lines, return patterns that are equal where lines are alike.
-
-        What ``ignored`` matches between the names is left out.
-        """
+    def patterns(self, texts: Sequence[tuple[str, Sequence[str]]]) -> list[list[Pattern]]:
+        """Given machines with their lines, return patterns that are equal where lines are alike."""
         for machine, _ in texts:
             if machine not in self._own:
                 self.add(machine)
         distinct = {line for _, lines in texts for line in lines}
-        pieces = {line: _without(ignored, self._split(line)) for line in distinct}
+        pieces = {line: self._split(line) for line in distinct}
         split = [(machine, [pieces[line] for line in lines]) for machine, lines in texts]
         votes = self._count_votes(split)
         return [self._read_as_voted(machine, lines, votes) for machine, lines in split]
@@ -114,15 +111,6 @@ class OwnNames:
                     done = end
                     break
         return *pieces, line[done:]
-
-
-def _without(ignored: re.Pattern[str] | None, pieces: _Pieces) -> _Pieces:
-    """Remove what ``ignored`` matches from the text between the names."""
-    if ignored is None:
-        return pieces
-    return tuple(
-        piece if index % 2 else ignored.sub("", piece) for index, piece in enumerate(pieces)
-    )
 
 
 def _gaps(lines: Sequence[_Pieces]) -> Iterator[tuple[int, _Gap, str]]:

@@ -1,0 +1,1 @@
+"""Decide which machines have the same change or the same cause of a failure."""
