@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Mapping
-from pathlib import Path
+import stat
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from pathlib import Path, PurePosixPath
 
 import msgspec
 
@@ -18,16 +20,44 @@ _LIST_NAME = "private-sources.json"
 
 
 def add_private_sources(writer: BundleWriter, files: Mapping[str, Path], run: object) -> None:
-    """List the private ones among ``files``, if the mode of any of them suggests that it is."""
+    """List the private ones among ``files``, if the mode of any of them suggests that it is.
+
+    A folder that others cannot enter makes its files private. It is listed with a final slash.
+    """
+    folders = {
+        f"{name}/"
+        for name, file in files.items()
+        if file.is_dir() and not file.stat().st_mode & stat.S_IXOTH
+    }
     closed = {
         name: str(file)
         for name, file in files.items()
-        if name in writer.files and is_private_mode(writer.files[name].mode)
+        if name in writer.files
+        and (is_private_mode(writer.files[name].mode) or not folders.isdisjoint(_parents(name)))
     }
     if closed:
         private = set(private_among(closed.values(), run))
-        names = sorted(name for name, path in closed.items() if path in private)
-        writer.add(_LIST_NAME, msgspec.json.encode(names))
+        names = {name for name, path in closed.items() if path in private}
+        names |= {folder for name in names for folder in _parents(name) if folder in folders}
+        writer.add(_LIST_NAME, msgspec.json.encode(sorted(names)))
+
+
+def restore_modes(bundle: BundleReader, private: Iterable[str], content: Path) -> None:
+    """Give unpacked private sources and their folders the access that they had when staged.
+
+    A task then judges them as it does in the checkout, whatever the umask is here.
+    """
+    listed, files = set(private), bundle.manifest.files
+    modes = {name: files[name].mode & 0o755 for name in listed & files.keys()}
+    for folder in {folder for name in modes for folder in _parents(name)}:
+        modes[folder] = 0o700 if folder in listed else 0o755
+    for name, mode in modes.items():
+        with suppress(OSError):  # a large file stays in the zip, and a disk may have no modes
+            (content / name).chmod(mode)
+
+
+def _parents(name: str) -> list[str]:
+    return [f"{parent}/" for parent in PurePosixPath(name).parents[:-1]]
 
 
 def private_sources(bundle: BundleReader, *, is_legacy: bool) -> list[str]:

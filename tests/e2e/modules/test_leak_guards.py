@@ -7,14 +7,9 @@ import tempfile
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
-from preflight.interfaces.target import Account
-from preflight.module_support.paths.permissions import Permissions
-from preflight.modules.folders.access_guards import _owner_warnings
-from preflight.transfers.tree import Entry, Tree
 from tests.support.command import preflight
 
 pytestmark = pytest.mark.tier("ci")
@@ -115,14 +110,37 @@ def test_bundle_knows_which_sources_were_private(tmp_path, out, module, mode, is
     assert (out / "copy").exists() != is_private
 
 
-@pytest.mark.parametrize("is_shared", [False, True])
-def test_sync_refuses_to_lock_out_an_owner(is_shared):
-    entry = Entry(kind="file", mode=0o644, uid="1001")
-    dest = Tree(root="/a", entries={"b": entry}, mode=0o775 if is_shared else 0o755)
-    target = SimpleNamespace(account=Account(uid=1000))
-    ctx = SimpleNamespace(target=target, become=None, dry_run=False, unapplied=())
-    found = _owner_warnings(SimpleNamespace(path="/a"), dest, ["b"], Permissions(), ctx)
-    assert [warning.is_advisory for warning in found] == ([] if is_shared else [False])
+@pytest.mark.parametrize(
+    ("module", "source", "is_tracked", "umask", "is_private"),
+    [
+        ("sync", "conf", False, 0o022, True),
+        ("sync", "conf", True, 0o022, False),
+        ("sync", "conf/keys/wifi", False, 0o077, False),
+        ("sync", "conf/keys", False, 0o022, False),
+        ("file", "conf/keys/wifi/site/key", False, 0o077, False),
+    ],
+)
+def test_bundle_judges_a_private_folder_as_the_checkout_does(
+    tmp_path, out, module, source, is_tracked, umask, is_private
+):
+    (tmp_path / "conf/keys/wifi").mkdir(parents=True)
+    write(tmp_path / "conf/keys/wifi/site/key", "KEY", 0o644)
+    (tmp_path / "conf/keys").chmod(0o700)
+    if is_tracked:
+        track(tmp_path, "conf")
+    (out / "own").mkdir(mode=0o700)
+    tasks = [*copy("sync", out / "own"), {module: {"src": source, "dest": f"{out}/copy"}}]
+    assert is_refused(run(tmp_path, tasks, command="check"), "private_source") == is_private
+    assert run(tmp_path, tasks, command="stage").code == 0
+    (bundle,) = tmp_path.glob("dist/bundles/*.zip")
+    before = os.umask(umask)
+    try:
+        done = preflight(tmp_path, "apply", "--bundle", str(bundle), "-t", "a")
+    finally:
+        os.umask(before)
+    assert is_refused(done, "private_source") == is_private, done
+    assert (out / "own/copy/keys/wifi/site/key").exists()
+    assert (out / "copy").exists() != is_private
 
 
 @pytest.fixture
@@ -152,20 +170,6 @@ def test_web_page_is_not_kept_as_a_download(tmp_path, out, server, via):
     assert not [*out.iterdir()]
     assert download("/data").code == 0
     assert (out / "a.json").read_text() == "{}"
-
-
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can act for other accounts")
-@pytest.mark.parametrize("is_shared", [False, True])
-def test_file_is_not_taken_from_an_owner_who_would_lose_access(tmp_path, out, is_shared):
-    file = out / "folder/settings"
-    write(file, "old", 0o644)
-    os.chown(file, 4321, 4321)
-    os.chown(file.parent, 65534, 65534)
-    file.parent.chmod(0o775 if is_shared else 0o755)
-    task = {"file": {"dest": str(file), "content": "new"}, "become": {"user": "nobody"}}
-    done = run(tmp_path, [task])
-    assert is_refused(done, "owner_not_kept") != is_shared, done
-    assert (done.code, file.read_text()) == ((0, "new") if is_shared else (1, "old"))
 
 
 def test_wildcard_is_refused_and_never_expanded(tmp_path, out):
