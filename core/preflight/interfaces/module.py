@@ -50,10 +50,10 @@ from preflight.interfaces.target import (
     Source,
     Target,
 )
-from preflight.interfaces.transfers import Meter, Transfers
+from preflight.interfaces.transfers import LockoutError, Meter, Transfers
 from preflight.project.playbook.model import resolve_source
 from preflight.records.gallery import Gallery
-from preflight.warnings import NamedWarning
+from preflight.warnings import NamedWarning, Warn
 
 Args = Mapping[str, object]
 Emit = Callable[[Event], None]
@@ -427,6 +427,17 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         return self.next_checks
 
     @contextmanager
+    def guarding_owner(self) -> Generator[bool]:
+        """Yield whether a write must stop before it locks out a file's owner, and report if so."""
+        name = Warn.OWNER_NOT_KEPT
+        try:
+            yield self.run.warning_gate.policy.is_error(name) and not self._ignores(name)
+        except LockoutError as exc:
+            self.warn(exc.warning)
+            self.raise_if_refused()
+            raise
+
+    @contextmanager
     def transfer(self, path: str) -> Generator[Meter]:
         """Limit the bandwidth of the uploads in the block, and report their progress."""
         if self.next_checks is not None:
@@ -449,7 +460,11 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
             )
 
         try:
-            with bind_kill_event(self.scope.kill), meter.running(report):
+            with (
+                self.guarding_owner() as meter.guards_owner,
+                bind_kill_event(self.scope.kill),
+                meter.running(report),
+            ):
                 yield meter
         finally:
             if self.is_remote:

@@ -15,7 +15,7 @@ from typing import BinaryIO, NamedTuple, Protocol
 
 import msgspec
 
-from preflight.errors import Reason
+from preflight.errors import Reason, TargetError
 from preflight.interfaces.target import Become, KillReport, OnKill, Target
 from preflight.sources.small_sources import SmallSources
 from preflight.sources.sync_memory import SyncMemory
@@ -164,6 +164,14 @@ class Transfers:
                 await asyncio.sleep(self._busy_until - now)
 
 
+class LockoutError(TargetError):
+    """A write has left a file as it was, because its owner would have lost access."""
+
+    def __init__(self, warning: NamedWarning) -> None:
+        super().__init__(warning.text)
+        self.warning = warning
+
+
 class Meter:
     """Counts the bytes of one transfer. Transports find it with :func:`current_meter`."""
 
@@ -176,6 +184,7 @@ class Meter:
         self.is_preparing = False  # files are being read or built, so an idle line is no stall
         self._unconfirmed: tuple[Sequence[Part], int, int] | None = None
         self.warnings: list[NamedWarning] = []  # for the operator, once the transfer has succeeded
+        self.guards_owner = False  # a write must not lock out the owner of the old file
         self._sent_bytes = 0
         self._timer: asyncio.TimerHandle | None = None
 

@@ -89,7 +89,7 @@ from preflight.module_support.script_output import NEED, assign, expect, padded
 from preflight.parsing.nested import texts_in
 from preflight.transfers.content import content_of, put_content
 from preflight.transfers.posix import PROLOGUE
-from preflight.warnings import Warn
+from preflight.warnings import NamedWarning, Warn
 
 # inspect reads the key file, _edit computes its new content on the controller, and change writes
 # that. windows/authorized_key.py shares the editing. Keys are identified by their fingerprints;
@@ -268,6 +268,13 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         # An earlier task may create the folder or the file, which must not void a review.
         repairs = [change for change in state.access if not state.home or change.before is not None]
         return Diff(changes=[*changes, *state.access], essential=[*changes, *repairs])
+
+    def warnings(
+        self, _params: AuthorizedKeyParams, state: KeyFile, diff: Diff, ctx: TaskContext, /
+    ) -> Sequence[NamedWarning]:
+        if state.access or not diff.changes:  # a repair gives the file to the task's user
+            return []
+        return Permissions().owner_warnings(state.path, state.file, ctx)
 
     def is_free_text(self, _params: AuthorizedKeyParams, change: Change) -> bool:
         """Return whether the old line has an option with a value, such as ``environment``."""

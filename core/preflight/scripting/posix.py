@@ -10,6 +10,7 @@ import re
 import shlex
 from collections.abc import Iterable
 
+from preflight.interfaces.transfers import LockoutError
 from preflight.warnings import NamedWarning, Warn
 
 
@@ -203,11 +204,16 @@ def mode_for_other_group(mode: int) -> int:
     return (mode & 0o700) | (shared << 3) | shared
 
 
+_LOCKED_OUT = "locked-out="
+
 # Gives the new file $2 the owner and group of the file $1, whose stat_of is $old, and without $M
 # its ACL. Sets $mode to $M or the old mode, for chmod, and $lost to the names that were not kept.
 #
 # chown clears setuid and setgid, so it runs before chmod. If it fails, those bits are dropped, and
 # if the group is lost too, the mode is reduced as in mode_for_other_group.
+#
+# guard_owner follows keep_access, before the rename. With $GUARD, it exits if the mode $2 would
+# lock out the former owner of the file $1. It is the shell's form of locks_out.
 KEEP_ACCESS = compact(
     ACL
     + TRY_CHMOD
@@ -230,7 +236,13 @@ keep_access() {
   fi
   if [ -n "$M" ]; then mode=$M; else copy_acl "$1" "$2"; fi
 }
+guard_owner() {
+  [ -n "$lost" ] && [ -n "${GUARD:-}" ] || return 0
+  case ${owner%:*} in 0 | "${new_owner%:*}") return 0 ;; esac
+  case $(ls -ld "${1%/*}/") in d????w* | d???????w*) needed=4 ;; *) needed=6 ;; esac
+  [ $(((0${old%%:*} >> 6) & needed & ~((0$2 >> 3) | 0$2))) != 0 ] || return 0
 """
+    + f'echo "{_LOCKED_OUT}${{lost%:*}}" >&2; exit 90\n}}\n'
 )
 
 DIE = r"""
@@ -287,6 +299,30 @@ def owner_warning(path: str, owner: str) -> NamedWarning:
     )
 
 
+def locks_out(owner: str, old_mode: int, new_mode: int, *, in_shared_folder: bool) -> bool:
+    """Return whether ``owner`` loses access to a file if another account becomes its owner.
+
+    The account is taken to be in the file's group. In a shared folder, it need not write to the
+    file, because it can replace the file in turn.
+    """
+    needed = old_mode >> 6 & (0o4 if in_shared_folder else 0o6)
+    return owner not in ("root", "0") and bool(needed & ~(new_mode >> 3 | new_mode))
+
+
+def foreign_file_warning(path: str, owner: str, *, loses_access: bool) -> NamedWarning:
+    """Return the warning for a file that is about to be replaced without its ``owner``."""
+    problem = f"{path} belongs to {owner}, and only root could keep that owner when it is replaced"
+    effect = f", so {owner} would lose access" if loses_access else ""
+    text = f"{problem}{effect}: set become: true"
+    return Warn.OWNER_NOT_KEPT.saying(text, is_advisory=not loses_access)
+
+
+def expect_no_lockout(path: str, stderr: bytes) -> None:
+    """Raise :class:`LockoutError` if ``guard_owner`` has stopped a script."""
+    if found := re.search(f"(?m)^{_LOCKED_OUT}(.+)", stderr.decode("utf-8", "replace")):
+        raise LockoutError(foreign_file_warning(path, found[1], loses_access=True))
+
+
 def access_warnings(path: str, stderr: bytes) -> list[NamedWarning]:
     """Return the warnings in the error output of a script that has replaced files at ``path``."""
     _, has_lost_owner, rest = stderr.decode("utf-8", "replace").partition(_LOST_OWNER)
@@ -311,7 +347,7 @@ overwrite() (
 """
 
 # Renames $temporary over $path. If the owner cannot be kept, another account's private file is
-# refused, and any other new owner is reported.
+# refused, and so is what guard_owner forbids. Any other new owner is reported.
 REPLACE = compact(
     FLUSH
     + _STORE
@@ -324,6 +360,7 @@ if [ -n "$M" ]; then mode=$M chmod=chmod; else mode=644 chmod=try_chmod; fi
 if [ -n "$old" ]; then
   keep_access "$path" "$temporary" || exit 92
   [ -z "$lost" ] || [ "${new_owner%:*}" = "${owner%:*}" ] || [ -r "$path" ] || die "$foreign"
+  guard_owner "$path" "$mode"
 fi
 $chmod "$mode" "$temporary" || exit 92
 if ! mv -f -- "$temporary" "$path" 2>/dev/null &&

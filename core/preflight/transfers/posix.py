@@ -47,6 +47,7 @@ from preflight.scripting.posix import (
     SUM,
     TRY_CHMOD,
     access_warnings,
+    expect_no_lockout,
     mode_for_other_group,
     without_errno,
 )
@@ -339,8 +340,13 @@ class PosixFolders:
         octal = "" if mode is None else f"{mode:04o}"
         temporary = f"{posixpath.basename(staging)}/{part.name}"
         variables = f"P={quote(path)} T={temporary} S={part.size} M={octal}"
-        script = f"{PROLOGUE}{variables}\n({COMMIT}) && rmdir {quote(staging)}"
-        result = await self._ctx.exec(f"{script} || exit\n({then}) 2>/dev/null || :")
+        with self._ctx.guarding_owner() as is_guarded:
+            variables += f" GUARD={'1' if is_guarded else ''}"
+            tidy = f"rmdir {quote(staging)}"
+            failed = f'code=$?; {tidy} 2>/dev/null; exit "$code"'
+            script = f"{PROLOGUE}{variables}\n({COMMIT}) || {{ {failed}; }}\n{tidy}"
+            result = await self._ctx.exec(f"{script} || exit\n({then}) 2>/dev/null || :")
+            expect_no_lockout(path, result.stderr)
         expect(result, f"cannot write {path}", prefer=("./",))
         for warning in access_warnings(path, result.stderr):
             self._ctx.warn(warning)

@@ -24,6 +24,7 @@ def test_every_write_warns_about_the_owner_that_it_could_not_keep(tmp_path):
         path.write_text("old")
     for path in foreign:
         os.chown(path, 4242, 4242)
+        path.chmod(0o666)  # the owner keeps access, so nothing is refused
     tasks = [
         {"file": {"dest": f"{tmp_path}/small", "content": "new"}},
         {"file": {"dest": f"{tmp_path}/own", "content": "new"}},

@@ -21,7 +21,16 @@ from preflight.module_support.paths.inspection import (
 )
 from preflight.module_support.script_output import assign, expect
 from preflight.parsing.modes import RelativeMode, parse_mode
-from preflight.scripting.posix import FLUSH, KEEP_ACCESS, STAT, mode_for_other_group, owner_warning
+from preflight.scripting.posix import (
+    FLUSH,
+    KEEP_ACCESS,
+    STAT,
+    expect_no_lockout,
+    foreign_file_warning,
+    locks_out,
+    mode_for_other_group,
+    owner_warning,
+)
 from preflight.warnings import NamedWarning, Warn
 
 _HINT = "set become, or log in as root"
@@ -56,6 +65,7 @@ rm -f -- "$copy" && (umask 077; set -C; : >"$copy") || exit
 [ -O "$copy" ] || exit 0
 old=$(stat_of "$path") M=
 cat <"$path" >"$copy" && keep_access "$path" "$copy" && try_chmod "$mode" "$copy" || exit
+guard_owner "$path" "${final_mode:-$mode}"
 { flush "$copy" || :; } && mv -f -- "$copy" "$path" && echo taken
 """
 
@@ -71,22 +81,11 @@ def reserved_warning(path: str) -> NamedWarning:
 def foreign_file_warnings(
     path: str, owner: str, modes: tuple[int, int], ctx: TaskContext, *, in_shared_folder: bool
 ) -> list[NamedWarning]:
-    """Refuse to replace another account's file if that account would lose access to it.
-
-    ``modes`` are the old and the new one. The account is taken to be in the file's group. In a
-    shared folder, it need not write to the file, because it can replace the file in turn.
-    """
-    old, new = modes
-    needed = old >> 6 & (0o4 if in_shared_folder else 0o6)
-    loses_access = owner not in ("root", "0") and bool(needed & ~(new >> 3 | new))
+    """Refuse in the check what the write would refuse. ``modes`` are the old and the new one."""
+    loses_access = locks_out(owner, *modes, in_shared_folder=in_shared_folder)
     if not (loses_access or ctx.dry_run):
         return []  # an apply warns if the owner has really changed
-    problem = f"{path} belongs to {owner}, and only root could keep that owner when it is replaced"
-    effect = f", so {owner} would lose access" if loses_access else ""
-    text = f"{problem}{effect}: set become"
-    return unless_prepared(
-        Warn.OWNER_NOT_KEPT.saying(text, is_advisory=not loses_access), path, ctx
-    )
+    return unless_prepared(foreign_file_warning(path, owner, loses_access=loses_access), path, ctx)
 
 
 def executable_mode(mode: int) -> int:
@@ -258,12 +257,13 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
     def write_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
         """Return the warnings for a file that is about to be written."""
         return [
-            *self._owner_warnings(path, state, ctx),
+            *self.owner_warnings(path, state, ctx),
             *self.heir_warnings(path, state.heir),
             *link_warnings(path, state.real_path, ctx),
         ]
 
-    def _owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
+    def owner_warnings(self, path: str, state: PathState, ctx: TaskContext) -> list[NamedWarning]:
+        """Return the warning for a file that is about to be taken from another account."""
         if not state.is_foreign or self.owner is not None:
             return []
         modes = state.mode, state.mode if self.mode is None else self.mode
@@ -277,8 +277,12 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
         if not state.cannot_chmod:
             return
         path = state.real_path
-        variables = f"path={quote_path(path)}"
-        result = await ctx.exec(f"{FLUSH}{STAT}{KEEP_ACCESS}{variables}{_TAKE_OVER}")
+        final_mode = "" if self.mode is None else f"{self.mode:o}"
+        with ctx.guarding_owner() as is_guarded:
+            guard = "1" if is_guarded and self.owner is None else ""
+            variables = f"path={quote_path(path)} final_mode={final_mode} GUARD={guard}"
+            result = await ctx.exec(f"{FLUSH}{STAT}{KEEP_ACCESS}{variables}{_TAKE_OVER}")
+            expect_no_lockout(path, result.stderr)
         expect(result, f"cannot replace {path}, which belongs to {state.owner}")
         if result.text.strip() and self.owner is None:
             ctx.warn(owner_warning(path, state.owner))

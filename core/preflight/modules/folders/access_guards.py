@@ -11,6 +11,7 @@ from preflight.builtin_actions import folder_rules
 from preflight.interfaces.module import TaskContext
 from preflight.module_support.paths.inspection import parse_path, path_script, unless_prepared
 from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
+from preflight.module_support.script_output import expect
 from preflight.redaction import is_private_mode
 from preflight.sources.private import private_among
 from preflight.system.listing import first_few
@@ -27,7 +28,7 @@ async def access_warnings(
     """Return what speaks against the permissions that the plan's files would get."""
     if dest.naming in ("fat", "windows"):
         return []
-    warnings = _owner_warnings(goal, dest, plan.steps.moves, permissions, ctx)
+    warnings = await _owner_warnings(goal, dest, plan.steps.moves, permissions, ctx)
     is_on_show = folder_rules(goal.path).is_public and ctx.builtin_inputs is not None
     if permissions.mode is not None or is_on_show or not (copies := plan.public_copies):
         return warnings
@@ -68,16 +69,15 @@ async def _private_sources(
     return [name for name in names if items[name].source in private]
 
 
-def _owner_warnings(
+async def _owner_warnings(
     goal: Goal, dest: Tree, written: Collection[str], permissions: Permissions, ctx: TaskContext
 ) -> list[NamedWarning]:
     """Refuse the first file whose owner would lose access. The update warns of the others."""
-    uid = ctx.target.account.uid
-    if uid <= 0 or ctx.become or permissions.owner:
+    replaced = {n: old for n in written if (old := dest.entries.get(n)) and old.kind == "file"}
+    if permissions.owner or not replaced or (uid := await _writer_uid(ctx)) <= 0:
         return []
-    for name in written:
-        old = dest.entries.get(name)
-        if old is None or old.kind != "file" or old.uid == str(uid):
+    for name, old in replaced.items():
+        if old.uid == str(uid):
             continue
         folder = dest.entries.get(parent_of(name)) or dest
         modes = old.mode, old.mode if permissions.mode is None else permissions.mode
@@ -87,3 +87,14 @@ def _owner_warnings(
         if any(not warning.is_advisory for warning in found):
             return found
     return []
+
+
+async def _writer_uid(ctx: TaskContext) -> int:
+    """Return the ID of the account that the task runs as, or -1 if it is unknown."""
+    if ctx.become is None:
+        return ctx.target.account.uid
+    if ctx.become.user == "root":
+        return 0
+    result = await ctx.exec("id -u", short=True)
+    expect(result, f"cannot look up {ctx.become.user}")
+    return int(result.text)

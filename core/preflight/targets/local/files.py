@@ -13,8 +13,15 @@ from pathlib import Path
 from typing import IO, BinaryIO
 
 from preflight.interfaces.target import Sink
-from preflight.interfaces.transfers import current_meter
-from preflight.scripting.posix import OWNER_ERROR, chmod_error, mode_for_other_group, owner_warning
+from preflight.interfaces.transfers import LockoutError, current_meter
+from preflight.scripting.posix import (
+    OWNER_ERROR,
+    chmod_error,
+    foreign_file_warning,
+    locks_out,
+    mode_for_other_group,
+    owner_warning,
+)
 from preflight.system.atomic import BINARY, sync_directory
 from preflight.system.threads import stop_if_cancelled
 from preflight.targets.posix.files import foreign_temporaries
@@ -55,6 +62,8 @@ def write_file(upload: Upload, temporary_name: str, mode: int | None) -> None:
             file.flush()  # a later write would clear the setuid bit
             _set_permissions(temporary, mode, destination, old)
             _sync(file)
+        if old is not None and current_meter().guards_owner:
+            _guard_owner(upload.path, old, Path(temporary))
         stop_if_cancelled()
         _replace(temporary, destination, mode)
     finally:
@@ -62,6 +71,16 @@ def write_file(upload: Upload, temporary_name: str, mode: int | None) -> None:
     sync_directory(destination.parent)
     if old is not None and _owner(old) != _owner(destination.stat()):
         current_meter().warnings.append(owner_warning(upload.path, _owner(old)))
+
+
+def _guard_owner(path: str, old: os.stat_result, temporary: Path) -> None:
+    """Raise if the owner of the ``old`` file could not use the file that is to replace it."""
+    new = temporary.stat()
+    if new.st_uid == old.st_uid:
+        return
+    is_shared = bool(temporary.parent.stat().st_mode & (stat.S_IWGRP | stat.S_IWOTH))
+    if locks_out(str(old.st_uid), old.st_mode, new.st_mode, in_shared_folder=is_shared):
+        raise LockoutError(foreign_file_warning(path, str(old.st_uid), loses_access=True))
 
 
 def _owner(status: os.stat_result) -> str:

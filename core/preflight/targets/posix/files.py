@@ -29,6 +29,7 @@ from preflight.scripting.posix import (
     access_warnings,
     chmod_error,
     compact,
+    expect_no_lockout,
     without_errno,
 )
 from preflight.system.patterns import lazy_pattern
@@ -330,6 +331,7 @@ def write_variables(upload: Upload, mode: int | None, temporary: str) -> dict[st
         "S": str(upload.size),
         "TEXT": "",
         "Z": "",
+        "GUARD": "1" if current_meter().guards_owner else "",
     }
 
 
@@ -348,6 +350,7 @@ def read_variables(path: str, limit_bytes: int | None) -> dict[str, str]:
 def check_exit(code: int | None, stderr: bytes, verb: str, path: str) -> None:
     """Raise :class:`TargetError` if a file script failed, and pass on its warnings."""
     if code != 0:
+        expect_no_lockout(path, stderr)
         # The reason comes last, as in "cat: /x: No such file or directory".
         lines = without_errno(stderr.decode("utf-8", "replace")).strip().splitlines()
         reason = lines[-1].rpartition(": ")[2] if lines else f"exit code {code}"
