@@ -322,7 +322,7 @@ async def test_line_cache_is_bounded(console: Opener) -> None:
         for _ in range(40):
             await ui.press("pagedown")
         await ui.sees("line 1")
-        strips = view._strips  # pyright: ignore[reportPrivateUsage]
+        strips = view._painted.lines  # pyright: ignore[reportPrivateUsage]
         assert len(strips) <= 512
 
 

@@ -153,16 +153,16 @@ class LogViewer(Dialog[None]):
             self.dismiss()
 
     def action_find(self) -> None:
-        view = self._pane.save()
+        view, earlier_search = self._pane.save(), self._pane.find
 
         def search(text: str | None) -> None:
-            if view.reader is self._text:  # else the earlier lines were dropped meanwhile
+            if view.state.reader is self._text:  # else the earlier lines were dropped meanwhile
                 self._pane.restore(view)
             if text is not None:
                 self._pane.search(text)
                 self._scan()
 
-        query = view.find.needle if view.find else ""
+        query = earlier_search.needle if earlier_search else ""
         prompt = SearchPrompt("find", "text or a pattern; up recalls", query, search)
         self._home.app.push_screen(prompt, search)
 

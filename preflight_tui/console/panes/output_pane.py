@@ -4,19 +4,7 @@ A task's output can be very long, so the pane never holds all of it. The *reader
 the run's record on demand, and an optional *filter* selects some of them. Filtering and searching
 proceed in small slices (:meth:`OutputPane.advance`), so that keys stay responsive.
 
-Three kinds of position are used:
-
-- A *line* is an index into ``lines``, which is the filter if there is one, or else the reader.
-- An *origin* is an index into the reader. Marks, the selection and the *hit*, which is the current
-  match of a search, are stored as origins, so that they survive changes in the filtered list.
-- A *row*, or ``y``, is a position on the screen. A wrapped line has a *piece* on each of its rows,
-  and the viewport maps rows to pieces.
-
-Nothing moves the reader unless they ask for it. Before a change of the filter, the size or the
-wrapping, the pane chooses an *anchor*: the line that was last selected if it is in view, or else
-the top line of a paused log. Afterwards it scrolls that line back to its row, which may have to
-wait until the filter has scanned that far, or until the pane has a size. The anchor lasts until
-the operator moves, so that undoing a change restores the view exactly.
+``output_state.py`` defines the pane's states, and its coordinates: origins, lines and rows.
 """
 
 from __future__ import annotations
@@ -25,11 +13,10 @@ from collections import OrderedDict
 from collections.abc import Callable
 from copy import copy
 from datetime import UTC, tzinfo
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from rich.segment import Segment
 from textual import events
-from textual.geometry import Size
 from textual.message import Message
 from textual.selection import Selection
 from textual.strip import Strip
@@ -54,7 +41,17 @@ from preflight_tui.console.panes.output_selection import (
     as_written,
     with_overlay,
 )
-from preflight_tui.console.panes.viewport import Position, Viewport
+from preflight_tui.console.panes.output_state import (
+    NOWHERE,
+    Anchor,
+    Finding,
+    Line,
+    ViewState,
+    WaitingKeys,
+    WiderSearch,
+    Y,
+)
+from preflight_tui.console.panes.viewport import Viewport
 from preflight_tui.views.logs.log import Lines, LogReader, LogRow
 from preflight_tui.views.logs.search import Filter, Search
 from preflight_tui.views.run_screens.action_log import ActionLog
@@ -66,44 +63,24 @@ _MIN_WIDTH_FOR_TIME = 48  # in a narrower pane, timestamps would leave too littl
 _MIN_WIDTH_FOR_CLOCK = 84  # in a narrower pane, they show only on request
 
 
-class WiderSearch(Protocol):
-    """A search that goes beyond the pane's lines, and so counts and steps in its place."""
-
-    @property
-    def is_ready(self) -> bool: ...
-
-    def label(self, pane: OutputPane) -> str: ...
-
-    def step(self, pane: OutputPane, direction: int) -> None: ...
-
-
-class Anchor(NamedTuple):
-    """A piece of a line, and the row at which to show it. Without a row, it is centred."""
-
-    origin: int
-    piece: int = 0
-    y: int | None = None
-    was_following: bool = False
-
-
 class SavedView(NamedTuple):
-    """The reader's place: the position, the search, the filter and the selection."""
+    """The operator's place: the position, the search, the filter and the selection."""
 
-    reader: LogReader | None
-    filter: Filter | None
+    state: ViewState
     viewport: Viewport
-    size: Size
-    anchor: Anchor | None
-    is_placing: bool
-    x_offset: int
-    find: Search | None
-    wider: WiderSearch | None
-    is_seeking: bool
-    hit: int
-    selected: SelectedLines | None
-    last_selected: int
-    followed_at: list[Position]
-    mark: int
+
+
+class _Painted:
+    """What the pane last displayed, so that it repaints and reports only what has changed."""
+
+    def __init__(self) -> None:
+        self.lines: OrderedDict[tuple[Line, int], WrappedLine] = OrderedDict()
+        """The recently wrapped lines, by line and width."""
+        self.rows: dict[Y, Strip] = {}
+        self.length = 0
+        self.revision = 0
+        self.mode = False, True
+        """Whether there was a selection, and whether the view followed."""
 
 
 class OutputPane(Pane, can_focus=True):
@@ -120,60 +97,63 @@ class OutputPane(Pane, can_focus=True):
         super().__init__(id=id)
         self.viewport = Viewport(lambda line: len(self._line(line).strips))
         self.wrap = True
-        self._chosen_time = ""
-        self.find: Search | None = None
-        self.wider: WiderSearch | None = None
-        self.filter: Filter | None = None
         self.subject = "Output"
         self.empty = ""
         self.start_at = 0.0
         self.has_ended = False
         """Whether no more lines can arrive, so that there is nothing to follow."""
-        self.reader: LogReader | None = None
-        """The unfiltered source of lines."""
-        # These three are origins, since a rewritten line can renumber the filtered lines.
-        self._hit = -1
-        self._selected: SelectedLines | None = None
-        self._last_selected = -1  # outlasts the selection, which Escape ends before the filter
-        self._anchor: Anchor | None = None
-        self._is_placing = False  # the view has yet to settle on the anchor
-        self._fitted_size: Size = Size(0, 0)
-        self._is_seeking = False  # a new search has yet to show its first match
-        self._early_steps: list[int] = []  # presses of n and N that wait for the scan
         self.margin: Callable[[LogRow, int], str] = lambda _row, _width: ""
         """Returns what stands between a line's time and its kind, in a pane of a given width."""
-        self._followed_at: list[Position] = []  # the view when a selection ended its following
-        self._mode = False, True  # whether there is a selection, and whether it follows
         self._zone = zone
-        self._x_offset = 0
-        self._mark = -1
-        self._mark_jump_pending = False
-        self._strips: OrderedDict[tuple[int, int], WrappedLine] = OrderedDict()
-        self._painted: dict[int, Strip] = {}
-        self._length = 0
-        self._revision: int = 0
+        self._chosen_time = ""
+        self._state = ViewState()
+        self._waiting = WaitingKeys()
+        self._painted = _Painted()
+
+    @property
+    def reader(self) -> LogReader | None:
+        """The unfiltered source of lines."""
+        return self._state.reader
+
+    @property
+    def filter(self) -> Filter | None:
+        return self._state.filter
 
     @property
     def lines(self) -> Lines | None:
         """The lines to display, after any filter."""
-        return self.filter if self.filter is not None else self.reader
+        return self._state.lines
 
     @property
-    def hit(self) -> int:
-        """The line of the current match, or -1."""
-        return self.lines.nearest(self._hit) if self.lines and self._hit >= 0 else -1
+    def find(self) -> Search | None:
+        """The search of the pane's own lines."""
+        return self._state.finding.search
+
+    @property
+    def wider(self) -> WiderSearch | None:
+        return self._state.finding.wider
+
+    @wider.setter
+    def wider(self, search: WiderSearch | None) -> None:
+        self._state.finding.wider = search
+
+    @property
+    def hit(self) -> Line:
+        """The line of the current match, or ``NOWHERE``."""
+        origin = self._state.finding.hit
+        return self.lines.nearest(origin) if self.lines and origin != NOWHERE else NOWHERE
 
     @property
     def selected(self) -> SelectedLines | None:
         """The selected lines, if any."""
-        if self._selected is None or not self.lines or self._awaits_filter:
+        origins = self._state.selecting.origins
+        if origins is None or not self.lines or self._state.awaits_filter:
             return None
-        nearest = self.lines.nearest
-        return SelectedLines(nearest(self._selected.anchor), nearest(self._selected.cursor))
+        return SelectedLines(*map(self.lines.nearest, origins))
 
     def unselect(self) -> None:
         """End the selection, but not the search."""
-        self._selected, self._last_selected = None, -1
+        self._state.selecting.forget()
         self.update_lines(force=True)
 
     @property
@@ -187,127 +167,86 @@ class OutputPane(Pane, can_focus=True):
         self.subject = subject
         if reader is self.reader:
             return
-        if reader is not None and self.reader is not None and reader.has_lines_of(self.reader):
-            self.reader = reader  # the bridge has dropped the old one from its cache
+        state = self._state
+        if reader is not None and state.reader is not None and reader.has_lines_of(state.reader):
+            state.reader = reader  # the bridge has dropped the old one from its cache
             return
-        text = self.filter.text if self.filter is not None else ""
-        self.reader = reader
-        self.filter = Filter(reader, text) if reader is not None and text else None
-        self._mark, self._mark_jump_pending, self._last_selected = -1, False, -1
-        self._drop_anchor()
-        self.viewport.edge(at_end=True)
+        text = state.filter_text
+        state.reader = reader
+        state.filter = Filter(reader, text) if reader is not None and text else None
+        state.last_mark = NOWHERE
+        state.selecting.forget()
+        self._waiting = WaitingKeys()
+        self._follow_end()
         self.search("")
 
     def set_filter(self, text: str) -> None:
-        """Filter the lines by a query, keeping the reader's place. "" removes the filter."""
+        """Filter the lines by a query, keeping the operator's place. "" removes the filter."""
+        state = self._state
         text = text if text.strip() else ""
-        if self.reader is None or text == (self.filter.text if self.filter is not None else ""):
+        if state.reader is None or text == state.filter_text:
             return
         self._hold_place()
-        self.filter = Filter(self.reader, text) if text else None
-        if self._anchor and self._anchor.was_following and not self._shows(self._anchor.origin):
-            self._drop_anchor()
-            self.viewport.edge(at_end=True)
-        if self._selected is not None:  # a range would gain or lose lines
-            cursor = self._selected.cursor
-            self._selected = SelectedLines(cursor, cursor) if self._shows(cursor) else None
-        if not self._shows(self._hit):
-            self._hit = -1
-        if self.find is not None:
-            self.find = Search(
-                self.reader if self.filter is None else self.filter, self.find.needle
-            )
-        self.wider, self._is_seeking, self._mark_jump_pending = None, False, False
-        self._followed_at = []
+        state.set_filter(text)
+        anchor = state.place.anchor
+        if anchor and anchor.was_following and not state.shows(anchor.origin):
+            self._follow_end()
+        self._waiting.next_mark = False
         self.redraw()
-
-    def _shows(self, origin: int) -> bool:
-        """Return whether a line passes the filter."""
-        return origin >= 0 and (self.filter is None or self.filter.shows(origin))
 
     def _hold_place(self) -> None:
         """Choose the anchor, before a change after which the rows will show other lines."""
-        shown, lines = self.viewport.shown, self.lines
-        if shown and lines and not self._is_placing:
-            origins = [lines.origin(line) for line, _ in shown]
-            if self._last_selected in origins:
-                if self._anchor is None or self._anchor.origin != self._last_selected:
-                    y = origins.index(self._last_selected)
-                    self._anchor = Anchor(self._last_selected, shown[y][1], y, self.viewport.follow)
-            elif self._anchor is None and not self.viewport.follow:
-                self._anchor = Anchor(origins[0], shown[0][1], 0)
-        self._is_placing = self._anchor is not None
-        if self._is_placing:
-            self.viewport.follow = False
+        place, lines, viewport = self._state.place, self.lines, self.viewport
+        if not place.pending:
+            rows = [(lines.origin(line), piece) for line, piece in viewport.shown] if lines else []
+            place.hold(rows, self._state.selecting.last, is_following=viewport.follow)
+        if place.pending:
+            viewport.follow = False
 
-    def _drop_anchor(self) -> None:
-        self._anchor, self._is_placing = None, False
-
-    @property
-    def _awaits_filter(self) -> bool:
-        """Whether the filter has yet to reach the anchor. Until then, no line is shown."""
-        if not self._is_placing or self._anchor is None or self.filter is None:
-            return False
-        return not self.filter.done and self.filter.scanned_lines <= self._anchor.origin
+    def _follow_end(self) -> None:
+        self._state.place.release()
+        self.viewport.edge(at_end=True)
 
     def _place(self, anchor: Anchor, lines: Lines) -> None:
         """Scroll the anchor to its row, or to the middle if the pane has no such row."""
+        place = self._state.place
         line, (width, height) = lines.nearest(anchor.origin), self.size
         strips = self._line(line).strips
         piece = min(anchor.piece, len(strips) - 1) if lines.origin(line) == anchor.origin else 0
         above = anchor.y
         if above is None or line == self.hit:
             hit_piece, start, end = find_styled(strips, self.named_style(HIT_NOW))
-            if start < self._x_offset or end > self._x_offset + width:
-                self._x_offset = max(0, start - width // 2)
+            if start < place.x_offset or end > place.x_offset + width:
+                place.x_offset = max(0, start - width // 2)
             above = None if above is None else above + hit_piece - piece
             piece = hit_piece
         if above is None or not 0 <= above < height:
             above = height // 2
         self.viewport.go_to(line, piece, above=above)
-        self.viewport.fit(self._length, height)
-        if self.filter is not None and not self.filter.done:
+        self.viewport.fit(self._painted.length, height)
+        if self._state.is_filtering:
             return
-        self._is_placing, self._anchor = False, anchor._replace(was_following=False)
-        if anchor.was_following and self.viewport.last == self._length - 1:
-            self._drop_anchor()
-            self.viewport.edge(at_end=True)
+        place.settle(anchor)
+        if anchor.was_following and self.viewport.last == self._painted.length - 1:
+            self._follow_end()
 
     def search(self, needle: str, *, wider: WiderSearch | None = None) -> None:
         """Find ``needle``; an empty one ends the search."""
-        self._hit, self.wider, self._selected = -1, wider, None
-        self.find = Search(self.lines, needle) if needle and self.lines is not None else None
-        self._is_seeking, self._early_steps = self.find is not None, []
+        search = Search(self.lines, needle) if needle and self.lines is not None else None
+        self._state.finding = Finding(search, wider, is_seeking=search is not None)
+        self._state.selecting.origins = None
+        self._waiting.hit_steps = []
         self.redraw()
 
     def save(self) -> SavedView:
         """Return what :meth:`restore` needs."""
-        return SavedView(
-            reader=self.reader,
-            filter=self.filter,
-            viewport=copy(self.viewport),
-            size=self._fitted_size,
-            anchor=self._anchor,
-            is_placing=self._is_placing,
-            x_offset=self._x_offset,
-            find=self.find,
-            wider=self.wider,
-            is_seeking=self._is_seeking,
-            hit=self._hit,
-            selected=self._selected,
-            last_selected=self._last_selected,
-            followed_at=self._followed_at,
-            mark=self._mark,
-        )
+        return SavedView(self._state.copy(), copy(self.viewport))
 
     def restore(self, view: SavedView) -> None:
         """Put the view back as it was, in this pane or in another."""
-        self.reader, self.filter, self._x_offset = view.reader, view.filter, view.x_offset
+        self._state = view.state.copy()
         self.viewport.assume(view.viewport)
-        self._fitted_size, self._anchor, self._is_placing = view.size, view.anchor, view.is_placing
-        self.find, self.wider, self._is_seeking = view.find, view.wider, view.is_seeking
-        self._hit, self._selected, self._last_selected = view.hit, view.selected, view.last_selected
-        self._followed_at, self._mark, self._early_steps = view.followed_at, view.mark, []
+        self._waiting.hit_steps = []
         if self.is_mounted:
             self.redraw()
 
@@ -316,40 +255,34 @@ class OutputPane(Pane, can_focus=True):
         self.wrap, self._chosen_time = other.wrap, other._chosen_time
         self.restore(other.save())
 
-    def select(self, line: int, *, extend: bool = False) -> None:
+    def select(self, line: Line, *, extend: bool = False) -> None:
         """Select a line, or all up to it, and bring it into view."""
         if self.selected is None:
-            self._followed_at = self.viewport.shown if self.viewport.follow else []
-        line = max(0, min(line, self._length - 1))
-        self._drop_anchor()
+            self._state.selecting.followed_at = self.viewport.shown if self.viewport.follow else []
+        line = max(0, min(line, self._painted.length - 1))
+        self._state.place.release()
         self.viewport.reveal(line, self.size.height)
         self._set_selection(line, extend=extend)
         self.update_lines(force=True)
 
-    def _set_selection(self, line: int, *, extend: bool = False) -> None:
+    def _set_selection(self, line: Line, *, extend: bool = False) -> None:
         if not self.lines or line < 0:
             return
-        before, cursor = self._selected, self.lines.origin(line)
-        self._selected = SelectedLines(before.anchor if before and extend else cursor, cursor)
-        self._last_selected = cursor
+        self._state.selecting.move_to(self.lines.origin(line), extend=extend)
         if self.text_selection is not None:  # a drag, which the copy key would prefer
             self.screen.clear_selection()
 
     def end_selection(self) -> None:
         """End the selection and the search. Follow again if only selecting had stopped that."""
-        if (
-            self.find is None
-            and self._followed_at
-            and self._followed_at[:1] == self.viewport.shown[:1]
-        ):
-            self._drop_anchor()
-            self.viewport.edge(at_end=True)
+        followed_at = self._state.selecting.followed_at
+        if self.find is None and followed_at and followed_at[:1] == self.viewport.shown[:1]:
+            self._follow_end()
         self.search("")
 
     @property
     def is_busy(self) -> bool:
         """Whether a filter or search still has work to do."""
-        if self._early_steps:
+        if self._waiting.hit_steps:
             return True
         return any(scan is not None and not scan.done for scan in (self.filter, self.find))
 
@@ -359,27 +292,24 @@ class OutputPane(Pane, can_focus=True):
             renumberings = self.filter.renumberings
             self.filter.step(more)
             if self.filter.renumberings != renumberings and self.find is not None:
-                self.find = Search(self.filter, self.find.needle)  # its matches have moved
+                # The search's matches have moved.
+                self._state.finding.search = Search(self.filter, self.find.needle)
             self.update_lines(force=not len(self.filter))  # refresh the placeholder
-            if self._mark_jump_pending and self.filter.done:
+            if self._waiting.next_mark and self.filter.done:
                 self.next_mark()
         if self.find is not None and not self.find.done:
             self.find.step(more)
             if self.find.done:  # painting each count on the way would take as long as the scan
                 self._update_border()
-        if self._is_seeking and (line := self._first_match()) is not None:
+        if self._state.finding.is_seeking and (line := self._first_match()) is not None:
             self.show_hit(line)
-        steps, self._early_steps = self._early_steps, []
+        steps, self._waiting.hit_steps = self._waiting.hit_steps, []
         for direction in steps:
             self.action_hit(direction)
 
-    def _first_match(self) -> int | None:
+    def _first_match(self) -> Line | None:
         """Return the newest match if following, or else the first from the top row on."""
-        if (
-            self.find is None
-            or not self.find.count
-            or not (self.filter is None or self.filter.done)
-        ):
+        if self.find is None or not self.find.count or self._state.is_filtering:
             return None
         if self.viewport.follow:
             return self.find.next_match(0, newer=False)
@@ -387,33 +317,36 @@ class OutputPane(Pane, can_focus=True):
 
     def redraw(self) -> None:
         """Discard the cached lines and repaint."""
-        self._strips.clear()
+        self._painted.lines.clear()
         self.update_lines(force=True)
 
     def update_lines(self, *, force: bool = False) -> None:
         """Repaint the rows that changed since the last call."""
-        if self.size != self._fitted_size:
-            self._fitted_size, force = self.size, True
+        state, painted, lines = self._state, self._painted, self.lines
+        if self.size != state.place.size:
+            state.place.size, force = self.size, True
             if not self.viewport.follow:
                 self._hold_place()
-        length = 0 if self.lines is None or self._awaits_filter else len(self.lines)
-        if self.lines is not None and self.lines.revision != self._revision:
-            if self.lines.rewritten_since(self._revision):
-                self._strips.clear()
+        length = 0 if lines is None or state.awaits_filter else len(lines)
+        if lines is not None and lines.revision != painted.revision:
+            if lines.rewritten_since(painted.revision):
+                painted.lines.clear()
                 force = True
-            self._revision = self.lines.revision
-        if length != self._length or force or self._is_placing:
-            self._length = length
-            if self._is_placing and self._anchor and self.lines and length and self.size.area:
-                self._place(self._anchor, self.lines)
+            painted.revision = lines.revision
+        anchor = state.place.pending
+        if length != painted.length or force or anchor:
+            painted.length = length
+            if anchor and lines and length and self.size.area:
+                self._place(anchor, lines)
             self.viewport.fit(length, self.size.height)
             if self.viewport.follow and self.viewport.shown and not self._is_selection_visible:
-                self._selected = None  # new output has pushed it away
-            if (mode := (self._selected is not None, self.viewport.follow)) != self._mode:
-                self._mode = mode
+                state.selecting.origins = None  # new output has pushed it away
+            mode = state.selecting.origins is not None, self.viewport.follow
+            if mode != painted.mode:
+                painted.mode = mode
                 self.post_message(self.ModeChanged())
-            width, painted = self.size.width, self._painted.items()
-            self.repaint_rows([y for y, old in painted if self._visible(y, width) != old])
+            width, rows = self.size.width, painted.rows.items()
+            self.repaint_rows([y for y, old in rows if self._visible(y, width) != old])
         self._update_border()
 
     def _update_border(self) -> None:
@@ -425,7 +358,7 @@ class OutputPane(Pane, can_focus=True):
         if self.selected is not None and self.selected != (self.hit, self.hit):
             parts.append(f"{len(self.selected.lines)} selected")
         follow = self.viewport.follow
-        if (below := self._length - self.viewport.last - 1) > 0 and not follow:
+        if (below := self._painted.length - self.viewport.last - 1) > 0 and not follow:
             parts.append(f"{below} below")
         paused = clickable(f"paused, {self.key('log.follow')} follows", "", "log.follow")
         hints = [self.hint("run.unfold", "steps")] if isinstance(self.reader, ActionLog) else []
@@ -452,7 +385,7 @@ class OutputPane(Pane, can_focus=True):
     def action_horizontal(self, direction: int) -> None:
         """Scroll sideways, unless the lines are wrapped."""
         if not self.wrap:
-            self._x_offset = max(0, self._x_offset + direction * 16)
+            self._state.place.x_offset = max(0, self._state.place.x_offset + direction * 16)
             self.refresh()
 
     def action_page(self, direction: int) -> None:
@@ -465,8 +398,8 @@ class OutputPane(Pane, can_focus=True):
     def action_edge(self, direction: int) -> None:
         """Go to the first line, or to the last one and follow. A selection goes along."""
         had_selection = self.selected is not None
-        self._drop_anchor()
-        self._last_selected = -1
+        self._state.place.release()
+        self._state.selecting.last = NOWHERE
         self.viewport.edge(at_end=direction > 0)
         self.update_lines(force=True)
         if had_selection:
@@ -480,10 +413,10 @@ class OutputPane(Pane, can_focus=True):
         """Go to the next or previous match, as soon as the scan can tell which one that is."""
         if self.find is None:
             return
-        is_filtered = self.filter is None or self.filter.done
+        is_filtered = not self._state.is_filtering
         is_scanned = self.find.has_reached_start and (self.filter is None or self.find.done)
         if not (is_filtered and is_scanned and (self.wider is None or self.wider.is_ready)):
-            self._early_steps.append(direction)
+            self._waiting.hit_steps.append(direction)
         elif self.wider is not None:
             self.wider.step(self, direction)
         elif (line := self.next_hit(direction)) is not None:
@@ -495,7 +428,7 @@ class OutputPane(Pane, can_focus=True):
         is_selected = self.selected is None or self.selected.cursor == self.hit
         return is_selected and self.viewport.first <= self.hit <= self.viewport.last
 
-    def next_hit(self, direction: int) -> int | None:
+    def next_hit(self, direction: int) -> Line | None:
         """Return the next or previous match from where the operator is, wrapping around."""
         if self.find is None:
             return None
@@ -507,15 +440,15 @@ class OutputPane(Pane, can_focus=True):
             start = self.viewport.first - 1 if direction > 0 else self.viewport.last + 1
         return self.find.next_match(start, newer=direction > 0)
 
-    def show_hit(self, line: int) -> None:
+    def show_hit(self, line: Line) -> None:
         """Make a line the current match."""
-        self._hit = self.lines.origin(line) if self.lines else -1
-        self._is_seeking = False
+        self._state.finding.hit = self.lines.origin(line) if self.lines else NOWHERE
+        self._state.finding.is_seeking = False
         self.show_selected(line)
 
-    def show_selected(self, line: int) -> None:
+    def show_selected(self, line: Line) -> None:
         """Select a line and centre it."""
-        self._followed_at = []
+        self._state.selecting.followed_at = []
         self._set_selection(line)
         self.go_to(line)
 
@@ -527,43 +460,44 @@ class OutputPane(Pane, can_focus=True):
         origins = [self.lines.origin(line) for line in chosen]
         for origin in set(origins).difference(self.reader.marks) or origins:
             self.reader.mark(origin)
-        self._mark = origins[-1]
+        self._state.last_mark = origins[-1]
         self.redraw()
 
     def next_mark(self) -> None:
         """Go to the next mark, wrapping around. Deferred until a running filter finishes."""
-        self._mark_jump_pending = self.filter is not None and not self.filter.done
+        self._waiting.next_mark = self._state.is_filtering
         marks = self.reader.marks if self.reader is not None else []
-        if self._mark_jump_pending or not self.lines or not marks:
+        if self._waiting.next_mark or not self.lines or not marks:
             return
-        self._mark = next((mark for mark in marks if mark > self._mark), marks[0])
+        state = self._state
+        state.last_mark = next((mark for mark in marks if mark > state.last_mark), marks[0])
         show = self.go_to if self.selected is None else self.show_selected
-        show(self.lines.nearest(self._mark))
+        show(self.lines.nearest(state.last_mark))
 
-    def go_to(self, line: int) -> None:
+    def go_to(self, line: Line) -> None:
         """Centre a line, or the current match within it."""
         if self.lines:
-            self._anchor, self._is_placing = Anchor(self.lines.origin(line)), True
+            self._state.place.aim(Anchor(self.lines.origin(line)))
             self.viewport.follow = False
         self.redraw()
 
     def rewrap(self) -> None:
-        """Wrap the lines again, keeping the reader's place."""
+        """Wrap the lines again, keeping the operator's place."""
         if not self.viewport.follow:
             self._hold_place()
         self.redraw()
 
     def toggle_follow(self) -> None:
         """Start or stop following the end of the output."""
-        self._drop_anchor()
+        self._state.place.release()
         self.viewport.toggle_follow()
         if self.viewport.follow:
-            self._selected, self._last_selected = None, -1
+            self._state.selecting.forget()
         self.update_lines(force=True)
 
     def toggle_wrap(self) -> None:
         """Toggle line wrapping."""
-        self.wrap, self._x_offset = not self.wrap, 0
+        self.wrap, self._state.place.x_offset = not self.wrap, 0
         self.rewrap()
 
     def next_time(self) -> None:
@@ -571,14 +505,14 @@ class OutputPane(Pane, can_focus=True):
         self._chosen_time = TIMES[(TIMES.index(self.time) + 1) % len(TIMES)]
         self.rewrap()
 
-    def render_line(self, y: int) -> Strip:
+    def render_line(self, y: Y) -> Strip:
         """Paint a line of the window."""
-        strip = self._painted[y] = self._visible(y, self.size.width)
+        strip = self._painted.rows[y] = self._visible(y, self.size.width)
         return strip
 
-    def _visible(self, y: int, width: int) -> Strip:
+    def _visible(self, y: Y, width: int) -> Strip:
         if y >= len(self.viewport.shown):
-            if self._length:
+            if self._painted.length:
                 return self.blank(width)
             # Always wrap: on a narrow screen, a failure's reason appears only here.
             clear = self.hint(self.BACK_KEY, "clears the filter.", "muted")
@@ -592,14 +526,18 @@ class OutputPane(Pane, can_focus=True):
             strip = Strip.join([stamped, strip.crop(len(stamp))])
         if (selection := self.text_selection) is not None:
             strip = self._drag(selection).highlight(strip, y)
-        start = 0 if self.wrap else self._x_offset
+        start = self._left_edge
         strip = strip.crop_extend(start, start + width, self.named_style(""))
         if self.selected is not None and line in self.selected.lines:
             strip = with_overlay(strip, self.panel_style())
         return strip.apply_offsets(0, y)
 
+    @property
+    def _left_edge(self) -> int:
+        return 0 if self.wrap else self._state.place.x_offset
+
     def _drag(self, selection: Selection) -> Drag:
-        return Drag(selection, self.viewport.shown, self._line, 0 if self.wrap else self._x_offset)
+        return Drag(selection, self.viewport.shown, self._line, self._left_edge)
 
     def get_selection(self, selection: Selection) -> tuple[str, str] | None:
         """Return the text under a drag."""
@@ -630,7 +568,7 @@ class OutputPane(Pane, can_focus=True):
 
     def notify_style_update(self) -> None:
         """Discard the cached lines after a style change."""
-        self._strips.clear()
+        self._painted.lines.clear()
         super().notify_style_update()
 
     def on_resize(self) -> None:
@@ -649,7 +587,7 @@ class OutputPane(Pane, can_focus=True):
         return selected is not None and view.first <= selected.cursor <= view.last
 
     @property
-    def _current_line(self) -> int:
+    def _current_line(self) -> Line:
         """The line that a key acts on if none is selected."""
         return self.viewport.last if self.viewport.follow else self.viewport.first
 
@@ -657,21 +595,21 @@ class OutputPane(Pane, can_focus=True):
         if event is not None:
             event.stop()
         if self.viewport.shown:
-            self._drop_anchor()
-        self.viewport.scroll(by, self._length)
+            self._state.place.release()
+        self.viewport.scroll(by, self._painted.length)
         self.update_lines(force=True)
 
     def _stamp(self, ts: str) -> str:
         time = self.time if self.size.width >= _MIN_WIDTH_FOR_TIME else "off"
         return stamp_text(ts, time, self._zone, self.start_at)
 
-    def _line(self, line: int) -> WrappedLine:
+    def _line(self, line: Line) -> WrappedLine:
         """Return a line, wrapped and styled for the current width. Recent lines are cached."""
         width = self.size.width
         key = (line, width)
-        strips = self._strips.get(key)
+        strips = self._painted.lines.get(key)
         if strips is not None:
-            self._strips.move_to_end(key)
+            self._painted.lines.move_to_end(key)
             return strips
         lines, reader = self.lines, self.reader
         assert lines is not None and reader is not None  # noqa: PT018
@@ -691,13 +629,13 @@ class OutputPane(Pane, can_focus=True):
                 row = with_marked_text(row, above)
         strips = row_strips(self, row, stamp, hit, available=available, marked=marked)
         if row.kind != "missing":
-            self._strips[key] = strips
-            if len(self._strips) > _MAX_CACHED_LINES:
-                self._strips.popitem(last=False)
+            self._painted.lines[key] = strips
+            if len(self._painted.lines) > _MAX_CACHED_LINES:
+                self._painted.lines.popitem(last=False)
         return strips
 
 
-def match_label(find: Search, hit: int) -> str:
+def match_label(find: Search, hit: Line) -> str:
     """Return a search's text and its count. ``hit`` is the current match's line."""
     number = find.number(hit)  # 0 if the line was rewritten since, and matches no longer
     count = f"{number} of {find.count}" if number else f"{find.count or 'not'} found"
