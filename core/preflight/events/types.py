@@ -245,6 +245,19 @@ class TaskProgress(Event, frozen=True, kw_only=True, tag="task_progress"):
         return f"{' of '.join(map(str, counts))} {self.unit}".rstrip()
 
 
+WaitsFor: TypeAlias = Literal["rollout", "lock", "password"]
+
+
+class TaskWaiting(Event, frozen=True, kw_only=True, tag="task_waiting"):
+    """A running task has waited for a second, for something other than its target.
+
+    ``waits_for`` is the permission of the ``rollout``, a ``lock`` that another task holds, or a
+    ``password`` from the operator. It is null when the task goes on.
+    """
+
+    waits_for: WaitsFor | None
+
+
 class TransferProgress(Event, frozen=True, kw_only=True, tag="transfer_progress"):
     """The progress of a transfer to ``path``, emitted every second while it lasts.
 
@@ -1028,6 +1041,7 @@ AnyEvent: TypeAlias = (
     | TaskOutput
     | ItemFinished
     | TaskProgress
+    | TaskWaiting
     | TransferProgress
     | TaskFinished
     | HealthStarted

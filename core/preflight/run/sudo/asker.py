@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Generator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from typing import TypeAlias
 
 from preflight.errors import Reason, TargetError
@@ -22,6 +22,8 @@ from preflight.run.sudo.messages import (
 
 Postpone: TypeAlias = Callable[[float], None]
 """Moves a deadline by some seconds."""
+Waiting: TypeAlias = Callable[[], AbstractContextManager[None]]
+"""Returns a context that lasts while the operator is asked."""
 
 _POSTPONE_S = 0.25
 
@@ -38,7 +40,7 @@ class SudoAsker:
         self.operator: Operator = Nobody()
         self._hide = hide
         self._typed: set[str] = set()
-        self.deadlines: dict[Postpone, str] = {}  # with the name of the target
+        self.deadlines: dict[Postpone, tuple[str, Waiting]] = {}  # with the name of the target
         self._sources: dict[str, _Source] = {}
 
     def hide(self, password: str) -> None:
@@ -63,9 +65,11 @@ class SudoAsker:
         return target
 
     @contextmanager
-    def postponing(self, target: str, postpone: Postpone) -> Generator[None]:
+    def postponing(
+        self, target: str, postpone: Postpone, waiting: Waiting = nullcontext
+    ) -> Generator[None]:
         """In this block, a deadline does not count the time that the operator takes."""
-        self.deadlines[postpone] = target
+        self.deadlines[postpone] = target, waiting
         try:
             yield
         finally:
@@ -198,8 +202,14 @@ class _Source:
         )
 
     async def _postpone_deadlines(self) -> None:
-        while True:
-            for postpone, target in self._asker.deadlines.items():
-                if target == self._host.name:
+        entered: set[Waiting] = set()
+        with ExitStack() as waits:
+            while True:
+                for postpone, (target, waiting) in self._asker.deadlines.items():
+                    if target != self._host.name:
+                        continue
                     postpone(_POSTPONE_S)
-            await asyncio.sleep(_POSTPONE_S)
+                    if waiting not in entered:
+                        entered.add(waiting)
+                        waits.enter_context(waiting())
+                await asyncio.sleep(_POSTPONE_S)

@@ -24,7 +24,7 @@ import os
 import threading
 import zlib
 from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
-from contextlib import asynccontextmanager
+from contextlib import AbstractContextManager, asynccontextmanager, nullcontext
 from functools import cache
 from typing import NamedTuple
 
@@ -61,16 +61,23 @@ def machine_id(target: Target, address: str) -> str:
 
 @asynccontextmanager
 async def lock_resources(
-    machine: str, resources: Iterable[Resource], notify: Callable[[str], None]
+    machine: str,
+    resources: Iterable[Resource],
+    notify: Callable[[str], None],
+    waiting: Callable[[], AbstractContextManager[None]] = nullcontext,
 ) -> AsyncGenerator[bool]:
-    """Hold the locks of ``resources``, and yield whether an overlapping change had to end first."""
+    """Hold the locks of ``resources``, and yield whether an overlapping change had to end first.
+
+    ``waiting`` is entered for as long as the locks are not free.
+    """
     locks = _locks_for(machine, [resource for resource in resources if resource[0] != COMMAND])
     polls = 0
-    while not _try_acquire_all(locks):
-        polls += 1
-        if polls == _POLLS_BEFORE_NOTICE:
-            notify("waiting for another task that is changing the same resource")
-        await asyncio.sleep(_POLL_S)
+    with waiting():
+        while not _try_acquire_all(locks):
+            polls += 1
+            if polls == _POLLS_BEFORE_NOTICE:
+                notify("waiting for another task that is changing the same resource")
+            await asyncio.sleep(_POLL_S)
     try:
         yield polls > 0
     finally:

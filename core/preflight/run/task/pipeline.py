@@ -15,6 +15,7 @@ Commands and the batches of a plugin's loop take no lock.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
 
 import msgspec
 from msgspec.structs import replace
@@ -37,6 +38,7 @@ from preflight.run.task.item_scheduler import CheckedItem, ItemScheduler
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources
 from preflight.run.task.lost_changes import warn_of_lost_change
+from preflight.run.task.waits import TaskWaits
 
 
 class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
@@ -49,6 +51,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     journal: TaskJournal
     scheduler: ItemScheduler
     reporter: ItemReporter
+    waits: TaskWaits
     tell_rollout: Callable[[Sequence[ItemResult]], Awaitable[bool]]
     """Returns whether the rollout kept the task waiting, which outdates its check."""
     checks_after: Callable[[TaskContext], NextChecks | None] | None
@@ -140,7 +143,10 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
         ctx = self.scheduler.context_for(item.index)
         async with lock_resources(
-            ctx.run.machine, checked.resources, ctx.report_progress
+            ctx.run.machine,
+            checked.resources,
+            ctx.report_progress,
+            partial(self.waits.waiting, "lock"),
         ) as had_to_wait:
             may_reuse = not had_to_wait and self.review.may_reuse_check
             state = checked.reusable_state if may_reuse else None

@@ -34,6 +34,7 @@ from preflight.run.review.task_review import TaskReview
 from preflight.run.task.dry_run import WaitingError
 from preflight.run.task.output import TaskOutputBuffer
 from preflight.run.task.results import TaskResults
+from preflight.run.task.waits import TaskWaits
 from preflight.templating.scope import template_error
 from preflight.templating.template import render
 
@@ -77,6 +78,7 @@ class TaskReport:
         self.sources_changed = False
         self._display_params: dict[str, str] = {}
         self.output = TaskOutputBuffer(context.target.name, spec.key, context.emit_lines)
+        self.waits = TaskWaits(context.target.name, spec.key, context.emit)
         self.changes: list[Change] = []
         self.has_changed = False
         self.needs_restart: bool | None = None
@@ -245,6 +247,7 @@ class TaskReport:
         error_so_far: str | None = None,
     ) -> Status:
         """Emit ``task_finished``. Every outcome of a task ends here."""
+        self.waits.close()
         # Output must precede the result. A killed task may have stopped in the middle of a secret.
         if status == "cancelled":
             self.output.flush()

@@ -65,6 +65,7 @@ from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
 from preflight.run.task.task_report import TaskReport
+from preflight.run.task.waits import TaskWaits
 from preflight.templating.results import Result
 from preflight.templating.scope import Scope
 from preflight.templating.template import evaluate_condition, render
@@ -152,8 +153,10 @@ class TaskRun:
             ):
                 if not is_triggered:
                     return await self._skip_for_now(Reason.NOTHING_CHANGED, cancel_scope)
+                name = self._context.host.name
+                waiting = partial(self.report.waits.waiting, "password")
                 try:
-                    with self._context.sudo.postponing(self._context.host.name, self._postpone):
+                    with self._context.sudo.postponing(name, self._postpone, waiting):
                         return await self._run_if_enabled(cancel_scope)
                 except PreflightError as exc:
                     await self._conclude_without_check(cancel_scope, exc)
@@ -364,7 +367,7 @@ class TaskRun:
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             is_first_check=context.only_checks and not context.dry_run,
             planned_effects=partial(_planned_effects, context),
-            call_builtin=partial(_run_builtin, context.modules),
+            call_builtin=partial(_run_builtin, context.modules, self.report.waits),
         )
 
     def _pipeline_hooks(self) -> PipelineHooks:
@@ -432,6 +435,7 @@ class TaskRun:
             journal=self._journal,
             scheduler=scheduler,
             reporter=reporter,
+            waits=self.report.waits,
             tell_rollout=self._tell_rollout,
             checks_after=self._checks and self._checks.after_change,
             to_apply=self._to_apply,
@@ -454,11 +458,12 @@ class TaskRun:
         """A rollout may keep the task waiting for a soak, which its timeout does not count."""
         if (on_checked := self._context.on_checked) is None:
             return False
-        if self._timer is None:
-            return await on_checked(self._inputs, checks)
-        remaining_s = self._timer.when() - asyncio.get_running_loop().time()
-        self._timer.cancel()
-        has_waited = await on_checked(self._inputs, checks)
+        with self.report.waits.waiting("rollout"):
+            if self._timer is None:
+                return await on_checked(self._inputs, checks)
+            remaining_s = self._timer.when() - asyncio.get_running_loop().time()
+            self._timer.cancel()
+            has_waited = await on_checked(self._inputs, checks)
         self._start_timer(remaining_s)
         return has_waited
 
@@ -521,7 +526,7 @@ async def _known_check(check: CheckResult, _prepared: PreparedCheck) -> CheckRes
 
 
 async def _run_builtin(
-    modules: Modules, name: str, args: Args, ctx: TaskContext, apply: bool
+    modules: Modules, waits: TaskWaits, name: str, args: Args, ctx: TaskContext, apply: bool
 ) -> CheckResult:
     """Serve a plugin that has a built-in module do a part of its check or apply."""
     module = modules.builtin(name)
@@ -529,7 +534,7 @@ async def _run_builtin(
     if apply and check.needs_change:
         ctx.raise_if_refused()
         async with lock_resources(
-            ctx.run.machine, check.resources, ctx.report_progress
+            ctx.run.machine, check.resources, ctx.report_progress, partial(waits.waiting, "lock")
         ) as had_to_wait:
             state = check.state if check.reusable and not had_to_wait else None
             await module.apply(args, replace(ctx, checked_state=state))
