@@ -344,7 +344,8 @@ class RunConsole(BaseApp, Console):
     def _paint_interval_s(self) -> float:
         """Return how often to paint without any change, so that clocks and countdowns move."""
         if not self.active:
-            return float("inf") if not self.pending else _IDLE_PAINT_S
+            is_replaying = self.options.replay and not self.over
+            return _IDLE_PAINT_S if self.pending or is_replaying else float("inf")
         has_timers = self.view is not None and self.view.has_timers
         has_timers = has_timers or bool(self.store.cancels.stopping or self.pending)
         return _COUNTDOWN_S if has_timers else _IDLE_PAINT_S

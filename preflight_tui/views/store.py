@@ -64,6 +64,7 @@ from preflight_tui.views.rollout.waves import Waves
 from preflight_tui.views.tasks.cancels import Cancels
 from preflight_tui.views.tasks.grid import Grid
 from preflight_tui.views.tasks.outline import Outline
+from preflight_tui.views.tasks.silence import Silences
 from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.clock import EngineClock, parse_timestamp
 from preflight_tui.views.text.console_advice import event_for_console
@@ -113,6 +114,7 @@ class Store:
         self.grid = Grid()
         self.outline = Outline(self.grid)
         self.cancels = Cancels(self.grid)
+        self.silences = Silences()
         self.plugins = Plugins()
         self.wire = Wire()
         self.waves = Waves()
@@ -137,6 +139,8 @@ class Store:
         self.warned: set[Key] = set()
         """The tasks with a warning in their output."""
         self.last_ts = ""
+        self.is_behind = False
+        """Whether events have arrived that the store has not been fed yet."""
         self.events = 0
         self.unknown = 0
         self.position = 0
@@ -168,6 +172,10 @@ class Store:
             self.feed(line)
         if self.last_ts:
             self.clock.observe(parse_timestamp(self.last_ts))
+
+    def known_until(self) -> float:
+        """Return the time up to which all events are known, and so a silence is certain."""
+        return parse_timestamp(self.last_ts) if self.is_behind else self.clock.now()
 
     def end(self) -> None:
         """Handle the end of the event stream. Tasks that were still running become lost."""
@@ -250,6 +258,7 @@ class Store:
             self.grid.script_output(event)
 
     def _update(self, event: AnyEvent) -> None:
+        self.silences(event)
         if self.is_check or isinstance(event, RunStarted | TargetStarted):
             self.differences.update(event)
         if self.waves.plan is not None or isinstance(event, RunStarted):

@@ -126,6 +126,7 @@ class Bridge:
             lines = [self._buffer.popleft() for _ in range(min(16, len(self._buffer)))]
             self.store.feed_all(lines)
             self.behind_bytes -= sum(map(len, lines))
+        self.store.is_behind = bool(self._buffer)
         if self.behind_bytes <= FULL_BYTES // 2:
             self._has_space.set()
         if self.ended:

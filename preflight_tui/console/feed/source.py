@@ -40,7 +40,10 @@ def open_folder(folder: Path, speed: float = 0.0, *, preload: bool = False) -> R
     path = folder / RECORD_NAME
     link = LinkFeed(folder)
     past = PacedFeed(path, speed) if speed else FileFeed(path)
-    clock = EngineClock(monotonic_s, time.time()) if link.live else EngineClock()
+    if link.live:
+        clock = EngineClock(monotonic_s, time.time())
+    else:  # time also passes between the events of a replay
+        clock = EngineClock((lambda: time.monotonic() * speed) if speed else None)
     store = Store(clock, builtins=frozenset(BUILTINS))
     if preload and not link.live:
         store.feed_all(past.take_start(_PRELOAD_BYTES))

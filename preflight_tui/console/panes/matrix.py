@@ -46,7 +46,9 @@ from preflight_tui.views.run_screens.detail import (
     status_without_cause,
     target_elapsed_s,
     target_order,
+    task_elapsed_s,
 )
+from preflight_tui.views.run_screens.silent_tasks import silent_tasks
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.states import APPEARANCES, RUNNING, State
 from preflight_tui.views.text.cells import abbreviate, cell_width, fit_width
@@ -181,6 +183,8 @@ class Matrix(Pane, can_focus=True):
         self._names: list[str] = []
         self._problems: list[int] = []  # the positions of the targets that have one
         self._alert: Parts = []
+        self._second = 0  # of the engine's clock, when the durations were last painted
+        self._visited_silent: tuple[int, int] | None = None  # the cell that a key went to last
 
     @property
     def wanted_height(self) -> int:
@@ -212,10 +216,12 @@ class Matrix(Pane, can_focus=True):
             self.repaint_rows(range(self._viewport.height))
             return
         visible = self.order[self._top : self._top + self._rows]
+        second = int(self.store.known_until())
+        is_new_second, self._second = second != self._second, second
         self.repaint_rows(
             line
             for line, row in enumerate(visible, self.header_rows)
-            if row in dirty or self._shows_timer(row)
+            if row in dirty or self._timer_has_moved(row, is_new_second=is_new_second)
         )
 
     @property
@@ -240,14 +246,14 @@ class Matrix(Pane, can_focus=True):
             parts += [(count, "failed"), (f"{text} ", "error")]
         return parts or [(" no problems in the other rows", "muted")]
 
-    def _shows_timer(self, row: int) -> bool:
-        """Return whether a row changes with time alone: it has a countdown or a duration."""
+    def _timer_has_moved(self, row: int, *, is_new_second: bool) -> bool:
+        """Return whether a row has changed with time alone: it has a countdown or a duration."""
         grid = self.store.grid
-        return State.CANCELLING in grid.cells[row] or (self._is_timed and bool(grid.running(row)))
+        return State.CANCELLING in grid.cells[row] or (is_new_second and bool(grid.running(row)))
 
     @property
     def _is_timed(self) -> bool:
-        """Whether rows show their duration, which they do when sorted by it."""
+        """Whether rows show their target's duration, which they do when sorted by it."""
         return self.sorting == "slowest first"
 
     def action_vertical(self, direction: int) -> None:
@@ -280,14 +286,24 @@ class Matrix(Pane, can_focus=True):
         self.post_message(self.Marked(self.order))
 
     def action_failure(self, direction: int) -> None:
-        """Go to the next or previous failure, row by row."""
-        stops = [(at, column) for at in self._problems for column in self._stops(self.order[at])]
+        """Go to the next or previous failure, row by row. The silent tasks follow the failures."""
+        failures = [(at, column) for at in self._problems for column in self._stops(self.order[at])]
+        columns = {task.row: task.column for task in silent_tasks(self.store)}
+        silent = [(at, columns[row]) for at, row in enumerate(self.order) if row in columns]
+        stops = failures + silent
         if not stops:
             self.notify("No listed machine has a failure.")
             return
         here = self._position(), self.cursor[1]
-        index = bisect_right(stops, here) if direction > 0 else bisect_left(stops, here) - 1
-        position, column = stops[index % len(stops)]
+        # A cursor that follows the run may rest on a silent task. It then begins with the failures.
+        if here in failures or (here in silent and self.cursor == self._visited_silent):
+            index = (stops.index(here) + direction) % len(stops)
+        else:
+            first = failures or silent
+            index = bisect_right(first, here) if direction > 0 else bisect_left(first, here) - 1
+            index %= len(first)
+        position, column = stops[index]
+        self._visited_silent = (self.order[position], column) if index >= len(failures) else None
         self.post_message(self.Moved(self.order[position], column, pin=False))
 
     def _stops(self, row: int) -> list[int]:
@@ -350,10 +366,9 @@ class Matrix(Pane, can_focus=True):
         return Strip(segments, used + available).adjust_cell_length(width, base_style)
 
     def _duration(self, number: int) -> str:
-        """Return the text before a target's status."""
-        if not self._is_timed:
-            return ""
-        return f"{format_stopwatch(target_elapsed_s(self.store, number))}  "
+        """Return the text before a target's status: its duration, or that of its running task."""
+        seconds = (target_elapsed_s if self._is_timed else task_elapsed_s)(self.store, number)
+        return "" if seconds is None else f"{format_stopwatch(seconds)}  "
 
     def _cells(self, number: int, over: Style | None) -> list[Segment]:
         """Return the segments for a target's task symbols."""

@@ -22,6 +22,7 @@ from preflight_tui.console.screens.exports import copy_text
 from preflight_tui.console.screens.frame import MIN_WIDTH, BaseScreen
 from preflight_tui.console.screens.tabs import plugin_badge, run_tabs
 from preflight_tui.views.run_screens import header, unfinished
+from preflight_tui.views.run_screens.silent_tasks import silent_tasks
 from preflight_tui.views.store import Changes, Store
 from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.parts import Item, Parts, text_of
@@ -182,7 +183,7 @@ class ConsoleScreen(BaseScreen):
         elif self.is_following:  # a rollout has a pause key of its own
             labels["log.follow"] = "pause log" if "rollout" in self.run_conditions() else "pause"
         if not self.store.grid.problems:
-            labels["run.next_failure"] = ""
+            labels["run.next_failure"] = "silent" if silent_tasks(self.store) else ""
         if not self._has_task_to_fix:
             labels["task.edit"] = ""
         if self._plugin_badge is None:

@@ -20,6 +20,7 @@ from preflight.plugins.crash_cause import without_stack
 from preflight_tui.views.changes.diff import count_changes, diff_lines, not_named_in
 from preflight_tui.views.plugins.processes import STATE_LABELS, SYMBOLS, Instance, cause
 from preflight_tui.views.results.outcomes import NOT_APPROVED, UNCHANGED
+from preflight_tui.views.run_screens.silent_tasks import silent_task
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.cancels import CancelRow, outcome_text
 from preflight_tui.views.tasks.grid import Cell, Row
@@ -85,6 +86,19 @@ def target_elapsed_s(store: Store, number: int) -> float:
     return max(0.0, store.clock.now() - row.started_at) if row.started_at else 0.0
 
 
+def task_elapsed_s(store: Store, number: int) -> float | None:
+    """Return the seconds that the task in a row's status has run for, or None if none runs."""
+    grid = store.grid
+    if not (running := grid.running(number)):
+        return None
+    silent = silent_task(store, number)
+    column = silent.column if silent else running[-1]
+    action = store.outline.folded_builtin_at(column)
+    cells = (grid.details.get((number, step)) for step in (action.columns if action else [column]))
+    starts = [cell.started_at for cell in cells if cell and cell.started_at]
+    return store.clock.now() - min(starts) if starts else None
+
+
 def status_text(store: Store, number: int, available: int = 10_000) -> Part:
     """Return the status shown at the end of a target's matrix row.
 
@@ -95,6 +109,10 @@ def status_text(store: Store, number: int, available: int = 10_000) -> Part:
     running = grid.running(number)
     if running:
         more = f" +{len(running) - 1}" if len(running) > 1 else ""
+        if silent := silent_task(store, number):
+            start = f"{silent.silence.describe()} · "
+            text, _ = _running_status(store, number, silent.column, available - len(start + more))
+            return f"{start}{text}{more}", "warning"
         text, style = _running_status(store, number, running[-1], available - len(more))
         return f"{text}{more}", style
     if row.status == "contacting" and row.was_offline:
@@ -153,6 +171,8 @@ def _running_status(store: Store, number: int, column: int, available: int) -> P
         return cancel_state(row, store.clock.now())
     cell = grid.detail(number, column)
     name, style = _short_name(store, number, column), APPEARANCES[grid.state(number, column)].style
+    if wait := store.silences.wait_of(grid.rows[number].target, grid.columns[column].key):
+        return f"{_shortened(name, available)}: {wait}", "muted"
     done = f" {cell.done}/{cell.total}" if cell.total else ""
     activity = cell.transfer or plain_output(cell.last_line).strip() or cell.command
     if store.outline.folded_builtin_at(column):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from preflight_tui.views.results.outcomes import RUNNING_NOW
+from preflight_tui.views.run_screens.silent_tasks import silent_tasks
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.states import APPEARANCES, FAILURES, OPEN, RUNNING, State
 from preflight_tui.views.text.clock import format_stopwatch
@@ -104,6 +105,8 @@ def progress(store: Store, *, is_over: bool) -> tuple[list[Share], list[Item], l
         # The worst outcomes come first, and stay longest on a narrow screen.
         words.append(Item([(f"{len(rows)} {outcome.word}", outcome.style)], rank=len(words)))
     right: list[Item] = []
+    if silent := silent_tasks(store):
+        right.append(Item([(f"{len(silent)} silent", "warning")], 1))
     if store.warnings:
         right.append(Item([(pluralize(len(store.warnings), "warning"), "warning")], 3))
     if not is_over and grid.total:

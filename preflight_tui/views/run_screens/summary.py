@@ -19,6 +19,7 @@ from preflight_tui.views.results.problems import NOTICES, Cause, Problem
 from preflight_tui.views.run_screens import diagnostics
 from preflight_tui.views.run_screens.detail import glyph, state_reason
 from preflight_tui.views.run_screens.header import elapsed_s, run_state, task_counts
+from preflight_tui.views.run_screens.silent_tasks import silent_machines
 from preflight_tui.views.run_screens.unfinished import has_unfinished
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.states import State
@@ -61,6 +62,8 @@ def result_lines(store: Store, *, live: bool, record: str, replay: bool = False)
     is_over = grid.finished is not None or not (live or replay)
     at_once = f"  {grid.run.concurrency} at a time" if grid.run.concurrency else ""
     lines.append(label("machines", [*_outcomes(store, is_over=is_over), (at_once, "muted")], 8))
+    if silent := silent_machines(store):
+        lines.append(label("silent", silent, 8))
     lines += [label("halted", [(text, "error")], 8) for text in _halt_lines(store)[:1]]
     lines += [label("halt", [(text, "warning")], 8) for text in store.problems.halts.lines()]
     tasks = task_counts(store) or [("none yet", "muted")]

@@ -19,6 +19,7 @@ from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.results.problems import NOTICES
 from preflight_tui.views.results.script_run import OneTask, is_script
 from preflight_tui.views.results.warnings import RunWarning, Warnings
+from preflight_tui.views.tasks.silence import Silence, Silences
 from preflight_tui.views.text.cells import aligned, cell_width, fit_width, padded
 from preflight_tui.views.text.clock import format_stopwatch, parse_timestamp
 from preflight_tui.views.text.command_line import Invocation
@@ -30,6 +31,12 @@ from preflight_tui.views.text.wording import pluralize
 _MAX_ROWS = 4
 _MAX_PROBLEMS = 3
 _MAX_WARNINGS = 2
+
+_Silent = dict[tuple[str, str], Silence]  # by target and task
+
+
+def _silence_parts(silence: Silence | None) -> Parts:
+    return [(f"  {silence.describe()}", "warning")] if silence else []
 
 
 class TerminalView:
@@ -44,6 +51,7 @@ class TerminalView:
         self._results = Results(fail_lines=fail_lines)
         self._names = TaskNames()
         self._activity = Activity(self._task_name)
+        self._silences = Silences()
         self._warnings = Warnings()
         self._held_warnings: list[RunWarning] = []
         self._script: OneTask | None = None
@@ -57,6 +65,7 @@ class TerminalView:
             self._names(shown)
             self._results(shown)
             self._activity(shown)
+            self._silences(shown)
             self._show(shown)
 
     def _task_name(self, event: Event) -> str:
@@ -122,7 +131,11 @@ class TerminalView:
 
     def _live_lines(self, width: int) -> list[Parts]:
         now, layout = time.time(), self._layout(width)
-        lines = [self._progress(now), *self._running(now, width)]
+        silent = {(each.target, each.task): each for each in self._silences.all(now)}
+        progress = self._progress(now)
+        if silent:
+            progress.append((f", {len({target for target, _ in silent})} silent", "warning"))
+        lines = [progress, *self._running(now, width, silent)]
         if (status := self._results.waves.status).state in ("paused", "asking"):
             reason = one_line(status.reason) or "The rollout is paused"
             text = f"{reason}. To decide: preflight-tui attach {plain(status.run_id)}"
@@ -150,12 +163,20 @@ class TerminalView:
         age = format_stopwatch(now - parse_timestamp(run.ts))
         return [(f"{age} ", "muted"), (verb, "command"), (f": {', '.join(facts)}", "")]
 
-    def _running(self, now: float, width: int) -> list[Parts]:
-        """Return a row for each task, with the target that has been at it longest."""
-        groups = sorted(
-            self._activity.by_name().values(),
-            key=lambda group: (group[0].name == QUEUED, group[0].since),
-        )
+    def _running(self, now: float, width: int, silent: _Silent) -> list[Parts]:
+        """Return a row for each task, with the target that has been at it longest.
+
+        The targets on which a task is silent get a row of their own, above the others.
+        """
+        quiet: list[list[Work]] = []
+        busy: list[list[Work]] = []
+        for group in self._activity.by_name().values():
+            if works := [work for work in group if (work.target, work.task) in silent]:
+                works.sort(key=lambda work: -silent[work.target, work.task].seconds)
+                quiet.append(works)
+            if works := [work for work in group if (work.target, work.task) not in silent]:
+                busy.append(works)
+        groups = quiet + sorted(busy, key=lambda group: (group[0].name == QUEUED, group[0].since))
         shown = groups[:_MAX_ROWS]
         titles = [plain(self._title(group[0])) for group in shown]
         room = min(max(map(cell_width, titles), default=0), width * 2 // 5)
@@ -166,6 +187,7 @@ class TerminalView:
             [
                 (f"{format_stopwatch(now - parse_timestamp(work.since))}   ", "muted"),
                 (f"{fit_width(title, room)}  {place}", ""),
+                *_silence_parts(silent.get((work.target, work.task))),
                 (f"  {self._news(work)}".rstrip(), "muted"),
             ]
             for (work, *_), title, place in zip(shown, titles, aligned(places, 20), strict=True)
@@ -176,6 +198,8 @@ class TerminalView:
 
     def _news(self, work: Work) -> str:
         """Return the latest output or progress, after the step of a built-in action."""
+        if wait := self._silences.wait_of(work.target, work.task):
+            return wait
         news, step = plain_output(work.news[-1000:]).strip(), work.started
         if step is None or self._results.differences.user_task(work.task)[0] == work.task:
             return news

@@ -1,0 +1,188 @@
+"""A running task shows how long it has run, and how long it has been silent."""
+
+import io
+import re
+import time
+
+import pytest
+
+from preflight.events import (
+    CancelRequested,
+    Diagnostic,
+    ItemFinished,
+    PluginCommand,
+    PluginUsage,
+    TaskProgress,
+    TaskWaiting,
+    TransferProgress,
+    decode,
+)
+from preflight.records.run_folders import RECORD_NAME
+from preflight_tui.command.shared.formats.terminal_text import TerminalView
+from preflight_tui.console.feed.bridge import Bridge
+from preflight_tui.console.feed.feeds import MemoryFeed
+from preflight_tui.console.feed.source import open_folder
+from preflight_tui.demo.scene import START, Scene
+from preflight_tui.views.run_screens.detail import status_text
+from preflight_tui.views.run_screens.silent_tasks import silent_tasks
+from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
+from preflight_tui.views.text.parts import text_of
+from screenshots.silent_fleet import silent_fleet
+
+ON_A = {"target": "a", "task": "t01"}
+UPLOAD = {**ON_A, "path": "/video", "total_bytes": 9, "bytes_per_s": 0}
+
+
+def installing(*targets):
+    scene = Scene()
+    scene.start(list(targets), [("Install", "cms")])
+    for target in targets:
+        scene.contact(target)
+        scene.begin(target, 0, "apply")
+        scene.output(target, 0, "working")
+    return scene
+
+
+def pass_time(scene, seconds):
+    scene.emit(Diagnostic(level="info", summary="later"), seconds)
+
+
+def store_of(scene):
+    store = Store(EngineClock())
+    store.feed_all(scene.lines)
+    return store
+
+
+def silences(store):
+    return [round(task.silence.seconds) for task in silent_tasks(store)]
+
+
+@pytest.mark.parametrize(("seconds", "expected"), [(29, []), (31, [31])])
+def test_silence_shows_after_half_a_minute(seconds, expected):
+    scene = installing("a")
+    pass_time(scene, seconds)
+    assert silences(store_of(scene)) == expected
+
+
+@pytest.mark.parametrize(
+    ("event", "is_silent"),
+    [
+        (TransferProgress(done_bytes=1, remaining_s=80, **UPLOAD), False),
+        (TransferProgress(done_bytes=0, preparing=True, **UPLOAD), False),
+        (TransferProgress(done_bytes=1, **UPLOAD), True),
+        (TransferProgress(done_bytes=9, preparing=True, **UPLOAD), True),
+        (TaskProgress(done=1, total=2, **ON_A), False),
+        (ItemFinished(index=0, status="ok", **ON_A), False),
+        (PluginCommand(plugin="cms", command="sync", age_s=60, **ON_A), True),
+        (PluginCommand(plugin="cms", command="sync", age_s=60, ended=True, **ON_A), False),
+        (PluginUsage(target="a", plugin="cms", used={"operations": 1}), False),
+        (PluginUsage(target="a", plugin="other", used={"operations": 1}), True),
+        (CancelRequested(path="a/t01", by="operator", **ON_A), False),
+    ],
+)
+def test_only_a_sign_of_life_or_a_cancel_ends_a_silence(event, is_silent):
+    scene = installing("a")
+    scene.emit(event, 60)
+    assert silences(store_of(scene)) == [60] * is_silent
+
+
+@pytest.mark.parametrize("waits_for", ["rollout", "lock", "password"])
+def test_the_time_of_a_wait_is_no_silence(waits_for):
+    scene = installing("a")
+    scene.emit(TaskWaiting(waits_for=waits_for, **ON_A), 1)
+    scene.output("a", 0, "a notice")
+    pass_time(scene, 600)
+    assert silences(store_of(scene)) == []
+    assert status_text(store_of(scene), 0)[0].startswith("Install: waiting for ")
+    scene.emit(TaskWaiting(waits_for=None, **ON_A))
+    pass_time(scene, 40)
+    assert silences(store_of(scene)) == [40]
+
+
+def test_nothing_is_silent_in_a_record_that_has_ended():
+    scene = installing("a")
+    pass_time(scene, 60)
+    store = store_of(scene)
+    store.end()
+    assert silences(store) == []
+
+
+async def test_a_console_that_attaches_takes_no_unread_output_for_silence():
+    scene = installing("a", "b")
+    for _ in range(30):
+        pass_time(scene, 0)
+    scene.now_s = 595
+    scene.output("b", 0, "working")
+    store = Store(EngineClock(lambda: 0.0, START.timestamp() + 600))
+    feed, ticks = MemoryFeed([], live=True), iter(range(1000))
+    bridge = Bridge(store, feed, feed.record, monotonic=lambda: next(ticks))
+    bridge._buffer.extend(scene.lines)
+    bridge.drain(1.5)
+    assert store.grid.running(1)
+    assert silences(store) == []
+    bridge.drain(100)
+    assert silences(store) == [600]
+
+
+def test_time_passes_between_the_events_of_a_replay(tmp_path, monkeypatch):
+    (tmp_path / RECORD_NAME).touch()
+    monkeypatch.setattr(time, "monotonic", lambda: 100.0)
+    source = open_folder(tmp_path, speed=10)
+    source.bridge.store.feed_all(installing("a").lines)
+    monkeypatch.setattr(time, "monotonic", lambda: 105.0)
+    assert silences(source.bridge.store) == [50]
+
+
+async def test_rows_and_header_change_with_time_alone(console):
+    scene = installing("a", "b")
+    async with console(scene.lines, size=(80, 24)) as ui:
+        await ui.sees("00:00  Install: working")
+        assert "silent" not in ui.text
+        scene.now_s += 65
+        scene.output("a", 0, "working")
+        await ui.push(scene.lines[-1:])
+        await ui.sees("01:05  Install: working", "01:05  silent for 01:05 · Install", "1 silent")
+
+
+async def test_n_visits_the_silent_machines_after_the_failures(console):
+    scene = installing(*"abcde")
+    for target in "bd":
+        scene.end(target, 0, "failed", error="broken")
+        scene.close(target, "failed")
+    scene.now_s += 65
+    scene.output("e", 0, "working")
+    async with console(scene.lines) as ui:
+        visited = ""
+        for key in "nnnnnNNN":
+            await ui.press(key)
+            visited += "abcde"[ui.app.cursor[0]]
+        assert visited == "bdacbcad"
+
+
+async def test_summary_shows_three_causes_and_the_silent_machine_on_a_small_screen(console):
+    async with console(silent_fleet().lines, size=(80, 24), keys=("6",)) as ui:
+        await ui.sees("kiosk-17 for 02:04 in Install", "1 silent")
+        causes = r"(\d+) machines .*(connection refused|No space left|lock is in use)"
+        assert re.findall(causes, ui.text) == [
+            ("9", "connection refused"),
+            ("7", "No space left"),
+            ("4", "lock is in use"),
+        ]
+
+
+async def test_the_live_lines_give_a_silent_machine_its_own_row(monkeypatch):
+    scene = installing("a", "b", "c")
+    scene.now_s += 65
+    for target in "ab":
+        scene.output(target, 0, "working")
+    view = TerminalView(io.StringIO(), colour=False, fail_lines=None, invocation=None)
+    for line in scene.lines:
+        view(decode(line))
+    view.live.stop()
+    monkeypatch.setattr(time, "time", lambda: START.timestamp() + scene.now_s)
+    assert [text_of(line) for line in view._live_lines(80)] == [
+        "01:05 Applying: 0 of 3 machines done, 1 silent",
+        "01:05   Install  c     silent for 01:05  working",
+        "01:05   Install  a +1  working",
+    ]
