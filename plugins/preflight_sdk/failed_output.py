@@ -1,13 +1,15 @@
 """Read a failed command's output as a terminal would show it, and find the failure's cause.
 
-The engine has the same rules in ``preflight/scripting/failed_output.py``, since neither may
-import the other. The two files must yield the same lines, because the host works out from its own
-copy which quoted lines would show a part of a secret. A test compares them.
+The engine has the same rules in ``preflight/scripting/failed_output.py`` and
+``preflight/system/terminal_text.py``, where they are explained, since neither package may import
+the other. Both must yield the same lines, because the host works out from its own copy which quoted
+lines would show a part of a secret. A test compares them.
 """
 
 from __future__ import annotations
 
 import re
+import unicodedata
 
 _SEARCHED_LINES = 50
 _QUOTED_LINES = 5  # the last lines that CommandFailed quotes besides the cause
@@ -28,24 +30,24 @@ _CREDENTIAL = re.compile(
     r"|--(pass(word)?|token|api-key) |\bBearer \S|://[^\s/@]+@|PRIVATE KEY-----|AGE-SECRET-KEY-"
 )
 
-_COLOUR = re.compile(r"\x1b\[[\d;:]*m")
+_ERASE = "\0"  # marks "erase to the end of the line"; the text has no other NUL by then
+_COLOUR = re.compile(r"\x1b\[[0-9;:]*m")
 _TO_FIRST_COLUMN = re.compile(r"\x1b\[[01]?G")
-_ERASE_LINE = re.compile(r"\x1b\[2K|\r\x1b\[0?K")
-_SEQUENCE = re.compile(
-    r"(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]"  # such as a movement of the cursor
-    r"|\x1b[\]PX^_][^\x07\x1b\n]*(?:\x07|\x1b\\)"  # such as a link or a window's title
-    r"|\x1b[ -/]*[0-~]"
+_ERASE_LINE = re.compile(r"\x1b\[[12]K")
+_ERASE_REST = re.compile(r"([\r\b])([^\r\b\n\v\f]*?)\x1b\[0?[KJ]")
+_IGNORED = re.compile(
+    r"(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]"
+    r"|(?:\x1b[\]PX^_]|[\x90\x98\x9d-\x9f])[^\x07\x1b\n\x90-\x9f]*(?:\x07|\x1b\\|\x9c)"
+    r"|\x1b[ -/]*[0-Z\\^-~]"
+    r"|[\x01-\x07\x0e-\x1f\x7f-\x9f]"
 )
-_CONTROL = re.compile(r"[\x01-\x07\x0e-\x1f\x7f-\x9f]")
 _LINE_END = re.compile(r"[\n\v\f]")
-_ERASED = "\r\0\r"  # a redraw that stands for an erased line; the text has no other NUL by then
 
 
 def terminal_lines(output: str) -> list[str]:
     """Return the non-empty lines that ``output`` leaves on a terminal, without their colours."""
-    text = _without_controls(_COLOUR.sub("", output))
-    lines = map(_last_redraw, _LINE_END.split(text))
-    return [line for line in lines if line]
+    redraws = map(_last_redraw, _LINE_END.split(_simplified(output)))
+    return [line for redraw in redraws if (line := _with_backspaces_applied(redraw).rstrip())]
 
 
 def likely_cause(stderr: list[str], stdout: list[str]) -> str:
@@ -81,33 +83,41 @@ def _quotable(stdout: list[str]) -> list[str]:
     ]
 
 
-def _without_controls(text: str) -> str:
-    """Remove the control sequences and characters, other than those that overwrite or end lines."""
-    text = _TO_FIRST_COLUMN.sub("\r", text.replace("\0", ""))
-    text = _ERASE_LINE.sub(_ERASED, text)
-    return _CONTROL.sub("", _SEQUENCE.sub("", text))
+def _simplified(text: str) -> str:
+    """Remove the controls, other than those that overwrite, erase or end a line."""
+    text = _COLOUR.sub("", text).replace(_ERASE, "")
+    text = _ERASE_LINE.sub(f"\r{_ERASE}", _TO_FIRST_COLUMN.sub("\r", text))
+    return _IGNORED.sub("", _ERASE_REST.sub(rf"\1{_ERASE}\2", text))
 
 
 def _last_redraw(line: str) -> str:
     """Return what was drawn after the last carriage return that was followed by anything."""
-    shown = ""
+    last, length = "", 0
     for redraw in line.split("\r"):
-        if redraw == "\0":
-            shown = ""
-        elif redraw.strip() or len(redraw) >= len(shown):  # enough spaces erase the line
-            shown = _with_backspaces_applied(redraw).rstrip()
-    return shown
+        if redraw.strip() or len(redraw) >= length:  # enough spaces erase the line
+            last, length = redraw, len(redraw.rstrip())
+    return last
 
 
-def _with_backspaces_applied(text: str) -> str:
-    if "\b" not in text:
-        return text
-    cells: list[str] = []
+def _with_backspaces_applied(redraw: str) -> str:
+    if "\b" not in redraw:
+        return redraw.replace(_ERASE, "")
+    row: list[str] = []  # the second cell of a wide character has no text
     column = 0
-    for char in text:
+    for char in redraw:
         if char == "\b":
             column = max(0, column - 1)
+        elif char == _ERASE:
+            del row[column:]
+        elif column and unicodedata.category(char) in ("Mn", "Me", "Cf"):  # it has no width
+            row[column - 1 if row[column - 1] else column - 2] += char
         else:
-            cells[column : column + 1] = char
-            column += 1
-    return "".join(cells)
+            is_wide = unicodedata.east_asian_width(char) in ("W", "F")
+            end = column + (2 if is_wide else 1)
+            if column < len(row) and not row[column]:
+                row[column - 1] = " "
+            if end < len(row) and not row[end]:
+                row[end] = " "
+            row[column:end] = [char, ""] if is_wide else [char]
+            column = end
+    return "".join(row)

@@ -8,8 +8,12 @@ from pathlib import Path
 
 import pytest
 
+from preflight.events.whole_lines import last_state
+from preflight.scripting.failed_output import terminal_lines
 from preflight.scripting.lines import LineReader
 from preflight.targets.local.target import LocalTarget
+from preflight_sdk import failed_output as sdk_output
+from preflight_tui.views.text.sanitize import plain_output
 from tests.support.shown_lines import ShownLines
 from tests.support.waiting import default_timeout
 from tests.tui.terminal import tmux
@@ -74,6 +78,30 @@ async def test_generated_output(tmp_path: Path) -> None:
     assert len(expected) == 300
     for seed in range(10):
         assert in_log(data, random.Random(seed)) == expected, seed
+
+
+def erased_line(chance: random.Random) -> str:
+    """Return a line whose states have any length, and erase each other as real programs do."""
+    redraws = (
+        *("\r\x1b[K{}", "\r{}\x1b[K", "\x1b[2K\r{}", "\x1b[2K\x1b[1G{}", "\x1b[G\x1b[0K{}"),
+        *("\r\x1b[J{}", "\x1b[1K\r{}", "\r\x1b[32m\x1b[K{}\x1b[m", "\r" + " " * 60 + "\r{}"),
+        *("\r\x1b[K{}...\b\b\b!\x1b[K", "\r\x1b[K{}展\b\bx", "\r\x1b[K\r{}", "\r\x1b[K\r"),
+    )
+    words = ["word", " ", "展示", "e\u0301", "50%", "\x1b[?25l", "\x1b]0;title\x07", "\x1b(B"]
+    states = ("".join(chance.choices(words, k=chance.randrange(6))) for _ in range(4))
+    return "downloading 50%" + "".join(chance.choice(redraws).format(state) for state in states)
+
+
+def test_the_log_the_report_and_errors_erase_what_a_terminal_erases(tmp_path: Path) -> None:
+    chance = random.Random(1)
+    lines = ["downloading 50%\r\x1b[Kdone", *(erased_line(chance) for _ in range(300))]
+    output = "".join(f"{line}\n" for line in lines)
+    expected = in_tmux(tmp_path, output.encode())
+    assert expected[0] == "done"
+    assert trimmed([plain_output(line) for line in lines]) == expected
+    assert trimmed([plain_output(last_state(line)) for line in lines]) == expected
+    assert terminal_lines(output) == list(filter(None, expected))
+    assert sdk_output.terminal_lines(output) == list(filter(None, expected))
 
 
 @pytest.mark.parametrize("program", BARS)

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections import deque
 from collections.abc import Iterator, Sequence
 from operator import attrgetter
 
 from preflight.events.types import Line, LinePart, Stream
-
-_BLANK = re.compile(r"(?:\s|\x1b\[[0-?]*[ -/]*[@-~])*")  # colours and the like draw nothing
+from preflight.system.terminal_text import shown_index, simplified
 
 
 class PartText(str):
@@ -45,12 +43,12 @@ def last_state(text: str) -> str:
     """Drop what a line's last redraw has overwritten. A blank redraw overwrites nothing yet."""
     if "\r" not in text:
         return text
-    *earlier, last = text.split("\r")
-    if not _BLANK.fullmatch(last):
-        return last
+    redraws = text.split("\r")
+    shown = shown_index(simplified(f"\r{redraw}")[1:] for redraw in redraws)
+    if shown == len(redraws) - 1:
+        return redraws[shown]
     # The blank redraw is kept, because the line's next part may continue it.
-    drawn = next((each for each in reversed(earlier) if not _BLANK.fullmatch(each)), "")
-    return f"{drawn}\r{last}"
+    return f"{redraws[shown]}\r{redraws[-1]}"
 
 
 def continued(text: str, line: Line) -> str:

@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-import re
 import shlex
 from collections.abc import Sequence
 
 from preflight.errors import ModuleError, Reason
 from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.target import ExecResult
-from preflight.scripting.failed_output import without_decoration
 from preflight.scripting.posix import without_errno
+from preflight.system.terminal_text import without_colours, without_decoration
 
 NO_TOOL = 124
 """The exit code for a missing program, whose name is the last line of stderr."""
 
 MAX_MESSAGE_CHARS = 200
-_COLOUR = re.compile(r"\x1b\[[\d;:]*m")
 
 NEED = f"""
 LC_ALL=C; export LC_ALL
@@ -104,7 +102,7 @@ def only_line(result: ExecResult, otherwise: str) -> str:
 
     Reviews hash this line, so it must keep every control sequence other than colours.
     """
-    lines = _COLOUR.sub("", result.text).strip().splitlines()
+    lines = without_colours(result.text).strip().splitlines()
     return lines[0] if len(lines) == 1 and len(lines[0]) <= MAX_MESSAGE_CHARS else otherwise
 
 

@@ -181,12 +181,12 @@ from preflight.scripting.failed_output import (
     failure_cause,
     last_error_line,
     terminal_lines,
-    without_decoration,
 )
 from preflight.scripting.posix import IS_MISSING
 from preflight.scripting.shebang import NO_PROGRAM, launch_script, read_shebang
 from preflight.scripting.user_session import in_session, session_hint
 from preflight.system.patterns import lazy_pattern
+from preflight.system.terminal_text import without_decoration
 from preflight.warnings import NamedWarning, Warn, script_warning
 
 _ENV_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")

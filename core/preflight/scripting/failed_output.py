@@ -1,6 +1,4 @@
-"""Read a failed command's output as a terminal would show it, and find the failure's cause.
-
-A carriage return starts a redraw, which replaces the whole line, as in the console's output.
+"""Find the cause of a failure in a command's output.
 
 The event bus recognises a secret only if it is whole, or if its parts are on adjacent lines.
 Overwriting a line, or quoting one line out of many, can leave just a part. So the output is masked
@@ -17,6 +15,7 @@ from collections.abc import Callable
 
 from preflight.interfaces.target import ExecResult
 from preflight.system.patterns import lazy_pattern
+from preflight.system.terminal_text import shown_text, simplified, without_colours
 
 _SEARCHED_LINES = 50
 _QUOTED_LINES = 5  # the last lines that CommandFailed quotes besides the cause
@@ -36,34 +35,14 @@ _CREDENTIAL = lazy_pattern(
     r"""|sig(nature)?)["']?([ \t]*[=:>]|\s+value=)"""
     r"|--(pass(word)?|token|api-key) |\bBearer \S|://[^\s/@]+@|PRIVATE KEY-----|AGE-SECRET-KEY-"
 )
-
-_COLOUR = lazy_pattern(r"\x1b\[[\d;:]*m")
-# Programs write these in the middle of a word, for example around each match of grep.
-_DECORATION = lazy_pattern(
-    r"\x1b\[[\d;:]*[mK]|\x1b\[\?\d+[hl]|\x1b\]8;[^\x07\x1b\n]*(?:\x07|\x1b\\)"
-)
-_TO_FIRST_COLUMN = lazy_pattern(r"\x1b\[[01]?G")
-_ERASE_LINE = lazy_pattern(r"\x1b\[2K|\r\x1b\[0?K")
-_SEQUENCE = lazy_pattern(
-    r"(?:\x1b\[|\x9b)[0-?]*[ -/]*[@-~]"  # such as a movement of the cursor
-    r"|\x1b[\]PX^_][^\x07\x1b\n]*(?:\x07|\x1b\\)"  # such as a link or a window's title
-    r"|\x1b[ -/]*[0-~]"
-)
-_CONTROL = lazy_pattern(r"[\x01-\x07\x0e-\x1f\x7f-\x9f]")
 _LINE_END = lazy_pattern(r"[\n\v\f]")
-_ERASED = "\r\0\r"  # a redraw that stands for an erased line; the text has no other NUL by then
-
-
-def without_decoration(text: str) -> str:
-    """Remove colours, links and the like. No character of the text itself is lost."""
-    return _DECORATION.sub("", text)
 
 
 def terminal_lines(output: str, mask: Callable[[str], str] = str) -> list[str]:
     """Return the non-empty lines that ``output`` leaves on a terminal, without their colours."""
-    text = mask(_COLOUR.sub("", output))
-    text = mask(_without_controls(text))
-    lines = [line for line in map(_last_redraw, _LINE_END.split(text)) if line]
+    text = mask(without_colours(output))
+    text = mask(simplified(text))
+    lines = [shown for line in _LINE_END.split(text) if (shown := shown_text(line).rstrip())]
     return mask("\n".join(lines)).split("\n") if lines else []
 
 
@@ -130,35 +109,3 @@ def _quotable(stdout: list[str]) -> list[str]:
         if any(pattern.search(line) for pattern in (_REASON, _LABEL, _COMPLAINT))
         and not _CREDENTIAL.search(line)
     ]
-
-
-def _without_controls(text: str) -> str:
-    """Remove the control sequences and characters, other than those that overwrite or end lines."""
-    text = _TO_FIRST_COLUMN.sub("\r", text.replace("\0", ""))
-    text = _ERASE_LINE.sub(_ERASED, text)
-    return _CONTROL.sub("", _SEQUENCE.sub("", text))
-
-
-def _last_redraw(line: str) -> str:
-    """Return what was drawn after the last carriage return that was followed by anything."""
-    shown = ""
-    for redraw in line.split("\r"):
-        if redraw == "\0":
-            shown = ""
-        elif redraw.strip() or len(redraw) >= len(shown):  # enough spaces erase the line
-            shown = _with_backspaces_applied(redraw).rstrip()
-    return shown
-
-
-def _with_backspaces_applied(text: str) -> str:
-    if "\b" not in text:
-        return text
-    cells: list[str] = []
-    column = 0
-    for char in text:
-        if char == "\b":
-            column = max(0, column - 1)
-        else:
-            cells[column : column + 1] = char
-            column += 1
-    return "".join(cells)

@@ -8,11 +8,13 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from collections.abc import Iterator
 from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple, TypeAlias
 
 from preflight.system.patterns import lazy_pattern
+from preflight.system.terminal_text import cells, last_redraw, simplified, without_colours
 from preflight.text import escape_controls
 from preflight_tui.views.text.cells import cell_width
 
@@ -37,13 +39,7 @@ class Sgr(NamedTuple):
 PLAIN = Sgr()
 
 Run: TypeAlias = "tuple[str, Sgr]"
-_BLANK: Run = (" ", PLAIN)
 
-_CSI = r"(?:\x1b\[|\x9b)(?P<params>[0-?]*)[ -/]*(?P<final>[@-~])"
-_STRING = r"(?:\x1b[\]PX^_]|[\x90\x98\x9d\x9e\x9f])[^\x07\x1b\x9c]*(?:\x07|\x1b\\|\x9c)"
-_SHORT = r"\x1b[ -/]*[0-Z\\^-~]"
-_SEQUENCE = lazy_pattern(f"{_CSI}|{_STRING}|{_SHORT}")
-_SGR = lazy_pattern(r"\x1b\[[0-9;]*m")
 _VARIATION = lazy_pattern("[︀-️]")  # terminals disagree on the width of variation selectors
 _LINE_END = lazy_pattern(r"\r?\n")
 
@@ -90,7 +86,7 @@ def one_line(text: str) -> str:
 
 def plain_output(text: str) -> str:
     """Return a program's output as a single line, as a terminal without colours would show it."""
-    bare = _SGR.sub("", text) if "\x1b" in text else text
+    bare = without_colours(text)
     if bare.isprintable() and (bare.isascii() or not _VARIATION.search(bare)):
         return bare
     return "".join(part for part, _ in runs(_LINE_END.sub(" ", text)))
@@ -101,8 +97,8 @@ def runs(text: str) -> list[Run]:
     if text.isprintable() and not _VARIATION.search(text):
         return [(text, PLAIN)] if text else []
     return [
-        ("".join(char for char, _ in cells), style)
-        for style, cells in groupby(_cells(text), key=itemgetter(1))
+        ("".join(char for char, _ in chars), style)
+        for style, chars in groupby(_characters(text), key=itemgetter(1))
     ]
 
 
@@ -111,7 +107,7 @@ def without_overwrites(text: str) -> str:
 
     The result cannot overwrite the prefix, and the prefix does not shift its tab stops.
     """
-    if "\r" not in text and "\b" not in text and "\t" not in text:
+    if without_colours(text).isprintable():
         return text
     return "".join(_sequence(style) + part for part, style in runs(text))
 
@@ -124,50 +120,15 @@ def _sequence(style: Sgr) -> str:
     return f"\x1b[{';'.join(map(str, codes))}m"
 
 
-def _cells(text: str) -> list[Run]:
-    """Return one entry for each terminal cell. The second cell of a wide character has no text."""
-    cells: list[Run] = []
+def _characters(text: str) -> Iterator[Run]:
+    """Yield the printable characters that a line of output leaves, with spaces for its tabs."""
     column = 0
-    style = PLAIN
-    position = 0
-    for match in _SEQUENCE.finditer(text):
-        column = _write(cells, column, text[position : match.start()], style)
-        position = match.end()
-        if match["final"] == "m":
-            style = _apply_sgr(style, match["params"])
-    _write(cells, column, text[position:], style)
-    return cells
-
-
-def _write(cells: list[Run], column: int, text: str, style: Sgr) -> int:
-    for char in text:
-        if char == "\r":
-            column = 0
-        elif char == "\b":
-            column = max(0, column - 1)
-        elif char == "\t":  # it moves the cursor, and erases nothing
-            column += TAB_CELLS - column % TAB_CELLS
-            cells += [_BLANK] * (column - len(cells))
-        elif printable := _printable(char):
-            column = _put(cells, column, printable, style)
-    return column
-
-
-def _put(cells: list[Run], column: int, char: str, style: Sgr) -> int:
-    """Write a printable character at ``column``, and return the cursor's next column."""
-    width = cell_width(char)
-    if width == 0 and column > 0:  # a combining mark joins the character before it
-        base = column - 1 if cells[column - 1][0] else column - 2
-        cells[base] = (cells[base][0] + char, cells[base][1])
-        return column
-    end = column + max(1, width)
-    # Overwriting one half of a wide character erases the other half.
-    if column < len(cells) and not cells[column][0]:
-        cells[column - 1] = _BLANK
-    if end < len(cells) and not cells[end][0]:
-        cells[end] = _BLANK
-    cells[column:end] = [(char, style), ("", style)] if width == 2 else [(char, style)]
-    return end
+    for cell, style in cells(last_redraw(simplified(text)), PLAIN, _apply_sgr):
+        for char in cell:
+            shown = " " * (TAB_CELLS - column % TAB_CELLS) if char == "\t" else _printable(char)
+            if shown:
+                column += cell_width(shown)
+                yield shown, style
 
 
 def _printable(char: str) -> str:

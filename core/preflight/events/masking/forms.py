@@ -18,6 +18,7 @@ from collections.abc import Iterator
 from urllib.parse import quote, quote_plus
 
 from preflight.events.masking.wrapping import squeeze
+from preflight.system.terminal_text import without_colours
 from preflight.text import escape_controls
 
 MIN_SECRET_CHARS = 4
@@ -119,7 +120,7 @@ def _rewritten(text: str) -> Iterator[str]:
     yield re.escape(text)
     if "\n" not in text:  # otherwise each line is masked
         yield " ".join(text.split())
-    yield re.sub(r"\x1b\[[\d;:]*m", "", text)  # an error quotes output without its colours
+    yield without_colours(text)  # an error quotes output without its colours
     yield text.replace("%", "\\%")  # in a crontab
     yield text.replace("\\", "/")
     yield text.replace("/", "\\")

@@ -117,6 +117,7 @@ def test_other_modules_quote_no_colours_or_links():
 
 def test_the_engine_and_the_sdk_agree():
     pieces = [*CONTROLS, "error: x", "word", " ", "x: not found", " no ", " exit ", "token=", "日"]
+    pieces += ["\u0301", "\b\b", "\x1b[J", "\x1b[1K", "\x9d0;x\x9c"]
     for seed in range(500):
         rng = random.Random(seed)
         outputs = ["".join(rng.choices(pieces, k=rng.randint(0, 60))) for _ in range(2)]

@@ -35,7 +35,11 @@ from preflight_tui.views.text.sanitize import (
         ("\x1b[31", "[31"),
         ("\x1b]0;never ended", "]0;never ended"),
         ("50%\r100%", "100%"),
-        ("abcdef\rxy", "xycdef"),
+        ("abcdef\rxy", "xy"),
+        ("abcdef\r", "abcdef"),
+        ("downloading 50%\r\x1b[Kdone", "done"),
+        ("downloading 50%\r\x1b[K", ""),
+        ("abcd\b\b\bx\x1b[K", "ax"),
         ("abc\b\bxy", "axy"),
         ("\bstart", "start"),
         ("a\tb", "a       b"),
@@ -46,10 +50,11 @@ from preflight_tui.views.text.sanitize import (
         ("e\u0301\tb", "e\u0301       b"),
         ("日\u0301\tb", "日\u0301      b"),
         ("50%\rdone\tb", "done    b"),
-        ("abcdefghij\rX\tY", "XbcdefghYj"),
-        ("日本語\rabc", "abc 語"),
+        ("abcdefghij\rX\tY", "X       Y"),
+        ("日本語\rabc", "abc"),
         ("日本\bx", "日 x"),
-        ("abc\r日", "日c"),
+        ("abc\b\b\b日", "日c"),
+        ("日本語\b\b\b\b\b\babc", "abc 語"),
         ("\u202edesrever\u202c", "desrever"),
         ("a\u2028b\u00a0c", "a b c"),
         ("\ud800x\ue000", "�x�"),
@@ -130,7 +135,12 @@ def test_colour_code_with_thousands_of_digits_is_dropped() -> None:
 def test_resolved_overwrites_keep_their_colours_and_spare_a_prefix() -> None:
     text = "\x1b[1;31mbar 10%\r\x1b[0;48;2;1;2;3mBA\x1b[0m\b\b\b\b_"
     assert runs(without_overwrites(text)) == runs(text)
-    assert plain_output("pc  " + without_overwrites(text)) == "pc  _Ar 10%"
+    assert plain_output("pc  " + without_overwrites(text)) == "pc  _A"
+    assert plain_output("pc  " + without_overwrites("10%\x1b[2K\x1b[Gok")) == "pc  ok"
+
+
+def test_a_redraw_keeps_the_colour_that_was_set_before_it() -> None:
+    assert runs("\x1b[31m10%\r20%") == [("20%", Sgr(fore=1))]
 
 
 def test_a_prefix_does_not_shift_the_tab_stops() -> None:
