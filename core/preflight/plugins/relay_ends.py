@@ -138,21 +138,22 @@ class NearEnd(_RelayEnd):
         """Return whether the plugin has closed its socket, and not only the sending side.
 
         Both look alike on the connection. Linux lists a socket with an inode for as long as a
-        process holds it. On other systems, both count as closed.
+        process holds it, which also tells while the end of its data has yet to arrive. On other
+        systems, both count as closed once that end has arrived.
         """
-        if self.transport is None or not self.finished_sending.is_set():
+        if self.transport is None:
             return False
         plugin = self.transport.get_extra_info("peername")
         host = self.transport.get_extra_info("sockname")
         if plugin is None or host is None:
-            return True
+            return self.finished_sending.is_set()
         with suppress(OSError), open("/proc/net/tcp", encoding="ascii") as sockets:
             for line in sockets:
                 fields = line.split()
                 local, remote, inode = fields[1], fields[2], fields[9]
                 if local.endswith(f":{plugin[1]:04X}") and remote.endswith(f":{host[1]:04X}"):
                     return inode == "0"
-        return True
+        return self.finished_sending.is_set()
 
     def abort(self) -> None:
         """End the connection. The plugin sees a reset, so that half an answer never looks whole."""

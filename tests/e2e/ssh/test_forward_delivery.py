@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from preflight.plugins import timeouts
+from preflight.plugins import relay_ends, timeouts
 from preflight.plugins.extensions import FORWARD, ForwardParams
 from preflight.plugins.forwards import Forwards
 from preflight.plugins.launch import plugin_environment
@@ -415,6 +415,19 @@ async def test_apply_fails_if_the_service_dies_with_data_left(call, listener):
     closing = asyncio.create_task(call.error())
     (await asyncio.get_running_loop().sock_accept(listener))[0].close()
     assert "ended the connection early" in await closing
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux shows who holds a socket")
+async def test_apply_fails_if_the_service_dies_before_the_forward_is_closed(
+    call, listener, monkeypatch
+):
+    """The plugin has closed its socket, but the end of its data is still queued behind the rest."""
+    monkeypatch.setattr(relay_ends, "_MAX_READS", 1)
+    await call.send(listener.getsockname()[1], 100_000_000)
+    (connection,) = call.forwards._deliveries.claim(None)
+    (await asyncio.get_running_loop().sock_accept(listener))[0].close()
+    await connection.relay.task
+    assert "ended the connection early" in await call.error()
 
 
 async def test_item_whose_data_a_cancel_cuts_is_no_success(call, silent_port):
