@@ -8,6 +8,7 @@ from preflight.run.task.output import TaskOutputBuffer
 from preflight_tui.console.feed.feeds import MemoryRecord
 from preflight_tui.views.logs.log import LogReader, StreamReader
 from preflight_tui.views.store import Store
+from preflight_tui.views.tasks.grid import Grid
 from preflight_tui.views.text.clock import EngineClock
 from preflight_tui.views.text.sanitize import plain_output
 
@@ -35,7 +36,7 @@ class ShownLines:
 
     @property
     def lines_of_all_machines(self) -> list[str]:
-        reader = StreamReader(self._record, self._store.stream, [])
+        reader = StreamReader(self._record, self._store.stream, Grid())
         return [plain_output(reader.row(line).text) for line in range(len(reader))]
 
     def _record_event(self, event: Event) -> None:

@@ -90,7 +90,7 @@ class Bridge:
             self._stream = StreamReader(
                 self.record,
                 store.stream,
-                store.grid.rows,
+                store.grid,
                 dry_run=store.is_check,
                 scripts=store.scripts,
             )

@@ -43,7 +43,6 @@ from preflight_tui.views.run_screens.detail import (
     ACTIVE_STATUSES,
     Order,
     status_text,
-    status_without_cause,
     target_elapsed_s,
     target_order,
     task_elapsed_s,
@@ -354,10 +353,7 @@ class Matrix(Pane, can_focus=True):
         used = _GAP_CELLS + layout.name + layout.columns * layout.step
         available = max(0, width - used)
         duration = self._duration(number)
-        brief = None
-        if is_current and not self.is_maximized:  # the output is on the screen too
-            brief = status_without_cause(self.store, *self.cursor)
-        text, style = brief or status_text(self.store, number, available - len(duration))
+        text, style = status_text(self.store, number, available - len(duration))
         if style in ("checking", "applying"):  # in colour, these many rows would drown the problems
             style = ""
         text = duration + text

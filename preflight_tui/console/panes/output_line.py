@@ -29,6 +29,9 @@ TIMES = ("clock", "since", "off")
 HIT_NOW = "hit-now"
 """The style of the current match."""
 
+KIND_CELLS = 7
+"""The width of a line's kind, with the cell for a mark after it."""
+
 _KIND_STYLES = {
     "check": "checking",
     "apply": "applying",
@@ -107,22 +110,33 @@ def with_marked_text(underline: LogRow, above: LogRow) -> LogRow:
 
 
 def row_strips(
-    pane: Pane, row: LogRow, stamp: str, hit: Hit, *, available: int, marked: bool = False
+    pane: Pane,
+    row: LogRow,
+    stamp: str,
+    hit: Hit,
+    *,
+    available: int,
+    marked: bool = False,
+    is_cause: bool = False,
 ) -> WrappedLine:
     """Render an output line as strips of at most ``available`` cells, after ``stamp``."""
     base = pane.named_style("")
     plain = pane.named_style("bold") if row.kind in _BOLD_KINDS else base
+    if is_cause:
+        plain = pane.named_style("error") + Style(bold=True)
     head = [
         Segment(stamp, pane.named_style("muted")),
         Segment(
-            f"{row.kind:<6.6}{'' if marked else ' '}",
+            row.kind[: KIND_CELLS - 1].ljust(KIND_CELLS - (marked or is_cause)),
             pane.named_style(_KIND_STYLES.get(row.kind, "")),
         ),
     ]
     if marked:
         head.append(Segment(pane.displayable("▸"), pane.named_style("accent")))
+    elif is_cause:
+        head.append(Segment(pane.displayable("✗"), pane.named_style("failed")))
     body = [
-        Segment(text, plain if sgr == PLAIN else _legible(sgr_style(sgr), pane))
+        Segment(text, plain if sgr == PLAIN or is_cause else _legible(sgr_style(sgr), pane))
         for text, sgr in runs(row.text)
     ]
     if hit.filter_words:

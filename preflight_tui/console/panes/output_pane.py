@@ -21,8 +21,10 @@ from textual.message import Message
 from textual.selection import Selection
 from textual.strip import Strip
 
+from preflight.errors import ErrorParts
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.base import Pane, wrap
+from preflight_tui.console.panes.output_cause import DisplayedRows, gap_label, with_cause, with_gap
 from preflight_tui.console.panes.output_line import (
     HIT_NOW,
     MAX_CELLS,
@@ -52,6 +54,7 @@ from preflight_tui.console.panes.output_state import (
     Y,
 )
 from preflight_tui.console.panes.viewport import Viewport
+from preflight_tui.views.logs.cause import CauseSearch
 from preflight_tui.views.logs.log import Lines, LogReader, LogRow
 from preflight_tui.views.logs.search import Filter, Search
 from preflight_tui.views.run_screens.action_log import ActionLog
@@ -61,6 +64,7 @@ from preflight_tui.views.text.sanitize import plain, plain_output
 _MAX_CACHED_LINES = 512
 _MIN_WIDTH_FOR_TIME = 48  # in a narrower pane, timestamps would leave too little for the text
 _MIN_WIDTH_FOR_CLOCK = 84  # in a narrower pane, they show only on request
+_MIN_HEIGHT_FOR_QUOTE = 12  # in a lower pane, an error does not repeat the line that is marked
 
 
 class SavedView(NamedTuple):
@@ -174,11 +178,30 @@ class OutputPane(Pane, can_focus=True):
         text = state.filter_text
         state.reader = reader
         state.filter = Filter(reader, text) if reader is not None and text else None
-        state.last_mark = NOWHERE
+        state.last_mark, state.cause = NOWHERE, None
         state.selecting.forget()
         self._waiting = WaitingKeys()
         self._follow_end()
         self.search("")
+
+    def show_cause(self, error: str, parts: ErrorParts | None) -> None:
+        """Mark the line that the task's error quotes, and keep it in view while following."""
+        state, reader = self._state, self.reader
+        if error == (state.cause.error if state.cause else ""):
+            return
+        if not reader or reader.row(len(reader) - 1).kind == "missing":
+            return  # the next call may find the log in the record
+        state.cause = CauseSearch(reader, error, parts) if error else None
+        self.redraw()
+
+    @property
+    def _displayed(self) -> DisplayedRows:
+        """The viewport's rows, with the cause above them if the whole log's end is followed."""
+        cause, shown = self._state.cause, self.viewport.shown
+        is_at_end = self.viewport.follow and self.filter is None
+        if cause is None or cause.line is None or not is_at_end:
+            return DisplayedRows(shown)
+        return with_cause(shown, cause.line, len(self._line(cause.line).strips))
 
     def set_filter(self, text: str) -> None:
         """Filter the lines by a query, keeping the operator's place. "" removes the filter."""
@@ -284,7 +307,8 @@ class OutputPane(Pane, can_focus=True):
         """Whether a filter or search still has work to do."""
         if self._waiting.hit_steps:
             return True
-        return any(scan is not None and not scan.done for scan in (self.filter, self.find))
+        scans = self.filter, self.find, self._state.cause
+        return any(scan is not None and not scan.done for scan in scans)
 
     def advance(self, more: Callable[[], bool]) -> None:
         """Continue filtering and searching while ``more()`` is true."""
@@ -301,6 +325,10 @@ class OutputPane(Pane, can_focus=True):
             self.find.step(more)
             if self.find.done:  # painting each count on the way would take as long as the scan
                 self._update_border()
+        if (cause := self._state.cause) is not None and not cause.done:
+            cause.step(more)
+            if cause.done:
+                self.redraw()
         if self._state.finding.is_seeking and (line := self._first_match()) is not None:
             self.show_hit(line)
         steps, self._waiting.hit_steps = self._waiting.hit_steps, []
@@ -357,6 +385,8 @@ class OutputPane(Pane, can_focus=True):
             parts.insert(0, label)
         if self.selected is not None and self.selected != (self.hit, self.hit):
             parts.append(f"{len(self.selected.lines)} selected")
+        if skipped := self._displayed.skipped:
+            parts.append(f"{_number(skipped)} skipped")
         follow = self.viewport.follow
         if (below := self._painted.length - self.viewport.last - 1) > 0 and not follow:
             parts.append(f"{below} below")
@@ -518,8 +548,13 @@ class OutputPane(Pane, can_focus=True):
             clear = self.hint(self.BACK_KEY, "clears the filter.", "muted")
             placeholder = wrap(_empty_message(self.filter, self.empty, clear), width)
             return self.strip(placeholder[y], width) if y < len(placeholder) else self.blank(width)
-        line, piece = self.viewport.shown[y]
-        strip = self._line(line).strip(piece)
+        displayed = self._displayed
+        line, piece = displayed.positions[y]
+        wrapped = self._line(line)
+        strip = wrapped.strip(piece)
+        if displayed.is_after_gap(y):
+            label = self.displayable(gap_label(displayed.skipped))
+            strip = with_gap(strip, wrapped.margin(piece), label, self.named_style("accent"))
         if y == 0 and self.lines and (stamp := self._stamp(self.lines.row(line).ts)):
             # The line that shows the time of this burst may have scrolled away.
             stamped = Strip([Segment(stamp, self.named_style("muted"))])
@@ -537,7 +572,7 @@ class OutputPane(Pane, can_focus=True):
         return 0 if self.wrap else self._state.place.x_offset
 
     def _drag(self, selection: Selection) -> Drag:
-        return Drag(selection, self.viewport.shown, self._line, self._left_edge)
+        return Drag(selection, self._displayed.positions, self._line, self._left_edge)
 
     def get_selection(self, selection: Selection) -> tuple[str, str] | None:
         """Return the text under a drag."""
@@ -551,7 +586,7 @@ class OutputPane(Pane, can_focus=True):
             return ""
         if self.selected is not None:
             return "\n".join(as_written(lines.row(line)) for line in self.selected.lines)
-        visible = dict.fromkeys(line for line, _ in self.viewport.shown)
+        visible = dict.fromkeys(line for line, _ in self._displayed.positions)
         return "\n".join(plain_output(lines.row(line).text) for line in visible)
 
     def on_click(self, event: events.Click) -> None:
@@ -561,7 +596,7 @@ class OutputPane(Pane, can_focus=True):
             self.unselect()
         elif offset is not None and offset.y < len(self.viewport.shown):
             event.prevent_default()  # a double click would select the whole pane
-            self.select(self.viewport.shown[offset.y][0], extend=event.shift)
+            self.select(self._displayed.positions[offset.y][0], extend=event.shift)
 
     def selection_updated(self, selection: Selection | None) -> None:
         self.refresh()
@@ -622,12 +657,19 @@ class OutputPane(Pane, can_focus=True):
         stamp = self._stamp(row.ts if first else "")
         stamp += self.displayable(self.margin(row, width))
         available = width if self.wrap else MAX_CELLS + 64
-        marked = lines.origin(line) in reader.marks
+        origin, cause = lines.origin(line), self._state.cause
+        marked = origin in reader.marks
+        is_cause = cause is not None and cause.is_quoted and origin == cause.line
+        is_low = self.size.height < _MIN_HEIGHT_FOR_QUOTE
+        if cause is not None and is_low and self.find is None and self.filter is None:
+            row = cause.without_quote(origin, row)  # which leaves its rows to the last output
         if line and is_underline(row.text):
             above = lines.row(line - 1)
             if not is_underline(above.text) and len(self._line(line - 1).strips) > 1:
                 row = with_marked_text(row, above)
-        strips = row_strips(self, row, stamp, hit, available=available, marked=marked)
+        strips = row_strips(
+            self, row, stamp, hit, available=available, marked=marked, is_cause=is_cause
+        )
         if row.kind != "missing":
             self._painted.lines[key] = strips
             if len(self._painted.lines) > _MAX_CACHED_LINES:
@@ -665,4 +707,8 @@ def _empty_message(line_filter: Filter | None, empty: str, clear: Part) -> Parts
 
 
 def _lines(count: int) -> str:
-    return f"{count:,} line{'' if count == 1 else 's'}".replace(",", " ")
+    return f"{_number(count)} line{'' if count == 1 else 's'}"
+
+
+def _number(count: int) -> str:
+    return f"{count:,}".replace(",", " ")

@@ -31,6 +31,7 @@ from textual.geometry import Size
 
 from preflight_tui.console.panes.output_selection import SelectedLines
 from preflight_tui.console.panes.viewport import Position
+from preflight_tui.views.logs.cause import CauseSearch
 from preflight_tui.views.logs.log import Lines, LogReader
 from preflight_tui.views.logs.search import Filter, Search
 
@@ -173,6 +174,8 @@ class ViewState:
     selecting: Selecting = field(default_factory=Selecting)
     last_mark: Origin = NOWHERE
     """The mark that was last set or visited."""
+    cause: CauseSearch | None = None
+    """In the log of a task that has failed, the search for the origin that its error quotes."""
 
     @property
     def lines(self) -> Lines | None:

@@ -66,9 +66,7 @@ class StreamScreen(OutputScreen):
 
     def _task_name(self, row: LogRow, width: int) -> str:
         grid = self.store.grid
-        target, task = row.key
-        column = grid.find_column(task)
-        name = grid.name_on(grid.row_of(target), column) if target and column >= 0 else ""
+        name = self.console_app.bridge.stream().name_of(*row.key)
         names = _margins(tuple(each.name for each in grid.columns), width // _TASK_SHARE)
         return f"{names.get(name) or fit_width(name, cell_width(names['']))} "
 

@@ -19,6 +19,7 @@ from preflight_tui.console.screens.run_search import RunSearch
 from preflight_tui.views.logs.search import FILTER_HINT, Term
 from preflight_tui.views.run_screens.detail import cell_title, no_output_message, state_label
 from preflight_tui.views.store import Changes
+from preflight_tui.views.tasks.grid import Cell
 from preflight_tui.views.text.sanitize import plain
 
 MAX_COPY_LINES = 100_000
@@ -131,6 +132,8 @@ class ScreenWithOutput(ConsoleScreen):
             view.open(bridge.action_log(row, action, keep_lines=is_reading), subject)
         else:
             view.open(bridge.reader((grid.rows[row].target, task)), subject)
+        cell = grid.details.get((row, column)) or Cell()
+        view.show_cause(cell.error, cell.error_parts)
         view.update_lines()
 
     def undo_step(self) -> Callable[[], object] | None:

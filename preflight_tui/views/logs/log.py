@@ -47,7 +47,7 @@ from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.logs.rewrites import Rewrites
 from preflight_tui.views.plugins.processes import cause
 from preflight_tui.views.tasks.cancels import CancelStep, describe_step
-from preflight_tui.views.tasks.grid import Row
+from preflight_tui.views.tasks.grid import Cell, Grid
 from preflight_tui.views.text.cells import aligned
 from preflight_tui.views.text.clock import format_duration
 from preflight_tui.views.text.console_advice import event_for_console
@@ -96,7 +96,7 @@ def count_rows(event: AnyEvent) -> int:
     if isinstance(event, TaskStarted | ItemFinished | TargetStarted | TargetReady | TargetFinished):
         return 1
     if isinstance(event, TaskFinished):
-        texts = count_lines(event.message) + count_lines(_shown_error(event))
+        texts = count_lines(event.message) + count_lines(shown_error(event))
         return 1 + texts + len(_listed_changes(event))
     return len(log_rows(event))
 
@@ -195,12 +195,13 @@ def _result_lines(event: TaskFinished, dry_run: bool) -> list[str]:
     reason = f" ({explain(event.reason)})" if is_telling else ""
     restart = "; needs a restart" if event.needs_restart else ""
     lines = [f"{status_word(event.status, dry_run=dry_run)}{reason}{duration}{restart}"]
-    lines += plain_lines(event.message) + plain_lines(_shown_error(event))
+    lines += plain_lines(event.message) + plain_lines(shown_error(event))
     return lines + [f"change {change.path}" for change in _listed_changes(event)]
 
 
-def _shown_error(event: TaskFinished) -> str:
-    return from_here(event.error) if event.reason == Reason.PLUGIN_START else event.error
+def shown_error(result: TaskFinished | Cell) -> str:
+    """Return a task's error, with a short path to a plugin that could not start."""
+    return from_here(result.error) if result.reason == Reason.PLUGIN_START else result.error
 
 
 def _listed_changes(event: TaskFinished) -> Sequence[Change]:
@@ -397,6 +398,10 @@ class LogReader:
         """Return the event that produced a line."""
         return decode(self._record.read(*self._index.extent(self.event_of(line))))
 
+    def task_name(self, event: int) -> str:
+        """Return the task's name that is shown next to an event's lines, or "" if none is."""
+        return ""
+
     def line_in(self, other: LogReader, line: int) -> int:
         """Return a line's number in another reader that has it too."""
         event, first = self._index.locate(line)
@@ -479,14 +484,27 @@ class StreamReader(LogReader):
         self,
         record: Record,
         index: LineIndex,
-        rows: Sequence[Row],
+        grid: Grid,
         *,
         dry_run: bool = False,
         scripts: OwnScripts | None = None,
     ) -> None:
         super().__init__(record, index, dry_run=dry_run, scripts=scripts)
-        self._targets = rows
+        self._grid = grid
+        self._targets = grid.rows
         self._names: dict[str, str] = {}
+
+    def task_name(self, event: int) -> str:
+        """Return the name of the task that an event is about, or ""."""
+        decoded = decode(self._record.read(*self._index.extent(event)))
+        return "" if decoded is None else self.name_of(decoded.target, decoded.task)
+
+    def name_of(self, target: str, task: str) -> str:
+        """Return a task's name on a target, or "" for the lines of a target or of the run."""
+        column = self._grid.find_column(task)
+        if not target or column < 0:
+            return ""
+        return self._grid.name_on(self._grid.row_of(target), column)
 
     def rows_of(self, event: AnyEvent) -> list[LogRow]:
         """Convert an event to output lines prefixed with its target's name."""

@@ -94,12 +94,12 @@ class Query:
         words = [term.text for term, _ in self._required]
         self.phrase = _pattern(" ".join(words)) if len(words) > 1 else None
 
-    def allows_row(self, row: LogRow) -> bool:
-        """Return whether a line of output passes."""
+    def allows_row(self, row: LogRow, task_name: str = "") -> bool:
+        """Return whether a line of output passes. A word may also be in its task's name."""
         is_stderr = row.kind in _STDERR_KINDS
         if any(term.negated == is_stderr for term in self.stderr_terms):
             return False
-        return self.allows(plain_output(row.text))
+        return self.allows(plain_output(row.text), task_name)
 
     def spans(self, text: str) -> list[tuple[int, int]]:
         """Return the start and end of each required word in a line's text."""
@@ -110,17 +110,20 @@ class Query:
         matches = (match for each in patterns if each for match in each.finditer(text))
         return sorted({match.span() for match in matches})
 
-    def allows(self, text: str) -> bool:
-        """Return whether a line's text passes."""
+    def allows(self, text: str, task_name: str = "") -> bool:
+        """Return whether a line's text passes, together with the name that is shown before it."""
+
+        def matches(pattern: re.Pattern[str] | None) -> bool:
+            if pattern is None:
+                return False
+            return bool(pattern.search(text) or (task_name and pattern.search(task_name)))
 
         def has(term: Term, pattern: re.Pattern[str] | None) -> bool:
-            return term.allows(text) or bool(pattern and pattern.search(text))
+            return term.allows(text) or term.allows(task_name) or matches(pattern)
 
         if any(has(*word) for word in self._excluded):
             return False
-        return all(has(*word) for word in self._required) or bool(
-            self.phrase and self.phrase.search(text)
-        )
+        return all(has(*word) for word in self._required) or matches(self.phrase)
 
 
 def _pattern(text: str) -> re.Pattern[str] | None:
@@ -254,7 +257,8 @@ class Filter:
 
     def shows(self, origin: int) -> bool:
         """Return whether unfiltered line ``origin`` passes, even if it has not been scanned yet."""
-        return self._query.allows_row(self._reader.row(origin))
+        task_name = self._reader.task_name(self._reader.event_of(origin))
+        return self._query.allows_row(self._reader.row(origin), task_name)
 
     def span(self, row: LogRow) -> list[tuple[int, int]]:
         """Return the start and end of each of the filter's words in a line's sanitized text."""
@@ -265,19 +269,23 @@ class Filter:
 
     def _count(self, event: int) -> int:
         """Count an event's matching lines, without decoding it if possible."""
-        terms = self._query.terms
+        terms, task_name = self._query.terms, self._reader.task_name(event)
+
+        def is_absent(term: Term) -> bool:
+            return not Term(term.text).allows(task_name) and term.is_absent(self._reader, event)
+
         required = [term for term in terms if not term.negated]
-        if not self._query.phrase and any(term.is_absent(self._reader, event) for term in required):
+        if not self._query.phrase and any(map(is_absent, required)):
             return 0
         only_excludes = not required and not self._query.stderr_terms
-        if only_excludes and all(term.is_absent(self._reader, event) for term in terms):
+        if only_excludes and all(map(is_absent, terms)):
             return self._reader.first(event + 1) - self._reader.first(event)
         return len(self._lines(event))
 
     def _matching_lines(self, event: int) -> array[int]:
         first, rows = self._reader.rows(event)
-        allows = self._query.allows_row
-        return array("I", (line for line, row in enumerate(rows, first) if allows(row)))
+        allows, name = self._query.allows_row, self._reader.task_name(event)
+        return array("I", (line for line, row in enumerate(rows, first) if allows(row, name)))
 
 
 class Search:

@@ -18,6 +18,7 @@ from preflight.errors import Reason
 from preflight.events import ItemFinished
 from preflight.plugins.crash_cause import without_stack
 from preflight_tui.views.changes.diff import count_changes, diff_lines, not_named_in
+from preflight_tui.views.logs.log import shown_error
 from preflight_tui.views.plugins.processes import STATE_LABELS, SYMBOLS, Instance, cause
 from preflight_tui.views.results.outcomes import NOT_APPROVED, UNCHANGED
 from preflight_tui.views.run_screens.silent_tasks import silent_task
@@ -141,22 +142,6 @@ def most_relevant_column(store: Store, number: int) -> int:
     return grid.rows[number].latest
 
 
-def status_without_cause(store: Store, number: int, column: int) -> Part | None:
-    """Return a row's status without its cause, if the output of ``column`` gives that in full."""
-    row = store.grid.rows[number]
-    if row.status == "unreachable":
-        outcome = store.outcome_of(number, is_over=True)
-        return f"! {outcome.word}", "unreachable"
-    if column < 0 and row.health_problem and not store.grid.needing_attention(number):
-        return f"✗ {row.health_problem.partition(':')[0]}", "error"
-    is_failed = store.grid.has_cell(number, column) and (
-        store.grid.state(number, column) is State.FAILED
-    )
-    if is_failed and store.script is None and column == most_relevant_column(store, number):
-        return f"✗ {store.outline.number(column):02} {_short_name(store, number, column)}", "error"
-    return None
-
-
 def _short_name(store: Store, number: int, column: int) -> str:
     action = store.outline.folded_builtin_at(column)
     grid = store.grid
@@ -245,11 +230,13 @@ def _task_problem(store: Store, number: int, available: int) -> Part | None:
         return None
     reason = state_reason(store, number, column)
     if store.script is not None:  # every target has the same task
-        code = grid.detail(number, column).reason
+        cell = grid.detail(number, column)
+        code = cell.reason
         if code == Reason.UNKNOWN_OUTCOME:
             reason = explain(code)
         elif code == Reason.MODULE_ERROR:  # only then does its output tell why it failed
-            reason = grid.rows[number].answer or reason
+            cause_line = one_line(cell.error_parts.cause) if cell.error_parts else ""
+            reason = cause_line or grid.rows[number].answer or reason
         return f"{symbol} {reason}", "error"
     plugin = _plugin_of(store, number, column)
     if plugin is not None and plugin.reason == grid.detail(number, column).reason:
@@ -292,7 +279,7 @@ def cell_title(store: Store, number: int, column: int, available: int = 10_000) 
 def cell_lines(store: Store, number: int, column: int) -> list[Parts]:
     """Return the details of a task, or of the target if ``column`` is -1.
 
-    They leave out an error, which the output beside them shows in full.
+    If the task has an error, they begin with the whole error.
     """
     grid = store.grid
     if not 0 <= number < len(grid.rows):
@@ -332,7 +319,13 @@ def cell_lines(store: Store, number: int, column: int) -> list[Parts]:
         lines.append(label("change", [(plain(change.path), "changed")]))
     if len(changes) > 3:
         lines.append(label("", [(f"and {count_changes(changes[3:])} more", "muted")]))
-    return lines + cancel_lines(store, row.target, task.key)
+    error = row.reason if state is State.UNREACHABLE and not cell.error else shown_error(cell)
+    return [*_error_lines(error), *lines, *cancel_lines(store, row.target, task.key)]
+
+
+def _error_lines(error: str) -> list[Parts]:
+    lines = enumerate(plain_lines(error))
+    return [label("" if at else "error", [(line, "error")]) for at, line in lines]
 
 
 def cancel_lines(store: Store, target: str, task: str) -> list[Parts]:
@@ -350,7 +343,7 @@ def cancel_lines(store: Store, target: str, task: str) -> list[Parts]:
 def _target_lines(store: Store, number: int) -> list[Parts]:
     """Return the details of a target: its state, its system and its health checks."""
     row = store.grid.rows[number]
-    state, style = status_without_cause(store, number, -1) or status_text(store, number)
+    state, style = status_text(store, number)
     lines = [label("state", [(barrier_message(store, number) or state, style)])]
     lines.append(label("machine", _target_parts(row)))
     if row.info is not None:

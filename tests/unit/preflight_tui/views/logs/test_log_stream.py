@@ -29,7 +29,7 @@ def stream(*messages: tuple[str, str]) -> StreamReader:
         line = encode(event).rstrip(b"\n")
         record.add(line)
         store.feed(line)
-    return StreamReader(record, store.stream, store.grid.rows)
+    return StreamReader(record, store.stream, store.grid)
 
 
 def texts(reader: StreamReader | Filter) -> list[str]:
