@@ -24,11 +24,14 @@ _SPECIAL_IN_SH: dict[Place, str] = {
     "double": rf'"|\\([$"\\\n]|$)|{_EXPANSION}',
     "expanded": rf"\\([$\\\n]|$)|{_EXPANSION}",
 }
+_POWERSHELL_EXPANSION = r"\$[\w{(?$^:]"
+# These starts make a word a comment, a splat or a redirection, or split it into two arguments.
+_POWERSHELL_START = r"^([#@<\]]|[1-6*]?>|\.\$|-[^\W\d].*[.\[])"
 _SPECIAL_IN_POWERSHELL: dict[Place, str] = {
-    "bare": r"""[\s|&;<>(){},$`"'\u2018-\u201e]|^[#@]""",
+    "bare": rf"""[\s|&;(){{}},`"'\u2018-\u201e]|{_POWERSHELL_START}|{_POWERSHELL_EXPANSION}""",
     "single": r"['\u2018-\u201b]",
-    "double": r'[`"\u201c-\u201e]|\$[\w{(?$^]',
-    "expanded": r"`|\$[\w{(?$^]",
+    "double": rf'[`"\u201c-\u201e]|{_POWERSHELL_EXPANSION}',
+    "expanded": f"`|{_POWERSHELL_EXPANSION}",
 }
 
 
