@@ -39,6 +39,26 @@ def test_wrong_edit_is_refused(tmp_path, name, content, args):
     assert f"[{name}]" in output
 
 
+def test_near_miss_of_each_wrong_edit_is_made(tmp_path):
+    edits = [
+        (b"a=\nb=1\n", {"regex": r"^a=[ \t]*\S*", "replace": "a=2"}, b"a=2\nb=1\n"),
+        (b"a=0\nb=1\n", {"regex": r"^a=\s*\S*", "replace": "a=2"}, b"a=2\nb=1\n"),
+        (HOSTS, {**PORT, "after": "Host a"}, HOSTS.replace(b"Port 1", b"Port 2")),
+        (b"Port 1\n# end\n", {**PORT, "after": "# end"}, b"Port 2\n# end\n"),
+        (b"a=$1\n", {"regex": r"^(a)=\S+", "replace": "b=$1"}, b"b=$1\n"),
+        (b"a=1\n", {"regex": "^(a)=", "line": "a=$1"}, b"a=$1\n"),
+        (b"gr\xf6\xdfe=1\n", {"line": "a=1"}, b"gr\xf6\xdfe=1\na=1\n"),
+    ]
+    files = [tmp_path / f"file{number}" for number in range(len(edits))]
+    tasks = []
+    for file, (content, args, _) in zip(files, edits, strict=True):
+        file.write_bytes(content)
+        tasks.append({"file_line": {"path": str(file), **args}})
+    code, output = run(tmp_path, *tasks)
+    assert code == 0, output
+    assert [file.read_bytes() for file in files] == [edited for *_, edited in edits]
+
+
 def test_notice_is_skipped_if_the_playbook_edits_the_new_file_too(tmp_path):
     old, new = tmp_path / "old", tmp_path / "new"
     old.write_text(NOTICE.format(new))

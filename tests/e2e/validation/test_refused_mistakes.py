@@ -10,6 +10,8 @@ import pytest
 from preflight.engine.preparation import prepare
 from preflight.request import Request
 from tests.support.command import preflight
+from tests.support.folders import write_tree
+from tests.support.git_server import git
 
 CONFIG = """\
 facts: {screen: echo 1}
@@ -190,6 +192,19 @@ def test_unexpanded_path_is_refused_on_any_host_that_runs_the_action(tmp_path: P
     assert (outcome.code, "--ignore-warning unexpanded_path" in outcome.err) == (2, True)
     (tmp_path / "site.yml").write_text(f"tasks: [{{{use}, when: to != '~/a'}}]")
     assert preflight(tmp_path, "validate", "site.yml").code == 0
+
+
+def test_action_runs_only_with_a_path_that_needs_no_expansion(tmp_path: Path) -> None:
+    repo = write_tree(tmp_path / "repo", {"page": b"new"})
+    for args in (["init", "-b", "main"], ["add", "."], ["commit", "-m", "Add a page"]):
+        git(repo, *args)
+    for dest, code in (("~/show", 2), (f"{tmp_path}/show~1", 0)):
+        inputs = f"{{repo: {repo}, dest: '{dest}'}}"
+        write(tmp_path, Case(f"{{uses: preflight/linux-git-sync, with: {inputs}}}"))
+        outcome = preflight(tmp_path, "apply", "site.yml", "-t", "here")
+        assert (outcome.code, "[unexpanded_path]" in outcome.err) == (code, code == 2), outcome
+        assert (tmp_path / "made").exists() is (code == 0)
+    assert (tmp_path / "show~1/page").read_text() == "new"
 
 
 def test_assert_fails_for_a_condition_in_a_variable(tmp_path: Path) -> None:

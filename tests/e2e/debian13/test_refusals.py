@@ -1,0 +1,99 @@
+"""A refused change to the system leaves the machine as it was, and its near miss is applied."""
+
+import pytest
+
+from tests.support.debian13 import TIMEOUT_S, Debian13, write_inventory
+from tests.support.site import Site
+
+pytestmark = [pytest.mark.xdist_group("debian13"), pytest.mark.timeout(3 * TIMEOUT_S)]
+
+
+@pytest.fixture
+def site(tmp_path):
+    return Site(tmp_path / "project")
+
+
+@pytest.fixture
+def machine(tmp_path, site):
+    with Debian13(tmp_path / "lab") as machine:
+        write_inventory(site.folder, lab=machine)
+        yield machine
+
+
+def apply(site, *tasks, code=0):
+    named = [{"name": f"Task {number}", **task} for number, task in enumerate(tasks)]
+    site.playbook(*named, become=True)
+    return " ".join(site.apply(code=code).split())
+
+
+@pytest.mark.tier("ci")
+def test_setting_is_not_written_through_a_link_into_memory(site, machine):
+    machine.run("""
+        mkdir /run/app; echo old >/run/app/conf; echo old >/run/log
+        ln -s ../run/app/conf /etc/app.conf; ln -s /run/app /etc/app; ln -s /run/log /var/log/app
+        echo old >/srv/conf; ln -s /srv/conf /etc/kept.conf
+    """)
+    site.write("settings/conf", "new")
+    write = {"file": {"dest": "/etc/app.conf", "content": "new"}}
+    for task in (
+        write,
+        {"file_line": {"path": "/etc/app.conf", "line": "new"}},
+        {"sync": {"src": "settings", "dest": "/etc/app"}},
+    ):
+        assert "--ignore-warning link_into_memory" in apply(site, task, code=1)
+        assert machine.run("cat /run/app/*; readlink /etc/app.conf") == "old\n../run/app/conf"
+
+    output = apply(
+        site,
+        {"file": {"dest": "/var/log/app", "content": "new"}},
+        {"file": {"dest": "/etc/kept.conf", "content": "new"}},
+        {"file": {"dest": "/etc/app.conf", "ensure": "absent"}},
+        write,
+    )
+    assert "/var/log/app leads through a link" in output
+    assert machine.run("cat /run/log /srv/conf /etc/app.conf /run/app/conf") == "newnewnewold"
+
+
+def test_plain_password_is_not_stored_as_a_hash(site, machine):
+    before = machine.run("useradd guide; cat /etc/passwd /etc/shadow")
+    for name in ("guide", "new"):
+        output = apply(site, {"user": {"name": name, "password_hash": "open sesame"}}, code=1)
+        assert "--ignore-warning login_impossible" in output
+    assert machine.run("cat /etc/passwd /etc/shadow") == before
+    apply(site, {"user": {"name": "guide", "password_hash": "*"}})
+    assert machine.run("getent shadow guide").startswith("guide:*:")
+
+
+def test_reboot_handler_needs_a_condition(site, machine):
+    first = {"id": "first", "file": {"dest": "/srv/page", "content": "new"}}
+    output = apply(site, first, {"reboot": {}, "on_change": ["first"]}, code=2)
+    assert "--ignore-warning on_change_without_restart" in output
+    machine.run("test ! -e /srv/page")
+    # The lab shares this computer's kernel, so the correct handler must have nothing to do.
+    unchanged = {"id": "unchanged", "directory": {"path": "/srv"}}
+    apply(site, first, unchanged, {"reboot": {"condition": "always"}, "on_change": ["unchanged"]})
+    assert machine.run("cat /srv/page") == "new"
+
+
+def test_page_file_with_a_module_script_does_not_become_a_kiosk(site, machine):
+    machine.stand_in_for_systemd()
+    page = machine.root / "srv/index.html"
+    kiosk = {"uses": "preflight/linux-kiosk", "with": {"url": "file:///srv/index.html"}}
+    page.write_text('<script type="module" src="app.js"></script>')
+    assert "--ignore-warning kiosk_page_needs_server" in apply(site, kiosk, code=1)
+    machine.run("test ! -e /etc/preflight/kiosk && ! id kiosk")
+    page.write_text('<script type="module">document.write("Welcome")</script>')
+    assert "kiosk_page_needs_server" not in apply(site, kiosk)
+    machine.run("grep -r /srv/index.html /etc/preflight")
+
+
+def test_second_browser_does_not_replace_the_first(site, machine):
+    def browser(page):
+        inputs = {"username": "admin", "url": f"http://127.0.0.1/{page}"}
+        return {"uses": "preflight/linux-browser", "with": inputs}
+
+    output = apply(site, browser("left"), browser("right"), code=1)
+    assert "--ignore-warning browser_replaced" in output
+    machine.run("test ! -e /etc/preflight/apps")
+    apply(site, browser("left"), browser("right") | {"when": "target.name == 'other'"})
+    machine.run("grep -r 127.0.0.1/left /etc/preflight")
