@@ -21,6 +21,7 @@ from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
 from screenshots.home_scenes import HOME_SCENES, FixedHome
 from screenshots.large_grid import large_grid
+from screenshots.silent_fleet import silent_fleet
 from tests.support.kiosk_records import record_lines
 from tests.support.waiting import eventually
 from tests.tui.pilot import DeterministicPilot
@@ -124,6 +125,7 @@ SHOTS: dict[str, Shot] = {
     "stream": Shot("running", MEDIUM, ("8",)),
     "summary": Shot("failures", SMALL, ("6",)),
     "summary-wide": Shot("killed", MEDIUM, ("6",)),
+    "summary-silent": Shot("silent-fleet", SMALL, ("6",)),
     "summary-green": Shot("green", SMALL, ("6",)),
 }
 _PANES = {
@@ -150,7 +152,7 @@ SHOTS.update(
 def _record(shot: Shot) -> tuple[str, list[bytes]]:
     """Return the run's ID and its lines: those of a real kiosk, or of a scene."""
     if not shot.scene.startswith("kiosk/"):
-        scene = (SCENES | {"large-grid": large_grid})[shot.scene]()
+        scene = (SCENES | {"large-grid": large_grid, "silent-fleet": silent_fleet})[shot.scene]()
         return scene.run_id, scene.lines
 
     def is_before_the_end(line: bytes) -> bool:
