@@ -187,7 +187,7 @@ async def test_few_targets_show_their_last_lines_above_a_wide_output(console: Op
         await ui.push(scene.lines[before:])
         await ui.sees("exhibition: frame 2 ")
         await ui.pilot.resize_terminal(80, 24)
-        await ui.sees("◕   Transcode the films of the spring", "…: frame 2 ")
+        await ui.sees("◕   00:00  Transcode the films of the spring", "…: frame 2 ")
 
 
 async def test_a_changed_file_is_named_once(console: Opener) -> None:

@@ -79,7 +79,7 @@ async def test_slowest_first_order_shows_durations(console: Opener) -> None:
         before = len(scene.lines)
         scene.emit(Diagnostic(level="info", summary="later"), 95)
         await ui.push(scene.lines[before:])
-        await ui.sees("01:35  fetch", "00:02  up to date")
+        await ui.sees("01:35  silent for 01:35 · fetch", "00:02  up to date")
 
 
 async def test_check_shows_pending_changes_and_the_review_key(console: Opener) -> None:
