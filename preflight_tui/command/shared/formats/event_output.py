@@ -20,7 +20,6 @@ from preflight.request import stored_overrides
 from preflight.system.terminal import supports_fullscreen
 from preflight_tui.command.shared.credentials.secret_vars import hiding_plain_secrets
 from preflight_tui.command.shared.formats.event_text import TextView
-from preflight_tui.command.shared.formats.terminal_text import TerminalView
 from preflight_tui.command.shared.signals import run_until_signal
 from preflight_tui.command.shared.terminal.printing import print_error
 from preflight_tui.views.text.command_line import Invocation
@@ -93,6 +92,8 @@ def sink_for(
     colour, quiet = use_colour(sys.stdout, args.color), getattr(args, "quiet", False)
     lines: int | None = getattr(args, "max_fail_lines", None)
     if not (quiet or args.verbose or args.debug or is_replay) and _is_watched():
+        from preflight_tui.command.shared.formats.terminal_text import TerminalView
+
         return TerminalView(out, colour=colour, fail_lines=lines, invocation=invocation)
     shows_output = args.verbose or is_replay or getattr(args, "shows_output", False)
     return text_sink(

@@ -31,11 +31,11 @@ from preflight_tui.command.shared.credentials.secret_vars import (
 )
 from preflight_tui.command.shared.credentials.sudo_prompt import TerminalPrompt, has_terminal
 from preflight_tui.command.shared.formats.event_output import sink_for
-from preflight_tui.command.shared.formats.terminal_text import TerminalView
 from preflight_tui.command.shared.running.fetching import show_notice
 from preflight_tui.command.shared.running.plugin_validation import TwoStepValidation
 from preflight_tui.command.shared.running.preparation import prepare_request
 from preflight_tui.command.shared.signals import abort, counted_signals, run_interruptibly
+from preflight_tui.command.shared.terminal.live_lines import LiveLines
 from preflight_tui.command.shared.terminal.printing import print_error, print_warning
 from preflight_tui.command.shared.terminal.stdout import NonBlockingWriter
 from preflight_tui.command.shared.terminal.streams import silence
@@ -131,8 +131,8 @@ async def _run(
         if draining:
             writer.discard_backlog()
         elif count >= 3:
-            if isinstance(sink, TerminalView):
-                sink.live.erase()
+            if isinstance(live := getattr(sink, "live", None), LiveLines):
+                live.erase()
             abort()
         else:
             engine.control.cancel("", "signal", kill=count == 2)
