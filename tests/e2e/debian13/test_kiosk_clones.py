@@ -32,3 +32,5 @@ def test_three_fresh_clones_leave_only_the_last_build(tmp_path):
             files = machine.run(f"cd {SITE}; find . -mindepth 1 -printf '%P\\n'").split()
             assert set(files) == {name, *build}
             assert machine.run("curl -s http://127.0.0.1:28417/") == name
+        assert "older_version" in run(tmp_path / "one", "preflight apply site.yml", code=1)
+        assert machine.run(f"ls {SITE}; cat {SITE}/index.html") == "index.html\nthree\nthree"
