@@ -132,3 +132,12 @@ def test_a_change_drift_and_no_change_differ(tmp_path, mode, changed, note) -> N
     (tmp_path / RECORD_NAME).write_bytes(encode(start) + encode(end))
     _, line = runs.run_table([with_liveness(read_run(tmp_path))], 80, None)
     assert f"1 ok{note}  " in text_of(line)
+
+
+def test_mixed_results_leave_room_for_the_playbook_at_80_columns(tmp_path) -> None:
+    start = RunStarted(mode="apply", playbook="Shop windows", path="", targets=["a"], version="")
+    targets = TargetCounts(ok=150, failed=30, unreachable=12, cancelled=8)
+    end = RunFinished(status="failed", tasks=Counts(changed=1), targets=targets, exit_code=1)
+    (tmp_path / RECORD_NAME).write_bytes(encode(start) + encode(end))
+    _, line = runs.run_table([with_liveness(read_run(tmp_path))], 80, None)
+    assert "30 failed, 12 offline…  apply  Shop windows" in text_of(line)[:76]

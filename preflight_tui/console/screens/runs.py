@@ -17,6 +17,7 @@ from preflight_tui.console.feed.history import (
 from preflight_tui.console.panes.hints import key_hint
 from preflight_tui.console.panes.list_pane import ListPane
 from preflight_tui.console.screens.base import ConsoleScreen
+from preflight_tui.views.results.outcomes import OK
 from preflight_tui.views.status.recent_runs import change_note, is_follow_up, run_name, run_result
 from preflight_tui.views.store import Changes
 from preflight_tui.views.text.cells import cell_width, fit_width
@@ -128,14 +129,18 @@ def run_table(
     first: Set[str] = frozenset(),
 ) -> list[Parts]:
     """Return a heading and a line for each run. The targets in ``first`` are named first."""
-    results = [_result(known) for known in runs]
     is_wide = width >= _WIDE
     start_width = len("2026-03-02 12:00" if is_wide else "Mar 02 12:00")
+    shared = width - _FIXED_WIDTH - start_width - is_wide * len("00:00  ")
+    results = [_result(known, shared - _MIN_NAMES_WIDTH // 2) for known in runs]
     result_width = max([len("result"), *(cell_width(text_of(result)) for result in results)])
-    room = width - _FIXED_WIDTH - start_width - result_width - is_wide * len("00:00  ")
+    room = shared - result_width
     has_ids = is_wide and room >= _ID_WIDTH + _MIN_NAMES_WIDTH
     room = max(_MIN_NAMES_WIDTH // 2, room - has_ids * _ID_WIDTH)
     playbook_width = min(room * 3 // 5, _MAX_PLAYBOOK_WIDTH)
+    has_machines = room - playbook_width > len("machines")
+    if not has_machines:
+        playbook_width = room
 
     def line(known: KnownRun, result: Parts) -> Parts:
         run, started, finished = known.run, known.run.started, known.run.finished
@@ -155,20 +160,32 @@ def run_table(
             (f"{took:>5}  " if is_wide else "", "muted"),
             (f"{_mode_label(started):<7}", "muted"),
             (f"{playbook} ", "bold" if run.run_id == open_id else ""),
-            (_target_names(names, room - playbook_width), ""),
+            (_target_names(names, room - playbook_width) if has_machines else "", ""),
             (f"  {plain(run.run_id)}" if has_ids else "", "muted"),
         ]
 
     heading = f"  {'started':<{start_width}}  {'result':<{result_width}}  {' took  ' * is_wide}"
-    heading += f"mode   {'playbook':<{playbook_width}} machines"
+    heading += f"mode   {'playbook':<{playbook_width}}{' machines' * has_machines}"
     return [[(heading, "muted")], *map(line, runs, results)]
 
 
-def _result(known: KnownRun) -> Parts:
+def _result(known: KnownRun, width: int) -> Parts:
+    """Return a run's result. If it exceeds ``width``, the problems are the last to be cut."""
     if (finished := known.run.finished) is None:
         return [("running", "applying") if known.is_live else ("incomplete", "warning")]
     result = run_result(finished, not_as_reviewed=not_as_reviewed_count(known.run.folder, finished))
-    return [*result, (change_note(known.run), "would")]
+    for whole in ([*result, (change_note(known.run), "would")], result):
+        if cell_width(text_of(whole)) <= width:
+            return whole
+    counts = [part for part in result if part[0] != ", " and part[1] != OK.style]
+    kept: Parts = []
+    for text, style in counts:
+        comma = ", " if kept and not kept[-1][0].endswith(" ") else ""
+        longer = [*kept, (comma, "muted"), (text, style)]
+        if kept and cell_width(text_of(longer)) >= width:
+            break
+        kept = longer
+    return [*kept, ("…", "muted")] if kept else result
 
 
 def without_follow_ups(runs: Sequence[KnownRun]) -> list[KnownRun]:
