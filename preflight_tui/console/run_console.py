@@ -525,13 +525,13 @@ class RunConsole(BaseApp, Console):
         else:
             self.notify("Nothing is being cancelled.")
 
-    def action_retry(self) -> None:
+    async def action_retry(self) -> None:
         """Ask what to retry: the selected task, its target or all unfinished tasks."""
-        retry.ask(self)
+        await retry.ask(self)
 
-    def action_retry_all(self) -> None:
+    async def action_retry_all(self) -> None:
         """Ask whether to retry all unfinished tasks."""
-        retry.ask_all(self)
+        await retry.ask_all(self)
 
     def action_command(self) -> None:
         """Ask for a script to run on the marked targets."""

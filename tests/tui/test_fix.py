@@ -151,8 +151,10 @@ tasks:
 async def test_a_refused_retry_leaves_the_machine_failed_and_leads_to_the_whole_playbook(editor):
     async with open_app(ConsoleApp(), (80, 24)) as ui:
         await start(ui, "apply")
+        await ui.press("R")
+        await ui.sees("Retry all unfinished")
         Path("site.yml").write_text(FIXED.replace("echo once", "echo again"))
-        await ui.press("R", "y")
+        await ui.press("y")
         await ui.until(lambda: ui.app.over and ui.app.store.grid.rows[0].status == "refused")
         status = await asyncio.to_thread(preflight, Path.cwd(), "status")
         assert re.search(r"alpha +online +failed .* Player: no display", status.out)
@@ -187,3 +189,22 @@ async def test_a_step_of_a_built_in_action_opens_where_the_action_is_used(editor
         await start(ui, "apply")
         await ui.press("E")
     assert editor.opened == ["site.yml:3"]
+
+
+@pytest.mark.tier("full", "r")
+@pytest.mark.parametrize("key", ["R", "r"])
+async def test_after_a_source_file_was_fixed_no_retry_starts_only_to_be_refused(editor, key):
+    Path("word.txt").write_text("wrong")
+    Path("site.yml").write_text(
+        "tasks:\n"
+        "  - {name: Copy, file: {src: word.txt, dest: copy.txt}}\n"
+        "  - {name: Read, shell: {script: grep right copy.txt}}\n"
+    )
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        await start(ui, "apply")
+        Path("word.txt").write_text("right")
+        await ui.press(key)
+        await ui.sees("Apply again: the whole playbook, on alpha")
+        await ui.press("y")
+        await succeeds(ui)
+    assert len(list(Path(".preflight/runs").glob("*/events.ndjson"))) == 2

@@ -1,7 +1,7 @@
 """Tell, without contacting a target, whether the project's files still allow a retry.
 
-Run as a module with a run's folder, it prints the answer as JSON. A console asks that way, since
-planning for a large fleet would delay key presses.
+Run as a module with a run's folder, and optionally the targets to retry, it prints the answer as
+JSON. A console asks that way, since planning for a large fleet would stall its event loop.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import json
 import sys
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
@@ -26,9 +27,9 @@ from preflight.run.target.resumption import obstacle_in_project
 from preflight.templating.scope import Scope
 
 
-async def needs_whole_playbook(run: PastRun) -> bool:
+async def needs_whole_playbook(run: PastRun, targets: Sequence[str] = ()) -> bool:
     """Return whether an edit rules out a retry, but not an apply. Raises :class:`ConfigError`."""
-    request = retry_request(run, ())
+    request = retry_request(run, targets)
     prepared, problems = try_prepare(request)
     if prepared is None or problems:
         _, problems_of_apply = try_prepare(replace(request, retry=None))
@@ -49,4 +50,5 @@ def _inputs(prepared: Prepared, scopes: Scopes, spec: TaskSpec) -> TaskInputs:
 
 
 if __name__ == "__main__":
-    json.dump(asyncio.run(needs_whole_playbook(read_run(Path(sys.argv[1])))), sys.stdout)
+    outlook = needs_whole_playbook(read_run(Path(sys.argv[1])), sys.argv[2:])
+    json.dump(asyncio.run(outlook), sys.stdout)

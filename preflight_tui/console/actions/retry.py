@@ -13,7 +13,10 @@ There are three ways to continue a run, and this file decides which to offer:
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import asyncio
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from pathlib import Path
 
 from preflight.errors import Reason
 from preflight.project.inventory.hosts import HOST_PREFIX
@@ -30,11 +33,12 @@ from preflight_tui.views.tasks.states import State
 from preflight_tui.views.text.parts import Parts, clickable
 from preflight_tui.views.text.wording import pluralize
 
+_OUTLOOK_TIMEOUT_S = 10  # after that, the retry itself says what is wrong
 _NEW_REVIEW = "This run was reviewed, so you first review what the retry would change."
 _NOT_RESUMABLE = "A retry would leave out tasks that are needed, so the whole playbook has to run."
 
 
-def ask(app: Console) -> None:
+async def ask(app: Console) -> None:
     """Ask what to retry: the selected task, its target or all unfinished tasks."""
     if _is_after_rollout(app) and (
         app.store.waves.is_halted or app.store.problems.halts.has_refused
@@ -45,6 +49,10 @@ def ask(app: Console) -> None:
         return
     row, column = app.subject
     remaining, grid = _retryable(app), app.store.grid
+    marked = [number for number in remaining if grid.rows[number].target in app.marked]
+    scope = marked if app.marked else [n for n in app.subject_rows or [row] if n in remaining]
+    if scope and await _offers_whole_after_edit(app, "retry.task", scope):
+        return
     if app.marked:
         _ask_targets(app, remaining, app.marked, "the marked machines")
         return
@@ -54,7 +62,7 @@ def ask(app: Console) -> None:
         return
     selected = remaining.get(row, [])
     if not selected and not app.over:
-        ask_all(app)
+        await ask_all(app)
         return
     answers: list[Answer] = []
     if selected:
@@ -96,12 +104,14 @@ def _ask_targets(
     ChoiceDialog(f"Retry {description}", lines, answer).open(app)
 
 
-def ask_all(app: Console) -> None:
+async def ask_all(app: Console) -> None:
     """Ask whether to retry all unfinished tasks."""
     if _is_after_rollout(app):
         rollout_again.ask(app, "retry.all")
         return
     if not _can_retry(app) or _asks_for_whole(app, "retry.all"):
+        return
+    if await _offers_whole_after_edit(app, "retry.all", list(_retryable(app))):
         return
     lines: list[Parts] = unfinished.retry_all_lines()
     if not app.over:
@@ -139,7 +149,8 @@ async def ways_on(app: Console, on_failure: OnFailure) -> tuple[list[Parts], lis
     if not has_choice:
         return notes, [again]
     if is_ruled_out:
-        return notes, [*_whole_on(app, remaining, on_failure), again]
+        narrow = _whole_on(app, "retry.task", remaining, on_failure)
+        return notes, [narrow[1], again] if narrow else [again]
     count = unfinished.format_count(
         unfinished.count_tasks(app.store, *remaining.values()), len(remaining)
     )
@@ -147,22 +158,49 @@ async def ways_on(app: Console, on_failure: OnFailure) -> tuple[list[Parts], lis
     return notes, [Answer("retry.task", label, lambda: _retry(app, on_failure=on_failure)), again]
 
 
-async def _edit_rules_out_retry(app: Console) -> bool:
+async def _offers_whole_after_edit(app: Console, key: str, rows: Sequence[int]) -> bool:
+    """If an edit rules out a retry of ``rows``, offer the whole playbook there and return True.
+
+    The key's action awaits this, so that keys typed ahead reach the dialog that follows.
+    """
+    store = app.store
+    if not app.over or store.script or store.is_check or not _has_record(app):
+        return False
+    is_ruled_out = False
+    with suppress(TimeoutError):
+        async with asyncio.timeout(_OUTLOOK_TIMEOUT_S):
+            targets = [store.grid.rows[row].target for row in rows]
+            is_ruled_out = await _edit_rules_out_retry(app, targets)
+    if app.store is not store:  # another run has opened meanwhile
+        return True
+    if is_ruled_out and (way := _whole_on(app, key, rows)):
+        notes, answer = way
+        ChoiceDialog("Retry", [[(_NOT_RESUMABLE, "")], *notes], answer).open(app)
+    return is_ruled_out
+
+
+def _has_record(app: Console) -> bool:
+    return Path(app.options.record).is_file()
+
+
+async def _edit_rules_out_retry(app: Console, targets: Sequence[str] = ()) -> bool:
     """Ask the engine. If it cannot tell, the retry itself will say what is wrong."""
     command = [*module_command("preflight.engine.retry_outlook"), app.options.run_folder]
-    _, answer = await run_child(command)
+    _, answer = await run_child([*command, *targets])
     return answer == b"true"
 
 
-def _whole_on(app: Console, rows: Iterable[int], on_failure: OnFailure) -> list[Answer]:
-    """Return the answer that runs the whole playbook on the unfinished ``rows``, if it can."""
+def _whole_on(
+    app: Console, key: str, rows: Iterable[int], on_failure: OnFailure | None = None
+) -> tuple[list[Parts], Answer] | None:
+    """Return the notes and the answer that runs the whole playbook on the unfinished ``rows``."""
     targets = [app.store.grid.rows[row] for row in rows]
     selectors = [HOST_PREFIX + each.target for each in targets]
-    if (way := rollout_again.offer(app, "retry.task", on_failure, selectors)) is None:
-        return []
-    _, answer = way
+    if (way := rollout_again.offer(app, key, on_failure, selectors)) is None:
+        return None
+    notes, answer = way
     scope = targets[0].name if len(targets) == 1 else f"the {len(targets)} unfinished machines"
-    return [answer._replace(label=f"{answer.label}: the whole playbook, on {scope}")]
+    return notes, answer._replace(label=f"{answer.label}: the whole playbook, on {scope}")
 
 
 def _scope(app: Console) -> str:
@@ -216,7 +254,9 @@ def _notes(app: Console) -> list[Parts]:
 
 def _retry_all_answer(app: Console) -> Answer:
     if _is_after_rollout(app):
-        return Answer("retry.all", "Continue the rollout", lambda: ask_all(app))
+        return Answer(
+            "retry.all", "Continue the rollout", lambda: rollout_again.ask(app, "retry.all")
+        )
     remaining = _retryable(app)
     label = unfinished.format_count(
         unfinished.count_tasks(app.store, *remaining.values()), len(remaining)
