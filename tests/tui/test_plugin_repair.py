@@ -151,6 +151,17 @@ async def test_a_plugin_is_repaired_from_a_run(tmp_path, opened, tab):
     assert opened == ["preflight-plugin-probe"]
 
 
+async def test_a_new_start_error_comes_before_the_error_of_the_run(tmp_path):
+    run(tmp_path)
+    async with open_app(ConsoleApp(), (80, 24)) as ui:
+        ui.app.show_run(next(tmp_path.rglob(RECORD_NAME)).parent)
+        await ui.until(lambda: ui.app.over and ui.app.store.plugins.used)
+        Path(PATH).write_text(Path(PATH).read_text().replace("missing_library", "other_library"))
+        await ui.press("3", "i")
+        await ui.sees("✗ ModuleNotFoundError: No module named 'other_library'", "on request")
+        assert "other_library" in text_of(plugin_line(ui.app.store.plugins, "probe"))
+
+
 @pytest.mark.parametrize(
     ("line", "key"),
     [

@@ -8,6 +8,7 @@ from msgspec import structs
 
 from preflight.engine.queries import find_plugins, inspect_plugins
 from preflight.errors import ConfigError
+from preflight.events import PluginFailed
 from preflight.plugins.crash_cause import crash_cause, first_line
 from preflight.plugins.descriptors import Descriptor, DescriptorCache
 from preflight.plugins.discovery import PREFIX, DiscoveredPlugin, Discovery, PluginSearch
@@ -239,7 +240,7 @@ class ProjectPluginsScreen(HomeScreen):
 
 
 async def report_start(app: Console, home: Session, name: str) -> None:
-    """Start a plugin as its file is now, and show the result in a notification."""
+    """Start a plugin as its file is now, and show the result in a notification and on the tab."""
     plugins = app.store.plugins  # another run may be open by the time it has started
     try:
         discovery = find_plugins(PluginSearch(beside=home.executable_location), project=home.folder)
@@ -249,6 +250,16 @@ async def report_start(app: Console, home: Session, name: str) -> None:
         app.notify(one_line(str(exc)), severity="error")
         return
     if result.handshake is None:
+        failure = PluginFailed(
+            plugin=name,
+            path=str(result.plugin.path),
+            reason=result.reason,
+            error=result.error,
+            error_parts=result.error_parts,
+            stderr_tail=list(result.stderr_tail),
+        )
+        plugins.failed(failure)
+        app.redraw()
         error = cause(result.error_line, str(result.plugin.path))
         reason = one_line(
             crash_cause(result.reason, result.error_parts, result.stderr_tail) or error

@@ -6,6 +6,7 @@ from collections import Counter
 from datetime import tzinfo
 
 from preflight.events import Capabilities, PluginPlace
+from preflight.grouping.causes import common_text
 from preflight.plugins.extensions import VENDOR_PREFIX
 from preflight_tui.views.plugins.processes import SYMBOLS, Instance, Plugins
 from preflight_tui.views.text.clock import format_duration, time_of_day
@@ -125,13 +126,17 @@ def _failure_lines(group: list[Instance]) -> list[Parts]:
     """Say why instances that fared alike have failed, and where."""
     instance = group[0]
     symbol, status, style = instance.appearance
-    lines: list[Parts] = [[(f"{symbol} {instance.headline}", style)]]
+    headline = common_text(each.headline for each in group)
+    lines: list[Parts] = [[(f"{symbol} {headline}", style)]]
+    if instance.has_failed_alone:
+        lines.append(label("start", [("on request, without a machine", "")]))
     if targets := _targets(group):
         heading = pluralize(len(targets), "machine")
         lines.append(label(heading, [(first_few(targets, _SHOWN_TARGETS), "bold")]))
     if instance.error:
         is_headline = instance.error == instance.headline
-        error = status if is_headline else instance.error_parts.ending or instance.error
+        ending = common_text(each.error_parts.ending or each.error for each in group)
+        error = status if is_headline else ending
         lines.append(label("error", [(error, ""), (f" · {explain(instance.reason)}", "muted")]))
     elif instance.earlier_crash:
         lines.append(label("state", [(f"restarted after this crash, now {instance.state}", "")]))

@@ -23,6 +23,8 @@ from preflight.events import (
     RunStarted,
     TargetStarted,
 )
+from preflight.grouping.causes import group_by_cause
+from preflight.grouping.own_names import OwnNames
 from preflight.plugins.crash_cause import crash_cause, find_cause
 from preflight.plugins.extensions import EXTENSIONS
 from preflight_tui.views.text.sanitize import one_line, plain, plain_output
@@ -125,6 +127,11 @@ class Instance(msgspec.Struct):
         return line or self.error or self.earlier_crash
 
     @property
+    def headline_without_pid(self) -> str:
+        """The headline for grouping. A plugin may print its process ID without a label."""
+        return re.sub(rf"\b{self.pid}\b", "", self.headline) if self.pid else self.headline
+
+    @property
     def appearance(self) -> tuple[str, str, str]:
         """The symbol, label and style of its state."""
         if self.state == "discovered" and self.last_failure:
@@ -165,7 +172,7 @@ class Plugins:
 
         def rank(instance: Instance) -> tuple[bool, int, bool]:
             is_aside = not (instance.target or instance.has_failed_alone)
-            return is_aside, _WORST_FIRST.index(instance.worst_state), not instance.target
+            return is_aside, _WORST_FIRST.index(instance.worst_state), not instance.has_failed_alone
 
         return sorted(active, key=rank)
 
@@ -186,15 +193,16 @@ class Plugins:
 
     def grouped(self, plugin: str) -> list[list[Instance]]:
         """Return a plugin's instances, with those together that have the same state and cause."""
-        groups: dict[tuple[str, ...], list[Instance]] = {}
-        for instance in self.of(plugin):
-            own_words = (instance.target, str(instance.pid))
-            words = [
-                word for word in re.findall(r"[\w.-]+", instance.headline) if word not in own_words
-            ]
-            key = instance.state, instance.reason, instance.ended, str(instance.processes), *words
-            groups.setdefault(key, []).append(instance)
-        return list(groups.values())
+        by_state: dict[tuple[object, ...], list[Instance]] = {}
+        for each in self.of(plugin):
+            key = each.state, each.reason, each.ended, each.processes, each.has_failed_alone
+            by_state.setdefault(key, []).append(each)
+        groups: list[list[Instance]] = []
+        for alike in by_state.values():
+            errors = [(each.target, each.headline_without_pid) for each in alike]
+            by_cause = group_by_cause(errors, OwnNames())
+            groups += [[alike[index] for index in group] for group in by_cause]
+        return groups
 
     def get(self, plugin: str, target: str) -> Instance:
         """Return a plugin's instance on a target, creating it if necessary."""
