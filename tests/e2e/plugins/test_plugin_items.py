@@ -274,6 +274,6 @@ def test_exception_waits_only_for_a_change_that_may_cure_it(tmp_path):
 
 def test_failure_after_long_output_quotes_its_last_line(tmp_path):
     (tmp_path / "preflight.yml").write_text("{}")
-    script = "seq -f %0999g 1200; echo disk full; exit 3"
+    script = "seq -f %0999g 1200; echo no space left; exit 3"
     write(tmp_path, probe(f"handle.run_command('{script}', stream=True, check=True)"))
-    assert events(run(tmp_path), "task_finished")[0]["error"].startswith("disk full (")
+    assert events(run(tmp_path), "task_finished")[0]["error"].startswith("no space left (")
