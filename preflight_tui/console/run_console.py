@@ -85,7 +85,7 @@ _SEARCH_PAUSE_S = 0.002  # between two such ticks, for input and painting
 _RECENT_S = 10.0  # older diagnostics raise no notification when a console attaches
 
 _RUN_WORKERS = "open run"
-_TASK_OUTPUT_TABS = ("run", "output")  # these share the reader's place
+_TASK_OUTPUT_TABS = ("run", "output")  # these share the operator's place
 _SCREENS: dict[str, Callable[[], ConsoleScreen]] = {
     "run": RunScreen,
     "output": OutputScreen,
@@ -140,7 +140,7 @@ class RunConsole(BaseApp, Console):
         """When each cancel was sent, by its path, until the engine acknowledges it."""
         self.quit_when_over = False
         self._reading: ScreenWithOutput | None = None
-        """Whichever of Run and Output was open last, and so has the reader's place."""
+        """Whichever of Run and Output was open last, and so has the operator's place."""
         self.kill_requested = False
 
         # What is on the screen.
@@ -446,7 +446,7 @@ class RunConsole(BaseApp, Console):
             self.switch_screen(screen)  # pyright: ignore  # untyped in Textual
 
     def _set_view(self, screen: ConsoleScreen) -> None:
-        """Make a screen the displayed one, and hand it the reader's place if it shares that."""
+        """Make a screen the displayed one, and hand it the operator's place if it shares that."""
         self.view = screen
         if isinstance(screen, ScreenWithOutput) and screen.TAB in _TASK_OUTPUT_TABS:
             if self._reading is not None and self._reading is not screen:

@@ -1,4 +1,4 @@
-"""Nothing moves the reader unless they ask for it, and a search starts from where they are."""
+"""Nothing moves the view unless the operator asks, and a search starts from where they are."""
 
 from __future__ import annotations
 
