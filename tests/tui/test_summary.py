@@ -181,3 +181,20 @@ async def test_an_unfinished_builtin_action_counts_once(console: Opener) -> None
     lines = [line for line in record_lines("page") if isinstance(decode(line), kinds)]
     async with console(lines, live=False, size=(80, 24), keys=("6",)) as ui:
         await ui.sees("Unfinished: 2 tasks on 2 machines")
+
+
+async def test_the_cursor_stays_with_a_group_that_overtakes_another(console: Opener) -> None:
+    scene = Scene()
+    scene.start(["a", "b", "c"], [("fetch", "shell")])
+    for target in "abc":
+        scene.contact(target)
+    scene.end("a", 0, "failed", error="got 404")
+    scene.end("b", 0, "failed", error="12:00:01 got 503")
+    before = len(scene.lines)
+    async with console(list(scene.lines), size=(80, 24), keys=("6",)) as ui:
+        await ui.sees("got 503")
+        await ui.press("down")
+        await ui.sees("▸ ✗ b")
+        scene.end("c", 0, "failed", error="12:00:09 got 503")
+        await ui.push(scene.lines[before:])
+        await ui.sees("▸ ✗ b, c  01 fetch  … got 503")

@@ -48,6 +48,7 @@ class SummaryScreen(ConsoleScreen):
     def __init__(self) -> None:
         super().__init__()
         self._change_cache: tuple[int, list[Parts]] = (-1, [])  # with the width
+        self._listed: list[summary.ProblemRow] = []
 
     def show_body(self, changes: Changes | None) -> None:
         """Update the result and the problem list."""
@@ -64,6 +65,7 @@ class SummaryScreen(ConsoleScreen):
         )
         problems = summary.find_problems(self.store, app.size.width)
         pane = self.query_one("#problems", ListPane)
+        self._keep_selection(pane, problems)
         count = sum(len(problem.rows) for problem in problems)
         has_count = problems or not diagnostics.fails_on_warning(self.store)
         title = f"Problems ({count})" if has_count else "Problems"
@@ -86,6 +88,16 @@ class SummaryScreen(ConsoleScreen):
         # If the changes need it, the result gives up its last lines, such as the record's path.
         taken = self._show_changes(spare, spare + max(0, above - _MIN_RESULT_HEIGHT))
         result.styles.height = above - max(0, taken - max(0, spare))
+
+    def _keep_selection(self, pane: ListPane, problems: list[summary.ProblemRow]) -> None:
+        """Move the cursor with its group, which may overtake another. At the top, it stays."""
+        before, self._listed = self._listed, list(problems)
+        if 0 < pane.selected < len(before):
+            old = before[pane.selected]
+            for index, new in enumerate(problems):
+                if new.column == old.column and old.rows[0] in new.rows:
+                    pane.selected = index
+                    break
 
     def _show_changes(self, spare: int, most: int) -> int:
         """List the changes in what room the problems leave, and return the rows that they take.

@@ -143,7 +143,9 @@ class TerminalView:
         for warning in self._held_warnings[-_MAX_WARNINGS:]:
             lines += warning_lines(warning, layout)[:2]
         problems = [each for each in self._results.problems.all() if each.kind not in NOTICES]
-        for problem in problems[-_MAX_PROBLEMS:]:
+        # Among equally large groups, the gravest kind wins, because the sort is stable.
+        by_size = sorted(problems, key=lambda problem: len(problem.causes[0].texts))
+        for problem in reversed(by_size[-_MAX_PROBLEMS:]):
             lines += problem_lines(problem, layout)[:3]
         if (more := len(problems) - _MAX_PROBLEMS) > 0:
             lines.append([(f"! and {pluralize(more, 'other problem')}", "failed")])
