@@ -122,7 +122,7 @@ def test_refusal_can_be_waived(tmp_path, file, writer, way):
     expect_replaced(preflight(tmp_path, "apply", *args), file)
 
 
-@pytest.mark.parametrize("writer", ["authorized_key", "plugin"])
+@pytest.mark.parametrize("writer", ["authorized_key", "plugin", "sync"])
 def test_group_that_cannot_be_kept_gives_the_owner_no_access(tmp_path, file, writer):
     file.chmod(0o664)
     args = project(tmp_path, writer, file)

@@ -13,6 +13,7 @@ from preflight.module_support.paths.inspection import parse_path, path_script, u
 from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
 from preflight.module_support.script_output import expect
 from preflight.redaction import is_private_mode
+from preflight.scripting.posix import mode_for_other_group
 from preflight.sources.private import private_among
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
@@ -73,28 +74,30 @@ async def _owner_warnings(
     goal: Goal, dest: Tree, written: Collection[str], permissions: Permissions, ctx: TaskContext
 ) -> list[NamedWarning]:
     """Refuse the first file whose owner would lose access. The update warns of the others."""
-    replaced = {n: old for n in written if (old := dest.entries.get(n)) and old.kind == "file"}
-    if permissions.owner or not replaced or (uid := await _writer_uid(ctx)) <= 0:
+    login = ctx.target.account.uid
+    if permissions.owner or (ctx.become.user == "root" if ctx.become else login <= 0):
         return []
+    own = None if ctx.become else str(login)
+    replaced = {
+        name: old
+        for name in written
+        if (old := dest.entries.get(name)) and old.kind == "file" and old.uid != own
+    }
+    if not replaced:
+        return []
+    result = await ctx.exec("id -u && id -G", short=True)
+    expect(result, "cannot look up the account that the task runs as")
+    uid, *groups = result.text.split()
     for name, old in replaced.items():
-        if old.uid == str(uid):
+        if uid in ("0", old.uid):
             continue
         folder = dest.entries.get(parent_of(name)) or dest
-        modes = old.mode, old.mode if permissions.mode is None else permissions.mode
+        keeps_group = permissions.group or old.gid in groups or folder.mode & stat.S_ISGID
+        kept_mode = old.mode if keeps_group else mode_for_other_group(old.mode)
+        modes = old.mode, kept_mode if permissions.mode is None else permissions.mode
         is_shared = bool(folder.mode & (stat.S_IWGRP | stat.S_IWOTH))
         path = f"{goal.path}/{name}"
         found = foreign_file_warnings(path, old.uid, modes, ctx, in_shared_folder=is_shared)
         if any(not warning.is_advisory for warning in found):
             return found
     return []
-
-
-async def _writer_uid(ctx: TaskContext) -> int:
-    """Return the ID of the account that the task runs as, or -1 if it is unknown."""
-    if ctx.become is None:
-        return ctx.target.account.uid
-    if ctx.become.user == "root":
-        return 0
-    result = await ctx.exec("id -u", short=True)
-    expect(result, f"cannot look up {ctx.become.user}")
-    return int(result.text)
