@@ -383,15 +383,17 @@ def test_new_content_of_a_plugin_goes_to_one_target_first(site):
 
 
 @pytest.mark.tier("full")
-def test_warns_of_dropping_the_waves_after_a_halt(site):
+def test_suggests_the_same_waves_until_a_rollout_has_closed_the_halt(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
     site.apply("--waves", "1", "--soak", "0", code=1)
-    assert "stopped at a: without --waves" in site.run("check", "site.yml")
-    assert "apply site.yml --waves 1 --soak 0\n" in site.run("check", "site.yml")
+    report = site.run("check", "site.yml", code=1)
+    assert "an earlier rollout stopped at a\n" in report and "[rollout_stopped]" in report
+    assert "apply site.yml --waves 1 --soak 0\n" in report
     assert "--reviewed r.json --waves 1 --soak 0\n" in site.run(
-        "check", "site.yml", "--save", "r.json"
+        "check", "site.yml", "--save", "r.json", "--ignore-warning", "rollout_stopped"
     )
-    assert "stopped at a: without --waves" in site.apply("-e", "value=good")
+    assert "[rollout_stopped]" in site.apply("-e", "value=good", code=1)
+    site.apply("-e", "value=good", "--waves", "1", "--soak", "0")
     assert "stopped at" not in site.run("check", "site.yml")
 
 
