@@ -308,8 +308,8 @@ def test_exit_summary_aligns_failures_and_lists_cancelled_targets() -> None:
         scene.end(name, 0, "failed", message="no display")
     scene.finish("failed", 1, failed=8, cancelled=1)
     lines = exit_summary(store_from(scene.lines), "", "7f3a")
-    assert lines[1] == f"  ✗ pc{' ' * 22}  01 install  disk full"
-    assert lines[2] == f"  ✗ {', '.join(names[2:])}  01 install  no display"
+    assert lines[2] == f"  ✗ pc{' ' * 22}  01 install  disk full"
+    assert lines[1] == f"  ✗ {', '.join(names[2:])}  01 install  no display"
     assert lines[3] == f"  ⊘ cancelled before finishing: {names[1]}"
 
 
