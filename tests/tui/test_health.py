@@ -61,4 +61,5 @@ async def test_a_machines_own_output_gives_the_cause_once(console):
     ending = replace(EVENTS[5], checks=[check]), replace(EVENTS[6], message="Screen: blank")
     async with console([*map(encode, [*EVENTS[:5], *ending])], keys=("n",)) as ui:
         await ui.sees("Screen: unhealthy: blank")
-        assert ui.text.count("blank") == 1
+        assert ui.app.screen.output.text.count("blank") == 1
+        assert ui.text.count("✗ unhealthy: Screen: blank") == 2, "in the row and in the details"

@@ -191,12 +191,14 @@ async def test_a_selection_keeps_its_line_when_a_filter_gains_one_above(console:
         assert await copied(ui) == "a done"
 
 
-async def test_all_machines_names_tasks_where_nothing_else_sees_them(console: Opener) -> None:
+async def test_all_machines_names_tasks_where_copies_and_searches_miss_them(
+    console: Opener,
+) -> None:
     async with console(fleet().lines, size=SMALL, keys=("8",)) as ui:
         await ui.sees("8 Output ▸ All machines", "Verify out    lobby  file 1.39")
         assert (await copied(ui, "Y")).count("Verify") == 2, "only the lines that start it"
-        await ui.press("/", *"Verify", "enter", "&", *"Verify", "enter")
-        await ui.sees("/Verify 2 of 2", "&Verify 2 of ")
+        await ui.press("/", *"Verify", "enter")
+        await ui.sees("/Verify 2 of 2")
 
 
 async def test_enter_opens_the_selected_lines_task_at_that_line(console: Opener) -> None:

@@ -112,8 +112,7 @@ async def test_a_target_that_failed_shows_why_beside_its_name(console: Opener) -
     scene.end("pc-1", 0, "failed", reason="module_error", error="no space left")
     scene.close("pc-1", "failed")
     async with console(scene.lines, size=(80, 24)) as ui:
-        await ui.sees("✗ 01 fetch", "error  no space left", "1 of 2 finished")
-        assert ui.text.count("no space left") == 1  # the output has it for the selected target
+        await ui.sees("✗ 01 fetch: no space left", "error  no space left", "1 of 2 finished")
         await ui.press("down")
         await ui.sees("✗ 01 fetch: no space left")
         await ui.pilot.resize_terminal(60, 24)

@@ -21,7 +21,6 @@ from textual.message import Message
 from textual.selection import Selection
 from textual.strip import Strip
 
-from preflight.errors import ErrorParts
 from preflight_tui.console.keys.table import bindings
 from preflight_tui.console.panes.base import Pane, wrap
 from preflight_tui.console.panes.output_cause import DisplayedRows, gap_label, with_cause, with_gap
@@ -58,6 +57,7 @@ from preflight_tui.views.logs.cause import CauseSearch
 from preflight_tui.views.logs.log import Lines, LogReader, LogRow
 from preflight_tui.views.logs.search import Filter, Search
 from preflight_tui.views.run_screens.action_log import ActionLog
+from preflight_tui.views.tasks.grid import Cell
 from preflight_tui.views.text.parts import Part, Parts, clickable
 from preflight_tui.views.text.sanitize import plain, plain_output
 
@@ -184,14 +184,14 @@ class OutputPane(Pane, can_focus=True):
         self._follow_end()
         self.search("")
 
-    def show_cause(self, error: str, parts: ErrorParts | None) -> None:
+    def show_cause(self, task: Cell) -> None:
         """Mark the line that the task's error quotes, and keep it in view while following."""
-        state, reader = self._state, self.reader
+        state, reader, error = self._state, self.reader, task.error
         if error == (state.cause.error if state.cause else ""):
             return
         if not reader or reader.row(len(reader) - 1).kind == "missing":
             return  # the next call may find the log in the record
-        state.cause = CauseSearch(reader, error, parts) if error else None
+        state.cause = CauseSearch(reader, error, task.error_parts) if error else None
         self.redraw()
 
     @property

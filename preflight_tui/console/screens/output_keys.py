@@ -132,8 +132,7 @@ class ScreenWithOutput(ConsoleScreen):
             view.open(bridge.action_log(row, action, keep_lines=is_reading), subject)
         else:
             view.open(bridge.reader((grid.rows[row].target, task)), subject)
-        cell = grid.details.get((row, column)) or Cell()
-        view.show_cause(cell.error, cell.error_parts)
+        view.show_cause(grid.details.get((row, column)) or Cell())
         view.update_lines()
 
     def undo_step(self) -> Callable[[], object] | None:
