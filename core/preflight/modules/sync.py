@@ -239,6 +239,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         if params.src and (names := list(filter(has_finder_name, dest.entries))):
             in_source = (name for name in names if is_finder_file(source.path_of(name)))
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
+        goal = goal._replace(is_source_closed=source.is_closed)
         ignored = None
         if params.src and (not params.build or folder_rules(params.dest).guards_build):
             ignored = IgnoredFiles(goal, source, dest, ctx)

@@ -44,6 +44,7 @@ class Goal(NamedTuple):
     kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not change
     set_aside: frozenset[str] = frozenset()  # those that it may remove only to ``FOLDER.saved``
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
+    is_source_closed: bool = False  # other accounts cannot enter the source's top folder
     own_files: frozenset[str] = frozenset()  # this checkout has applied them, so it may remove all
     postponed: frozenset[str] = frozenset()  # staged files that stay for a later update
     checkout: str = ""  # the ID of the one that the source comes from, if it comes from Git

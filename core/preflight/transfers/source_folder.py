@@ -142,6 +142,7 @@ def scan_now(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bo
             entries = (each for each in entries if not is_finder_file(f"{path}/{each.name}"))
         folder, found = path, itertools.chain(entries, links)
     tree = Tree(root=os.path.realpath(folder), origin=os.path.realpath(path))
+    tree.is_closed = folder == path and not packed.stat(path).st_mode & stat.S_IXOTH
     for name, status, link in found:
         if status is None:
             tree.entries[name] = Entry(kind="link", link=link)

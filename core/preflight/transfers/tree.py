@@ -63,6 +63,7 @@ class Tree(msgspec.Struct, kw_only=True):
     root: str
     origin: str = ""  # the real path of a source on the controller, which may be a single file
     exists: bool = True
+    is_closed: bool = False  # a source folder on the controller that other accounts cannot enter
     entries: dict[str, Entry] = {}
     free_bytes: int | None = None
     listed_at: int = 0  # by the target's clock, in the unit of its files' times

@@ -116,7 +116,8 @@ def test_bundle_knows_which_sources_were_private(tmp_path, out, module, mode, is
         ("sync", "conf", False, 0o022, True),
         ("sync", "conf", True, 0o022, False),
         ("sync", "conf/keys/wifi", False, 0o077, False),
-        ("sync", "conf/keys", False, 0o022, False),
+        ("sync", "conf/keys", False, 0o022, True),
+        ("sync", "conf/keys", True, 0o077, False),
         ("file", "conf/keys/wifi/site/key", False, 0o077, False),
     ],
 )

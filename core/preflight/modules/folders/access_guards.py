@@ -57,7 +57,7 @@ async def _private_sources(
     for name, (entry, _, _) in items.items():
         needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
         is_closed = entry.mode and not entry.mode & needed  # an archive may store no modes
-        if is_closed or parent_of(name) in closed:
+        if is_closed or goal.is_source_closed or parent_of(name) in closed:
             closed.add(name)
         has_public_file |= entry.kind == "file" and not is_closed
     names = [
