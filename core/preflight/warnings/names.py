@@ -212,6 +212,7 @@ class Warn(StrEnum):
     # Plugins
     FROM_PLUGIN = _Declared("from_plugin", Default.WARN)
     PLUGIN_BAD_SCHEMA = _Declared("plugin_bad_schema", Default.WARN)
+    PLUGIN_BATCH_INTERRUPTED = _Declared("plugin_batch_interrupted", Default.WARN)
     PLUGIN_CANNOT_START = _Declared("plugin_cannot_start", Default.ERROR)
     PLUGIN_CLEANUP_FAILED = _Declared("plugin_cleanup_failed", Default.WARN)
     PLUGIN_CONFIG_CHANGED = _Declared("plugin_config_changed", Default.GUARD)
