@@ -83,7 +83,7 @@ class _Painted:
         self.rows: dict[Y, Strip] = {}
         self.length = 0
         self.revision = 0
-        self.mode = False, True
+        self.mode: tuple[bool, bool] = False, True
         """Whether there was a selection, and whether the view followed."""
 
 
