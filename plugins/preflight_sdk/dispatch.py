@@ -237,7 +237,14 @@ class Dispatcher:
             recheck = RecheckRun(self.module, call.ctx, diff=diff, report=reporter.add)
             recheck.run(request, {"check": open_check_handle, "apply": open_handle})
         else:
-            batch = BatchRun(self.module, method, call.ctx, diff=diff, report=reporter.add)
+            batch = BatchRun(
+                self.module,
+                method,
+                call.ctx,
+                diff=diff,
+                report=reporter.add,
+                open_check_handle=open_check_handle,
+            )
             error = batch.run(request, open_handle)
         rest: dict[str, object] = {"results": reporter.rest()}
         return {**rest, "error": error} if error else rest

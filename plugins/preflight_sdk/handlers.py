@@ -212,11 +212,19 @@ class Batch:
 
 
 class BatchRun:
-    """The execution of one batch."""
+    """The execution of one batch. ``open_check_handle`` serves the checks within an apply."""
 
     def __init__(
-        self, module: object, method: str, ctx: Context, *, diff: bool, report: Report
+        self,
+        module: object,
+        method: str,
+        ctx: Context,
+        *,
+        diff: bool,
+        report: Report,
+        open_check_handle: OpenHandle | None = None,
     ) -> None:
+        self._open_check_handle = open_check_handle
         self._module = module
         self._method = method
         self._ctx = ctx
@@ -284,8 +292,44 @@ class BatchRun:
             handle.end()
         if error is None or target_failed:
             return error or ""
-        self._run_each(batch, [index for index in indexes if index in unreported], open_handle)
+        remaining = [index for index in indexes if index in unreported]
+        if self._method == "apply":
+            self._finish_interrupted_apply(batch, remaining, error, open_handle)
+        else:
+            self._run_each(batch, remaining, open_handle)
         return ""
+
+    def _finish_interrupted_apply(
+        self, batch: Batch, indexes: list[int], error: str, open_handle: OpenHandle
+    ) -> None:
+        """Apply the items that ``apply_batch`` left without a result, unless it has applied them.
+
+        All of them needed a change before the batch, so one that needs none now counts as changed.
+        The first may be only half done although its check passes, so it fails.
+        """
+        if self._ctx.is_set:
+            return
+        problem = f"apply_batch raised an exception: {error}"
+        handle = open_handle(self._ctx, None)
+        handle.output(problem)
+        handle.end()
+        for index in indexes:
+            if self._ctx.is_set:
+                return
+            is_first = index == indexes[0]
+            check = self._run_item("check", batch, index, self._open_check_handle or open_handle)
+            if check.get("error"):
+                result = failed("apply", str(check["error"]))
+            elif not check.get("needs_change"):
+                result = failed("apply", problem) if is_first else {}
+            elif self._ctx.is_set:
+                return
+            else:
+                result = self._run_item("apply", batch, index, open_handle)
+            if is_first and self._ctx.has_capability(DETAILS):
+                own: list[str] = result.get("warnings", [])  # pyright: ignore[reportAssignmentType]
+                result["warnings"] = [problem, *own]
+            self._report_unless_cancelled(index, result)
 
     def _run_each(self, batch: Batch, pending: list[int], open_handle: OpenHandle) -> None:
         """Run the items on up to ``concurrency`` threads, including this one."""
@@ -317,26 +361,29 @@ class BatchRun:
     def _work(self, batch: Batch, indexes: SimpleQueue[int], open_handle: OpenHandle) -> None:
         while not self._ctx.is_set:
             try:
-                item = batch.item(indexes.get_nowait())
+                index = indexes.get_nowait()
             except Empty:
                 return
-            outcome = self._run_item(item, open_handle)
-            if isinstance(outcome, tuple):
-                outcome = failed(self._method, outcome[1])
-            if not (self._ctx.is_set and outcome.get("error")):
-                self._report({"index": item.index, **outcome})
+            result = self._run_item(self._method, batch, index, open_handle)
+            self._report_unless_cancelled(index, result)
 
-    def _run_item(self, item: Item, open_handle: OpenHandle) -> Outcome:
-        handler = getattr(self._module, self._method)
+    def _report_unless_cancelled(self, index: int, result: dict[str, object]) -> None:
+        """Report a result, except for an error that the cancellation may have caused."""
+        if not (self._ctx.is_set and result.get("error")):
+            self._report({"index": index, **result})
+
+    def _run_item(
+        self, method: str, batch: Batch, index: int, open_handle: OpenHandle
+    ) -> dict[str, object]:
+        handler, args = getattr(self._module, method), batch.item(index).args
         ctx = self._ctx.child()
-        handle = open_handle(ctx, item.index)
+        handle = open_handle(ctx, index)
         try:
-            return outcome_of(
-                self._method, ctx, lambda: handler(ctx, item.args, handle), diff=self._diff
-            )
+            outcome = outcome_of(method, ctx, lambda: handler(ctx, args, handle), diff=self._diff)
         finally:
             handle.end()
             ctx.end()
+        return failed(method, outcome[1]) if isinstance(outcome, tuple) else outcome
 
 
 def _copy_dict(value: dict[str, object]) -> dict[str, object]:

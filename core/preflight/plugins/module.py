@@ -34,6 +34,7 @@ from preflight.plugins.protocol import BatchResponse, CheckResponse, Response
 from preflight.plugins.results import failure_of
 from preflight.plugins.rpc.messages import decode
 from preflight.plugins.session import BatchUnsupportedError, Session
+from preflight.warnings import Warn
 
 T = TypeVar("T")
 
@@ -110,14 +111,46 @@ class PluginModule:
         concurrency: int,
     ) -> None:
         """Run several items, in batches if the plugin supports them."""
-        remaining = await self._send_batches(
+        remaining, interruption = await self._send_batches(
             items, method, ctx, report, shared=shared, concurrency=concurrency
         )
+        if method == "apply" and interruption is not None:
+            await self._finish_interrupted_batch(remaining, interruption, ctx, report)
+            return
         for item in remaining:
             if method == "check":
                 report(await check_item(item, self, ctx.for_item(item.index)))
             else:
                 await apply_item(item, self, ctx.for_item(item.index), report)
+
+    async def _finish_interrupted_batch(
+        self, items: Sequence[Item], cause: PluginError, ctx: TaskContext, report: OnItemResult
+    ) -> None:
+        """Apply the items that a batch left without a result, unless it has applied them.
+
+        All of them needed a change before the batch, so one that needs none now counts as changed.
+        After a crash, the first may be only half done although its check passes, so it fails.
+        """
+        has_crashed = cause.reason is Reason.PLUGIN_CRASHED
+        for line in cause.message.splitlines():
+            ctx.report_progress(line)
+        problem = "crashed" if has_crashed else "sent a message that was too large"
+        ctx.warn(
+            Warn.PLUGIN_BATCH_INTERRUPTED.saying(
+                f"plugin {self._plugin.name} {problem} in apply_batch, so each item without a "
+                "result is checked again, and applied only if it still needs a change"
+            )
+        )
+        for item in items:
+            item_ctx = ctx.for_item(item.index)
+            check = await check_item(item, self, item_ctx)
+            if check.failure is not None:
+                report(check)
+            elif check.needs_change:
+                await apply_item(item, self, item_ctx, report)
+            else:
+                failure = cause if has_crashed and item is items[0] else None
+                report(ItemResult(index=item.index, failure=failure))
 
     async def recheck_and_apply(
         self,
@@ -131,9 +164,10 @@ class PluginModule:
     ) -> Sequence[Item]:
         """Let the plugin check and apply the items in order. Return those that are left."""
         flags = ("recheck", "stop_on_error") if stop_on_error else ("recheck",)
-        return await self._send_batches(
+        remaining, _ = await self._send_batches(
             items, "apply", ctx, report, shared=shared, concurrency=concurrency, flags=flags
         )
+        return remaining
 
     async def _send_batches(
         self,
@@ -145,8 +179,12 @@ class PluginModule:
         shared: frozenset[str],
         concurrency: int,
         flags: Sequence[str] = (),
-    ) -> list[Item]:
-        """Send batches for as long as that works. Return the items that have no result."""
+    ) -> tuple[list[Item], PluginError | None]:
+        """Send batches for as long as that works.
+
+        Return the items that have no result, and the error that interrupted their batch, if any.
+        """
+        interruption = None
         session = await self._pool.session(self._plugin, ctx)
         valid = self._valid_items(session, items, report)
         remaining = {item.index: item for item in valid}
@@ -157,12 +195,12 @@ class PluginModule:
                 merged, shared=shared, concurrency=concurrency, limit_bytes=limit, flags=flags
             ):
                 async with with_file_rules(report, ctx) as on_result:
-                    await self._send_batch(method, batch, ctx, on_result)
+                    interruption = await self._send_batch(method, batch, ctx, on_result)
                 for index in batch.indexes.difference(batch.pending):
                     del remaining[index]
                 if batch.pending or batch.has_stopped:
                     break
-        return list(remaining.values())
+        return list(remaining.values()), interruption
 
     def _valid_items(
         self, session: Session, items: Sequence[Item], report: OnItemResult
@@ -178,12 +216,13 @@ class PluginModule:
 
     async def _send_batch(
         self, method: str, batch: Batch, ctx: TaskContext, report: OnItemResult
-    ) -> None:
-        """Send one batch. The caller runs any items that remain pending one by one.
+    ) -> PluginError | None:
+        """Send one batch, and return the error that interrupted it if that leaves items pending.
 
-        Items remain pending if the plugin rejects batches, crashes or sends an oversized response.
-        Retrying them singly keeps one bad item from failing the others. With ``recheck``, the first
-        pending item is the bad one. It fails, since a new check might hide what it has changed.
+        The caller runs the pending items one by one. Items remain pending if the plugin rejects
+        batches, crashes or sends an oversized response. Retrying them singly keeps one bad item
+        from failing the others. With ``recheck``, the first pending item is the bad one. It fails,
+        since a new check might hide what it has changed.
         """
         name = f"{method}_batch"
         try:
@@ -207,7 +246,7 @@ class PluginModule:
             if not response.error:
                 forwards.warn_of_leftovers()
             if batch.has_stopped and not response.error:
-                return
+                return None
             message = f"plugin {self._plugin.name}: {name} omitted this item"
             omitted = PluginError(Reason.PLUGIN_PROTOCOL, message)
             failure = ModuleError(response.error + forwards.cause()) if response.error else omitted
@@ -216,10 +255,11 @@ class PluginModule:
             pass
         except PluginError as exc:
             if exc.reason in _RETRY_SINGLY and len(batch.pending) > 1 and not batch.recheck:
-                return
+                return exc
             if exc.reason is Reason.PLUGIN_CRASHED:
                 self._pool.count_crash(self._plugin)
             batch.fail_pending(exc, report, limit=1 if batch.recheck else None)
+        return None
 
     def _decode(self, raw: msgspec.Raw, kind: type[T], method: str) -> T:
         try:

@@ -229,6 +229,37 @@ def test_own_apply_batch_gets_its_items_together_and_registers_their_results(tmp
     assert json.loads(events(outcome, "task_finished")[1]["message"]) == {"among": [0, 2]}
 
 
+@pytest.mark.parametrize(
+    ("bug", "cause", "warning"),
+    [
+        ("{}['typo']", "KeyError: 'typo'", "from_plugin"),
+        ("__import__('os')._exit(9)", "9", "plugin_batch_interrupted"),
+    ],
+)
+@pytest.mark.parametrize(
+    ("applied", "statuses"),
+    [(1, ["changed"] * 4), (3, ["changed", "failed", "changed", "changed"])],
+)
+def test_items_of_an_interrupted_batch_are_checked_before_they_are_applied(
+    tmp_path, bug, cause, warning, applied, statuses
+):
+    (tmp_path / "preflight.yml").write_text("{}")
+    (ledger := tmp_path / "ledger").touch()
+    own = f"""def apply_batch(self, ctx, items, handle, report):
+        results = [self.apply(ctx, item.args, handle) for item in items[:{applied}]]
+        report(items[0], results[0])
+        {bug}"""
+    check = f"CheckResult('{{{{ item }}}}' not in open('{ledger}').read())"
+    apply = f"handle.run_command('printf {{{{ item }}}} >>{ledger}') and ApplyResult()"
+    write(tmp_path, probe(check, apply, for_each=[*"abcd"]), declarations=own)
+    outcome = run(tmp_path)
+    assert ledger.read_text() == "abcd"
+    assert [end["status"] for end in events(outcome, "item_finished")] == statuses
+    assert outcome.code == ("failed" in statuses)
+    assert warning in [each.get("code") for each in events(outcome, "diagnostic")]
+    assert cause in json.dumps([each["lines"] for each in events(outcome, "task_output")])
+
+
 def test_failed_item_is_retried_before_the_next_one_runs(tmp_path):
     (tmp_path / "preflight.yml").write_text("{}")
     apply = (

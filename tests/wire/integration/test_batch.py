@@ -281,14 +281,20 @@ async def test_batch_error_fails_unreported_items(tmp_path: Path) -> None:
 @in_loop
 async def test_batch_whose_answer_is_too_large_is_done_item_by_item(tmp_path: Path) -> None:
     all_at_once = answer(2, results=[{"index": n, "message": "x" * 3000} for n in range(2)])
-    singles = [read(), write(answer(3)), read(), write(answer(4))]
+    checks = [answer(3, needs_change=False), answer(4, needs_change=True)]
+    singles = [action for each in (*checks, answer(5)) for action in (read(), write(each))]
     plugin = write_fake_plugin(
         tmp_path, *after_handshake(read(), write(all_at_once), *singles, eof(), handshake=BATCH)
     )
     async with (harness := PluginHarness(max_message_bytes=4096)).open():
         results = await run_items(harness, plugin, "apply", [{"n": 0}, {"n": 1}])
     assert [entry.failure for entry in results] == [None, None]
-    assert [line["method"] for line in plugin.lines[1:]] == ["apply_batch", "apply", "apply"]
+    assert [line["method"] for line in plugin.lines[1:]] == [
+        "apply_batch",
+        "check",
+        "check",
+        "apply",
+    ]
 
 
 @in_loop
