@@ -50,6 +50,7 @@ from preflight.events import (
 )
 from preflight.events.types import timestamp
 from preflight.events.warning_gate import LEAVING_ALONE, was_left_alone
+from preflight.history.changes.filling import fill_change_list
 from preflight.history.evidence import (
     WITHHELD,
     Attempt,
@@ -232,7 +233,9 @@ def summarize_runs(
 
     This also updates the cache. If another process has written the cache meanwhile, the reading
     starts again, up to ``retries`` times. A cache that cannot be written is no error.
+    The change list is filled here too, so that it gets the runs that died.
     """
+    fill_change_list(project, runs)
     path = summary_path(project)
     confirmed_path = path.with_name(_CONFIRMED_NAME)
     stored = _read_cache(path)

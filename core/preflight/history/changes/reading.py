@@ -1,0 +1,171 @@
+"""Turn the record of an apply into rows of the change list.
+
+A row outlives its record by a year, so it takes only names and paths, which the record has masked.
+It never takes the sides of a diff, a message, a param, a loop's label or a command's arguments.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import PureWindowsPath
+
+from preflight.events import (
+    Change,
+    Event,
+    ItemFinished,
+    PlannedAction,
+    RunStarted,
+    TargetFinished,
+    TargetStarted,
+    TaskFinished,
+    TaskStarted,
+    decode,
+)
+from preflight.history.changes.rows import Apply, ChangedTask, ChangeRow, Outcome
+from preflight.records.run_folders import PastRun, RecordReader
+from preflight.system.patterns import lazy_pattern
+
+_MAX_PATHS = 50  # for each verb of a summary
+_COMMAND_MODULES = ("shell", "powershell")
+# The first fields of the lines that matter, each with a text that such a line must contain.
+_RELEVANT = {
+    b'{"type":"task_started"': b'"phase":"apply"',
+    b'{"type":"item_finished"': b'"changes"',
+    b'{"type":"task_finished"': b"",
+    b'{"type":"target_started"': b'"actions"',
+    b'{"type":"target_finished"': b'"has_edits":true',
+}
+# A program's name, after any plain assignments. In other scripts, the first word may be a value.
+_PROGRAM = lazy_pattern(r"(?:\w+=[\w./:@%+,=*-]* +)*([\w./\\:+~-]+)(?:[ ;|&]|$)")
+
+
+@dataclass
+class _Task:
+    """A task on one machine. Without an ``outcome``, it is still making its change."""
+
+    at: str
+    name: str
+    module: str
+    outcome: Outcome | None = None
+    changes: list[Change] = field(default_factory=list[Change])
+
+
+def read_changes(run: PastRun, started: RunStarted, *, is_running: bool) -> list[ChangeRow]:
+    """Return a row for each task that has changed a machine, or began to. Raises ``OSError``."""
+    tasks: dict[tuple[str, str], _Task] = {}
+    actions: dict[str, list[PlannedAction]] = {}
+    has_edits = started.has_edits
+    ended_at = started.ts
+    for event in _events(run):
+        ended_at = event.ts
+        if isinstance(event, TargetStarted):
+            actions[event.target] = [it for it in event.actions if it.uses.startswith("preflight/")]
+        elif isinstance(event, TargetFinished):
+            has_edits |= event.last_change is not None and event.last_change.has_edits
+        else:
+            _follow_task(tasks, event)
+
+    is_command = _is_command(started)
+    apply = Apply(
+        run_id=run.run_id,
+        started_at=started.ts,
+        ended_at=ended_at,
+        playbook="" if is_command else started.playbook,
+        user=started.by.rpartition("@")[0],
+        commit=started.commit,
+        has_edits=has_edits,
+    )
+    rows: list[ChangeRow] = []
+    for (machine, key), task in tasks.items():
+        if task.outcome is None and is_running:
+            continue
+        if is_command:
+            described = _describe_command(task)
+        else:
+            described = _describe_task(key, task, actions.get(machine, ()))
+        rows.append(ChangeRow(task.at, machine, described, apply))
+    return rows
+
+
+def _events(run: PastRun) -> Iterator[Event]:
+    for line in RecordReader(run.record).new_lines():
+        text = _RELEVANT.get(line[: line.find(b",")])
+        if text is not None and text in line and (event := decode(line)):
+            yield event
+
+
+def _follow_task(tasks: dict[tuple[str, str], _Task], event: Event) -> None:
+    """Update ``tasks``, which has the tasks that have changed something, or may yet."""
+    place = event.target, event.task
+    task = tasks.get(place)
+    if isinstance(event, TaskStarted) and event.phase == "apply":
+        tasks.setdefault(place, _Task(event.ts, event.name, event.module))
+    elif isinstance(event, ItemFinished) and task is not None:
+        if event.status not in ("ok", "skipped"):
+            task.changes += event.changes
+    elif isinstance(event, TaskFinished):
+        if outcome := _outcome(event, has_begun=task is not None):
+            changes = [*(task.changes if task else ()), *event.changes]
+            tasks[place] = _Task(event.ts, event.name, event.module, outcome, changes)
+        else:
+            tasks.pop(place, None)
+
+
+def _outcome(task: TaskFinished, *, has_begun: bool) -> Outcome | None:
+    """Return how a task has ended, or ``None`` if it has changed nothing."""
+    if task.status in ("changed", "ok", "skipped"):
+        return "changed" if task.status == "changed" or task.partly_applied else None
+    if task.partly_applied or (has_begun and not task.never_started):
+        return "cancelled" if task.status == "cancelled" else "failed"
+    return None
+
+
+def _is_command(started: RunStarted) -> bool:
+    """Return whether the playbook was generated, also if the project has been moved since."""
+    folders = PureWindowsPath(started.path).parts[:-1]  # it splits at both kinds of slash
+    return folders[-2:] == (".preflight", "commands") or folders[-3:-1] == (".preflight", "runs")
+
+
+def _describe_command(task: _Task) -> ChangedTask:
+    """The task's name is the command line. In old records, its key is made from that too."""
+    program = _PROGRAM.match(task.name)
+    summary = f"ran {program[1]}" if program else "ran a script"
+    return ChangedTask("command", "command", task.outcome or "interrupted", summary)
+
+
+def _describe_task(key: str, task: _Task, actions: Sequence[PlannedAction]) -> ChangedTask:
+    summary = _summarize(task.changes)
+    if not summary and task.module in _COMMAND_MODULES:
+        summary = "ran a command"
+    described = ChangedTask(key, task.name or key, task.outcome or "interrupted", summary)
+    enclosing = [action for action in actions if key.startswith(f"{action.key}/")]
+    if not enclosing:
+        return described
+    outermost = min(enclosing, key=lambda action: len(action.key))
+    return described._replace(action=outermost.key, action_name=outermost.name)
+
+
+def _summarize(changes: Sequence[Change]) -> str:
+    """Return a text such as "removed /srv/a.mp4; updated /srv/b.mp4, /srv/c.mp4 (mode)"."""
+    paths: dict[str, dict[str, None]] = {"removed": {}, "updated": {}, "added": {}}
+    unlisted = 0
+    for change in dict.fromkeys(changes):
+        if change.omitted:
+            unlisted += change.omitted
+        elif change.path:
+            paths[_verb(change)][change.path] = None
+    parts: list[str] = []
+    for verb, named in paths.items():
+        if named:
+            parts.append(f"{verb} {', '.join(list(named)[:_MAX_PATHS])}")
+            unlisted += max(0, len(named) - _MAX_PATHS)
+    if unlisted:
+        parts.append(f"and {unlisted} more")
+    return "; ".join(parts)
+
+
+def _verb(change: Change) -> str:
+    if change.attribute or (change.before is None) == (change.after is None):
+        return "updated"
+    return "added" if change.before is None else "removed"

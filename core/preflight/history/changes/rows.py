@@ -1,0 +1,66 @@
+"""The rows of the change list, and the place of its file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Literal, NamedTuple, TypeAlias
+
+Outcome: TypeAlias = Literal["changed", "failed", "cancelled", "interrupted"]
+"""How a task ended after it began to change something. ``interrupted`` means that its run died."""
+
+SETTINGS_PREFIX = "set "
+"""Begins a summary that names the inputs of a built-in action, instead of its generated files."""
+
+
+class ChangeListError(Exception):
+    """The change list cannot be read or written. The message has the cause and the repair."""
+
+    @staticmethod
+    def unwritable(path: Path, cause: str) -> ChangeListError:
+        return ChangeListError(
+            f"cannot use {path} ({cause}): make sure that the disk has room, and that your "
+            "account owns this file and its folder and may write to both"
+        )
+
+
+class Apply(NamedTuple):
+    """A run that has changed something. IDs can be reused, so ``started_at`` identifies it too.
+
+    Times are formatted like those of events. An ``exec`` has no ``playbook``.
+    """
+
+    run_id: str
+    started_at: str
+    ended_at: str
+    playbook: str
+    user: str
+    commit: str
+    has_edits: bool
+
+
+class ChangedTask(NamedTuple):
+    """What a task has changed, which is often the same on many machines.
+
+    A step of a built-in action has the key and the name of the task that uses the ``action``.
+    """
+
+    key: str
+    name: str
+    outcome: Outcome
+    summary: str
+    action: str = ""
+    action_name: str = ""
+
+
+class ChangeRow(NamedTuple):
+    """The change that one task of one run has made on one machine. Its texts are unsanitized."""
+
+    at: str
+    machine: str
+    task: ChangedTask
+    apply: Apply
+
+
+def database_path(project: Path) -> Path:
+    """Return the path of a project's change list."""
+    return project / ".preflight" / "changes" / "changes.db"
