@@ -340,6 +340,8 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     for which the task has left out a change without failing, so the target is not up to date.
     ``error_so_far`` is set if the task only waits: its check has failed with this error, which the
     earlier changes of a dry run may resolve. ``rejected`` lists the slides that cannot play.
+    ``changed_nothing`` marks a task that began its apply phase and did not succeed, but is known to
+    have left the target as it was.
     """
 
     status: Status
@@ -361,6 +363,7 @@ class TaskFinished(Event, frozen=True, kw_only=True, tag="task_finished"):
     found: dict[str, str] = {}
     basis: Basis | None = None
     partly_applied: bool = False
+    changed_nothing: bool = False
     never_started: bool = False
     lost_commands: list[str] = []
     needs_restart: bool | None = None
@@ -828,6 +831,7 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     the unreachable ones answered, but could not be logged in to.
     ``has_edits`` says that a target has stored this run as one with uncommitted edits. Unlike in
     ``run_started``, they may have been saved during the run.
+    ``partly_applied`` is the number of tasks that have this mark. It is recorded since 0.17.
     """
 
     status: str
@@ -842,6 +846,12 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     unhealthy: int = 0
     no_login: int = 0
     has_edits: bool = False
+    partly_applied: int = 0
+
+    @property
+    def has_changes(self) -> bool:
+        """Whether a task has changed a target, at least in part, or would in a dry run."""
+        return bool(self.tasks.changed or self.partly_applied)
 
 
 class Capabilities(msgspec.Struct, frozen=True, kw_only=True):

@@ -276,7 +276,7 @@ def _kind(run: PastRun) -> str:
         return f"{mode} of a command"
     if run.started and run.started.health_only:
         return "health"
-    if mode == "apply" and run.finished and not run.finished.tasks.changed:
+    if mode == "apply" and run.finished and not run.finished.has_changes:
         return "idle apply"
     return mode
 

@@ -87,6 +87,10 @@ class StateStore(Protocol):
         """
         ...
 
+    async def wait_for_record(self, target: str) -> None:
+        """Return once the run's record has all events that the target has emitted."""
+        ...
+
     async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
         """Note that an approved change of ``task``, to these loop ``items``, is already made."""
         ...

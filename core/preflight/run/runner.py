@@ -308,5 +308,8 @@ class Runner:
                 unhealthy=endings["unhealthy"],
                 no_login=endings["no_login"],
                 has_edits=any(run.report.has_edits for run in self._runs.values()),
+                partly_applied=sum(
+                    len(run.report.outcomes.partly_applied) for run in self._runs.values()
+                ),
             )
         )

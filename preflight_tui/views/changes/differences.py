@@ -385,7 +385,8 @@ class Differences:
             message, facts = command.message, command.message_facts  # says more than "2 changed"
             event = msgspec.structs.replace(event, message=message, message_facts=facts)
         # A task that failed in an apply may still have changed something, which is listed too.
-        if self.is_apply and event.status in ("failed", "cancelled") and (item_changes or labels):
+        is_cut_short = event.status in ("failed", "cancelled", "skipped")
+        if self.is_apply and is_cut_short and (item_changes or labels):
             done = msgspec.structs.replace(event, status="changed", error="")
             self._add(done, item_changes, [], labels)  # the loop's other items
         elif event.reason == Reason.WARNING_AS_ERROR and event.partly_applied:

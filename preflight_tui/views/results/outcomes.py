@@ -109,7 +109,7 @@ class Outcomes:
         match event:
             case TaskStarted():
                 self._begun.add(event.target)
-            case TaskFinished(status="changed"):
+            case TaskFinished(status="changed") | TaskFinished(partly_applied=True):
                 self._changed.add(event.target)
             case TaskFinished() if event.held_back:
                 self._held_back.add(event.target)

@@ -83,7 +83,7 @@ def run_result(finished: RunFinished, *, not_as_reviewed: int = 0) -> Parts:
 def change_note(run: PastRun) -> str:
     """Return what follows a run's result if it has made or found changes. A command cannot tell."""
     started, finished = run.started, run.finished
-    if not (started and finished and finished.tasks.changed):
+    if not (started and finished and finished.has_changes):
         return ""
     if started.playbook.startswith("!") and run.is_script:
         return ""

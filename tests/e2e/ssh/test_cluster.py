@@ -148,8 +148,10 @@ def test_frozen_process_cannot_outlast_a_cancel(
         wait_until(lambda: worker.status() == psutil.STATUS_ZOMBIE)  # it has stopped its targets
     assert sorted(ends(command).values()) == ["cancelled", "cancelled", "failed", "failed"]
     for name, status in ends(command).items():
-        later = command.wait_for("task_finished", target=name, name="Later")
-        assert later["reason"] == ("unknown_outcome" if status == "failed" else "cancelled")
+        results = [e for e in command.events if e["type"] == "task_finished"]
+        reasons = [event["reason"] for event in results if event["target"] == name]
+        # A worker that is cut off cannot begin the later task.
+        assert reasons == (["unknown_outcome"] if status == "failed" else ["cancelled"] * 2)
 
 
 @pytest.mark.tier("full")

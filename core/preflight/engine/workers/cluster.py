@@ -80,10 +80,6 @@ class ClusterChannel:
         self._is_closed = False
         self._pending_calls: set[asyncio.Timeout] = set()
 
-    @property
-    def is_cut_off(self) -> bool:
-        return self._exit_reason == self._lost_reason
-
     async def open(self, folder: str) -> str:
         """Start the worker. Return an error message, or an empty string on success."""
         try:

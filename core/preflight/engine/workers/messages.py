@@ -32,6 +32,7 @@ Method: TypeAlias = Literal[
     "end_turn",
     "before_check",
     "before_change",
+    "wait_for_record",
     "found_done",
     "adopt",
     "due_items",

@@ -51,11 +51,6 @@ _SILENCE_AFTER_CANCEL_S = 8
 class Channel(Protocol):
     """A byte stream to one local or remote worker. Closing it stops the worker."""
 
-    @property
-    def is_cut_off(self) -> bool:
-        """Whether the link broke, so that the worker may have done more than it reported."""
-        ...
-
     def send(self, data: bytes) -> None:
         """Queue lines for sending."""
         ...
@@ -151,7 +146,6 @@ class WorkerHandle:
         finally:
             watchdog.cancel()
         self.is_alive = False
-        is_cut_off = self._channel.is_cut_off
         exit_reason = await self._channel.close()
         if self._is_frozen:
             exit_reason = f"no reply for {self._silent_s} s"
@@ -160,7 +154,7 @@ class WorkerHandle:
         runs, self._runs = self._runs, {}
         for run in runs.values():
             self._context.sudo.operator.result(SudoResult(run.name))
-            run.handle_worker_loss(exit_reason, is_cut_off=is_cut_off)
+            run.handle_worker_loss(exit_reason)
         self._control.remove_remote(self)
 
     async def _abandon_when_silent(self) -> None:

@@ -29,8 +29,6 @@ _STOP_TIMEOUT_S = 5.0  # a worker exits at once unless the machine is overloaded
 class ProcessChannel:
     """The pipes to one worker."""
 
-    is_cut_off = False
-
     def __init__(self, process: Process | ForkedProcess) -> None:
         self._process = process
 

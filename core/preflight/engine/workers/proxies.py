@@ -66,6 +66,9 @@ class RemoteState:
         call = Call("before_change", target, task, items=items, paths=paths)
         return str(await self._main.ask(call) or "")
 
+    async def wait_for_record(self, target: str) -> None:
+        await self._main.ask(Call("wait_for_record", target))
+
     async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
         await self._main.ask(Call("found_done", target, task, items=dict(items)))
 

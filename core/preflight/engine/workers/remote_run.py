@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from msgspec.structs import replace
-
 from preflight.engine.workers.messages import (
     Begin,
     Call,
@@ -20,8 +18,8 @@ from preflight.events import (
     Counts,
     Event,
     HealthChecked,
+    ItemFinished,
     TargetFinished,
-    TargetStarted,
     TargetUnreachableEvent,
     TaskFinished,
     TaskStarted,
@@ -57,8 +55,7 @@ class RemoteTargetRun(TargetRun):
         self._assign = assign
         self._calls: asyncio.Queue[Call | None] = asyncio.Queue()
         self._running: dict[str, TaskStarted] = {}
-        self._allowed_to_change: set[str] = set()
-        self._names: dict[str, str] = {}
+        self._with_changed_items: set[str] = set()
         self._final_event: TargetFinished | None = None
         self._crash: WorkerCrashError | None = None
         self._health_done: asyncio.Event | None = None  # of the latest check_health
@@ -148,8 +145,9 @@ class RemoteTargetRun(TargetRun):
             case "take_turn":
                 return await barriers.take_turn(self.name, call.task, call.limit)
             case "before_change" if state and call.task in self._running:  # else it was cancelled
-                self._allowed_to_change.add(call.task)
                 return await state.before_change(self.name, call.task, call.items, call.paths)
+            case "wait_for_record":
+                return None  # the events that came before the call have been written
             case "before_check" if state:
                 return await state.before_check(self.name, call.task, call.items, call.paths)
             case "due_items" if state:
@@ -171,13 +169,18 @@ class RemoteTargetRun(TargetRun):
 
     def handle_event(self, event: Event) -> None:
         match event:
-            case TargetStarted():
-                self._names = {task.key: task.name for task in event.tasks}
             case TaskStarted():
                 self._running[event.task] = event
+            case ItemFinished(status="changed") if not self._context.dry_run:
+                self._with_changed_items.add(event.task)
             case TaskFinished():
                 self._running.pop(event.task, None)
-                self.report.outcomes.record(event.task, event.status, name=event.name)
+                self.report.outcomes.record(
+                    event.task,
+                    event.status,
+                    name=event.name,
+                    is_partly_applied=event.partly_applied,
+                )
             case HealthChecked():
                 self.health[event.phase] = event
             case TargetUnreachableEvent():
@@ -196,33 +199,19 @@ class RemoteTargetRun(TargetRun):
         self.end_health_check()
         self._calls.put_nowait(None)
 
-    def handle_worker_loss(self, exit_reason: str, *, is_cut_off: bool = False) -> None:
+    def handle_worker_loss(self, exit_reason: str) -> None:
         """Fail the target and the tasks that may have been running. Nothing is repeated.
 
-        A worker that is cut off goes on for a while, so it may apply tasks that it never reports.
+        A worker waits for this process before each change, so it cannot have begun any other.
         """
         if self._health_done is not None:
             self.report.health_unknown("soak", f"lost the worker ({exit_reason})")
             self.end_health_check()
             return
-        state = self._context.state
-        # A tracked task asks this process before it changes anything.
-        tracked = state.tracked_tasks if state else ()
-        excluded = {*self.report.outcomes.statuses, *self._plan.skipped_by_tag, *tracked}
-        went_on = is_cut_off and not self._context.dry_run
         for index, spec in enumerate(self._plan.tasks):
-            started = self._running.get(spec.key)
-            if started is None and (not went_on or spec.key in excluded):
+            if (started := self._running.get(spec.key)) is None:
                 continue
-            if (
-                went_on
-                and started
-                and started.phase == "check"
-                and spec.key in self._allowed_to_change
-            ):
-                # Make up for the lost event, so that the state keeps the task's handlers due.
-                self._context.emit(replace(started, phase="apply", params={}))
-            is_unknown = went_on or (started is not None and started.phase == "apply")
+            is_unknown = started.phase == "apply"
             effect = (
                 "the change may or may not have been made" if is_unknown else "nothing was changed"
             )
@@ -230,11 +219,12 @@ class RemoteTargetRun(TargetRun):
                 target=self.name,
                 task=spec.key,
                 status="failed",
-                name=started.name if started else self._names.get(spec.key, spec.name),
+                name=started.name,
                 module=spec.module,
                 index=index,
                 reason=Reason.UNKNOWN_OUTCOME if is_unknown else Reason.TARGET_ERROR,
                 error=f"lost the worker ({exit_reason}): {effect}; use retry to run it again",
+                partly_applied=spec.key in self._with_changed_items,
             )
             self.handle_event(event)
             self._context.emit(event)

@@ -237,6 +237,9 @@ class StateRecorder:
         problem = outcome.problem or self._key_problem
         return f"cannot save the state: {problem}" if problem else ""
 
+    async def wait_for_record(self, target: str) -> None:
+        """Return at once, because this process writes each event when it is emitted."""
+
     async def found_done(self, target: str, task: str, items: Mapping[int, str]) -> None:
         """Record that an approved change was already made before this run."""
         self._progress[target].found_done[task] = list(items.values())

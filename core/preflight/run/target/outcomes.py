@@ -31,6 +31,7 @@ class Outcomes:
         self.dry_run = dry_run
         self.statuses: dict[str, Status | Literal["unreachable"]] = {}
         self.changed: set[str] = set()
+        self.partly_applied: set[str] = set()  # changed the target, but have another status
         self._not_as_reviewed: set[str] = set()
         self._blocking: dict[str, Reason] = {}  # tasks whose dependents must not run
         self._stopped_by: Skip | None = None  # says which task stopped the target
@@ -65,6 +66,7 @@ class Outcomes:
         *,
         name: str = "",
         refusal_reason: Reason | None = None,
+        is_partly_applied: bool = False,
     ) -> None:
         """Record a task's outcome; ``refusal_reason`` is set if the review stopped it."""
         name = name or key  # a template may render as an empty name
@@ -75,6 +77,8 @@ class Outcomes:
             self._begun.update(action.key for action in self._tasks[key].actions)
         if status == "changed":
             self.changed.add(key)
+        if is_partly_applied:
+            self.partly_applied.add(key)
         cause = f"{name} {'was cancelled' if status == 'cancelled' else 'failed'} before it"
         facts = MessageFacts(stopped_by="cancel" if status == "cancelled" else "failure")
         skip = Skip(Reason.DEPENDENCY_FAILED, cause, facts)

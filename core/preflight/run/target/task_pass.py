@@ -81,7 +81,11 @@ class TaskPass:
         report = task_run.report
         self._unapplied.update(report.unapplied)
         self.outcomes.record(
-            spec.key, status, name=report.name, refusal_reason=report.refusal_reason
+            spec.key,
+            status,
+            name=report.name,
+            refusal_reason=report.refusal_reason,
+            is_partly_applied=report.is_partly_applied,
         )
         return status
 

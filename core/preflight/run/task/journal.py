@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import posixpath
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence, Set
 from contextlib import suppress
 from itertools import chain
 from pathlib import Path
@@ -16,6 +16,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from preflight.errors import NotStartedError, PreflightError, Reason
+from preflight.events.warning_gate import WarningError
 from preflight.interfaces.effects import GuardPath
 from preflight.interfaces.module import ItemResult, TaskContext
 from preflight.run.context import TargetContext
@@ -48,6 +49,8 @@ class TaskJournal:
         self._half_made = frozenset(earlier.incomplete_paths or () if earlier else ())
         self._needed_changes: dict[int, int] = {}  # a hash of each queued item's changes
         self._failed_items: list[int] = []
+        self.untouched: set[int] = set()
+        """The items whose turn has come, but that are known to have changed nothing so far."""
         self._written_config: set[str] = set()
 
     def is_half_applied(self, index: int) -> bool:
@@ -156,6 +159,11 @@ class TaskJournal:
             claims = context.bases.claims(self._inputs, report.basis)
         report.started("apply", claims)
 
+    async def wait_for_record(self) -> None:
+        """Wait until the run's record says that the apply has begun, in case the run is killed."""
+        if (state := self._context.state) is not None:
+            await state.wait_for_record(self._context.target.name)
+
     async def note_on_target(self, *, is_late: bool = False) -> None:
         """Tell the target that this run changes it, unless it knows."""
         context = self._context
@@ -164,6 +172,9 @@ class TaskJournal:
 
     def item_applied(self, result: ItemResult) -> None:
         failure = result.failure
+        is_untouched = self._came_before_change(failure) if failure else not result.changed
+        if is_untouched:
+            self.untouched.add(result.index)
         if failure is None or isinstance(failure, ReviewError):
             return
         if isinstance(failure, NotStartedError):
@@ -171,6 +182,22 @@ class TaskJournal:
                 self._report.never_started.add(result.index)
         elif failure.reason not in INTERRUPTED:  # after those, the state assumes a change anyway
             self._failed_items.append(result.index)
+
+    def _came_before_change(self, failure: PreflightError) -> bool:
+        """Return whether the failure of an item's apply shows that the item has changed nothing."""
+        spec = self._inputs.spec
+        if isinstance(failure, NotStartedError):
+            return True
+        if isinstance(failure, WarningError) and failure.name == Warn.OWNER_NOT_KEPT:
+            return False  # it stops one write, which may follow others
+        # A plugin's earlier operations, or an earlier attempt, may have preceded a refusal.
+        is_first_step = not (spec.retries or self._context.modules.is_plugin(spec.module))
+        return is_first_step and isinstance(failure, ReviewError | WarningError)
+
+    def end_apply(self, started: Set[int]) -> None:
+        """Mark the result if none of the ``started`` items can have changed the target."""
+        never_changes = self._inputs.spec.changed_when is False
+        self._report.changed_nothing = never_changes or started <= self.untouched
 
     def interrupted(self, waiting: Iterable[int]) -> None:
         """Note the items whose turn never came, unless another may have made their guard path."""

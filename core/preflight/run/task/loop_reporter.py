@@ -114,6 +114,7 @@ class LoopReporter:
         elif not result.changed or (second_check is not None and not second_check.needs_change):
             self._finish_item(index, "ok", message=message, facts=facts)
         else:
+            self._report.record_change()
             changes = planned if second_check is None else self._visible_changes(result)
             self._finish_item(index, "changed", message=message, facts=facts, changes=changes)
         self._emit_progress_if_time()
@@ -129,8 +130,6 @@ class LoopReporter:
             index, refusal = self._first_refusal
             report.refusal_reason = refusal.reason
             if status != "failed":
-                if "changed" in self.statuses:
-                    report.record_change()
                 message = self._introduce_item(index) + report.describe(refusal)
                 return report.finished("skipped", reason=refusal.reason, message=message)
         if self._first_failure is not None:

@@ -82,11 +82,13 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         if to_apply := sorted(self.to_apply):
             await self.journal.begin_apply(to_apply)
             try:
+                await self.journal.wait_for_record()
                 await self.scheduler.apply(to_apply, self._lock_and_apply, self._applied)
             except BaseException:
                 self.journal.interrupted(self.to_apply - self.scheduler.started)
                 raise
             finally:  # even a change that fails may be half made
+                self.journal.end_apply(self.scheduler.started)
                 if target := self._target_with_old_shells():
                     target.outdate_sudo_shells()
             await self.journal.inspect_failures(self.scheduler.context_for)
@@ -142,6 +144,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
     async def _lock_and_apply(self, item: Item, checked: CheckedItem) -> None:
         ctx = self.scheduler.context_for(item.index)
+        self.journal.untouched.add(item.index)  # while it waits for its lock, or is checked again
         async with lock_resources(
             ctx.run.machine,
             checked.resources,
@@ -166,6 +169,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
             is_last = len(self.scheduler.started) == len(self.to_apply)
             may_carry = is_last and not self._target_with_old_shells()
             next_checks = self.checks_after(ctx) if self.checks_after and may_carry else None
+            self.journal.untouched.remove(item.index)
             await apply_item(
                 item,
                 self.module,

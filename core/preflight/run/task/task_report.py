@@ -94,6 +94,10 @@ class TaskReport:
         self.to_save_bytes: dict[int, int] = {}
         self._sent_bytes = 0
         self._made_change = False
+        self.is_partly_applied = False
+        """Whether the finished task has changed the target, although its status does not say so."""
+        self.changed_nothing = False
+        """Whether the apply phase has ended without any item that may have made a change."""
         self._is_still_pending = False
 
     @property
@@ -254,10 +258,12 @@ class TaskReport:
         else:
             self.output.end()
         self.has_changed |= status == "changed"
+        self.is_partly_applied = self._made_change and status != "changed"
+        has_succeeded = status in ("ok", "changed")
         if reason == Reason.NOT_AS_REVIEWED:
             self.refusal_reason = Reason.NOT_AS_REVIEWED
         self._review.finish(status, self.refusal_reason or reason, self.name)
-        if self._is_still_pending and status in ("ok", "changed"):
+        if self._is_still_pending and has_succeeded:
             reason = reason or Reason.NOT_CREATED
         outlook = self._review.outlook if self._context.dry_run else None
         if status in ("failed", "cancelled"):
@@ -296,7 +302,8 @@ class TaskReport:
                 found=self.found,
                 basis=self.basis,
                 sources_changed=self.sources_changed,
-                partly_applied=self._made_change and status != "changed",
+                partly_applied=self.is_partly_applied,
+                changed_nothing=self.changed_nothing and not (has_succeeded or self._made_change),
                 never_started=self._spec.for_each is None and bool(self.never_started),
                 lost_commands=sorted(self.lost_commands),
                 needs_restart=self.needs_restart,

@@ -234,7 +234,8 @@ class TextView:
                 )
                 self._show_preview(event.changes, Outlook(), str)
             case TaskFinished():
-                self._partly_failed_tasks += event.status == "changed" and bool(event.error)
+                has_ignored_item = event.status == "changed" and bool(event.error)
+                self._partly_failed_tasks += has_ignored_item or event.partly_applied
                 self._waiting_tasks += event.status == "ignored" and is_waiting(event)
                 if event.held_back:
                     self._held_back_tasks += event.status == "ok"

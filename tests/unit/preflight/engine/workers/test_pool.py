@@ -13,8 +13,6 @@ from tests.support.runner_harness import RunnerHarness, task
 
 
 class QueueChannel:
-    is_cut_off = False
-
     def __init__(self):
         self.sent, self.output = asyncio.Queue(), asyncio.Queue()
         self.receive = self.output.get
