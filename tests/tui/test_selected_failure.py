@@ -118,7 +118,7 @@ async def test_keys_and_clicks_act_on_what_is_displayed(console: Opener) -> None
         assert CAUSE not in rows(ui)[0]
         await ui.press("G")
         await set_filter(ui, "frame")
-        assert CAUSE not in ui.text
+        assert [row.split()[-1] for row in rows(ui)] == list(map(str, range(100)))[-len(before) :]
         await ui.press("escape")
         await ui.click(f"✗{CAUSE}")
         assert pane.text == CAUSE
