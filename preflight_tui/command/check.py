@@ -5,7 +5,6 @@ from __future__ import annotations
 from argparse import ArgumentParser, Namespace
 from pathlib import Path
 
-from preflight.errors import EXIT_FAILED
 from preflight_tui.command.shared.flag_options import Group
 from preflight_tui.command.shared.flags import (
     RUN_OUTPUTS,
@@ -58,9 +57,6 @@ def run(args: Namespace) -> int:
 
     review = ReviewWriter(args.save)
     code = run_request(request, args, observer=lambda engine: review.follow(engine, request))
-    try:
-        review.write(request)
-    except OSError as exc:
-        print_error(f"--save {args.save}: {exc.strerror}: nothing was saved")
-        return code or EXIT_FAILED
+    if review.error and args.output not in (None, "text"):  # such a report usually goes to a file
+        print_error(review.error)
     return code

@@ -294,6 +294,9 @@ class Store:
                 self.script = OneTask() if is_script(event) else None
             case RunFinished():
                 self.grid.run_finished(event)
+                if event.error:
+                    error = Diagnostic(ts=event.ts, level="error", summary=event.error)
+                    self.errors.add(error, self._task_name)
             case TargetStarted():
                 self.grid.target_started(self.scripts.describe(event))
                 if self._builtins is not None:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
-from preflight.events import Diagnostic, RunFinished, RunStarted, TargetStarted, decode
+from preflight.events import Diagnostic, RunFinished, RunStarted, TargetStarted, decode, encode
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.scene import Scene
-from preflight_tui.views.run_screens.summary import find_problems
+from preflight_tui.views.run_screens.summary import exit_summary, find_problems
 from tests.support.kiosk_records import record_lines
 from tests.tui.harness import Opener
 from tests.unit.preflight_tui.views.test_store import store_from
@@ -198,3 +199,18 @@ async def test_the_cursor_stays_with_a_group_that_overtakes_another(console: Ope
         scene.end("c", 0, "failed", error="12:00:09 got 503")
         await ui.push(scene.lines[before:])
         await ui.sees("▸ ✗ b, c  01 fetch  … got 503")
+
+
+async def test_a_review_that_was_not_saved_is_a_problem(console: Opener) -> None:
+    scene = Scene()
+    scene.start(["pc"], [("films", "sync")])
+    scene.contact("pc")
+    scene.end("pc", 0, "ok")
+    scene.close("pc", "ok")
+    scene.finish("failed", 1, ok=1)
+    error = "--save seen.json: No space left on device: nothing was saved"
+    lines = [*scene.lines[:-1], encode(replace(decode(scene.lines[-1]), error=error))]
+    async with console(lines, live=False, size=(80, 24), keys=("6",)) as ui:
+        await ui.sees(error)
+        assert "No problems" not in ui.text
+    assert f"  error: {error}" in exit_summary(store_from(lines), "record", "id")

@@ -232,6 +232,7 @@ class Engine:
             prepared.discovery, emit=self.bus.emit, settings=prepared.settings
         )
         self._workers: WorkerPool | None = None  # started on entry, if the run uses workers
+        self._final_steps: list[Callable[[], None]] = []
         self._stack = AsyncExitStack()  # closes what ``__aenter__`` has opened
 
     def _add_first_warnings(self, not_masked: str) -> None:
@@ -370,6 +371,10 @@ class Engine:
     def warn_at_start(self, message: NamedWarning | str) -> None:
         """Add a warning to those with which :meth:`run` begins. Plain text is a script's."""
         self._warnings.append(script_warning(message) if isinstance(message, str) else message)
+
+    def call_at_end(self, step: Callable[[], None]) -> None:
+        """Call ``step`` before the last event. If it raises :class:`ConfigError`, the run fails."""
+        self._final_steps.append(step)
 
     async def run(self) -> int:
         """Run all plans and return the exit code."""
@@ -693,6 +698,8 @@ class Engine:
         await self._context.sudo.operator.close()
         await self._inspector.close()
         self._trace.close()
+        for step in self._final_steps:
+            step()
 
 
 def _user() -> str:

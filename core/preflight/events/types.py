@@ -832,6 +832,7 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     ``has_edits`` says that a target has stored this run as one with uncommitted edits. Unlike in
     ``run_started``, they may have been saved during the run.
     ``partly_applied`` is the number of tasks that have this mark. It is recorded since 0.17.
+    ``error`` says what failed after all targets had finished, such as the writing of a review.
     """
 
     status: str
@@ -852,6 +853,8 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     def has_changes(self) -> bool:
         """Whether a task has changed a target, at least in part, or would in a dry run."""
         return bool(self.tasks.changed or self.partly_applied)
+
+    error: str = ""
 
 
 class Capabilities(msgspec.Struct, frozen=True, kw_only=True):

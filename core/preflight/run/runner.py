@@ -93,7 +93,8 @@ class Runner:
 
     ``at_start`` is awaited, cancellably, before the first connection. If it raises
     :class:`ConfigError`, no target starts, and the exit code is 2. ``at_end`` is awaited after all
-    targets have finished and before the final event.
+    targets have finished and before the final event. If it raises :class:`ConfigError`, the run
+    fails with that error.
     """
 
     def __init__(
@@ -117,6 +118,7 @@ class Runner:
         self._statuses: dict[str, str] = {}
         self._crashed = False
         self._gave_up_waiting = False
+        self._error_at_end = ""
         self._rollout = None
         if options.rollout is not None:
             from preflight.run.rollout.driver import Rollout
@@ -150,7 +152,10 @@ class Runner:
             if timer is not None:
                 timer.cancel()
         if self._at_end is not None:
-            await self._at_end()
+            try:
+                await self._at_end()
+            except ConfigError as exc:
+                self._error_at_end = str(exc)
         self._context.control.close()
         code = self._exit_code()
         # The status ignores allow_offline: a later rollout reads only runs that were not ok.
@@ -250,6 +255,8 @@ class Runner:
             return EXIT_CANCELLED
         if self._context.run.warning_gate.has_error:  # one that has failed no target
             return EXIT_FAILED
+        if self._error_at_end:
+            return EXIT_FAILED
         if self._options.exit_code_for_changes and counts.changed:
             return EXIT_PENDING
         return EXIT_FAILED if halt else EXIT_OK
@@ -300,6 +307,7 @@ class Runner:
                     **{name: counts[name] for name in TargetCounts.__struct_fields__}
                 ),
                 exit_code=code,
+                error=self._error_at_end,
                 elapsed_ms=round(elapsed_s * 1000, 1),
                 is_halted=self._rollout is not None and self._rollout.halt is not None,
                 open_halts=self._options.halts.open_notices,

@@ -67,7 +67,7 @@ class SummaryScreen(ConsoleScreen):
         pane = self.query_one("#problems", ListPane)
         self._keep_selection(pane, problems)
         count = sum(len(problem.rows) for problem in problems)
-        has_count = problems or not diagnostics.fails_on_warning(self.store)
+        has_count = problems or not (diagnostics.fails_on_warning(self.store) or self._final_error)
         title = f"Problems ({count})" if has_count else "Problems"
         pane.frame(title, hints=[pane.hint("nav.open", "opens")] if problems else [])
         reason = self._full_reason(problems)
@@ -145,12 +145,19 @@ class SummaryScreen(ConsoleScreen):
         """Show the reason of the line that was selected."""
         self.show_body(None)
 
+    @property
+    def _final_error(self) -> str:
+        finished = self.store.grid.finished
+        return finished.error if finished else ""
+
     def _no_problems_line(self) -> Parts:
         """Return the message for an empty list, mentioning any error or unfinished tasks."""
         if diagnostics.fails_on_warning(self.store):
             return [(f"{diagnostics.FAILS_ON_WARNING}: see below.", "error")]
         if self.store.grid.finished is None:
             return [("No problems so far.", "ok")]
+        if self._final_error:
+            return [(plain(self._final_error), "error")]
         app = self.console_app
         if not (remaining := unfinished.by_row(self.store)):
             if not (rest := app.partly_retried_run()):

@@ -11,6 +11,7 @@ from tests.support.command import environment as in_folder
 from tests.support.command import preflight as run_command
 from tests.support.command import preflight as run_preflight
 from tests.support.disk import full_disk
+from tests.support.probe_plugin import probe, write
 
 
 @pytest.fixture
@@ -106,8 +107,22 @@ def test_check_fails_if_the_review_cannot_be_saved(preflight, tmp_path):
     env = in_folder(tmp_path, PYTHONDONTWRITEBYTECODE="1")  # bytecode would be truncated
     with full_disk(100):
         done = run_command(tmp_path, "check", "site.yml", "--save", "new.json", env=env)
-    assert (done.code, done.err) == (1, "--save new.json: File too large: nothing was saved\n")
+    assert done.code == 1
+    assert "--save new.json: File too large: nothing was saved\n" in done.out
     assert not (tmp_path / "new.json").exists()
+
+
+@pytest.mark.parametrize(
+    "flags", ["--exit-code", "--quiet", "--output=markdown", "--output=junit", "--output=json"]
+)
+def test_report_ends_with_the_failure_to_save(preflight, tmp_path, flags):
+    (folder := tmp_path / "reviews").mkdir()
+    write(tmp_path, probe(f"__import__('os').rmdir('{folder}') or CheckResult(True)"))
+    code, out, _ = preflight("check", "site.yml", "--save", "reviews/new.json", flags)
+    assert code == 1
+    assert "nothing was saved" in "".join(out.splitlines()[-5:])
+    assert "--reviewed" not in out
+    assert "exit 0" not in out
 
 
 @pytest.mark.tier("full")

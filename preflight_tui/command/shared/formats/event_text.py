@@ -588,6 +588,8 @@ class TextView:
                 lines.append(f"{step.label}: {step.command}")
             for line in lines[1:]:
                 self._write_detail(line)
+        if event.error:
+            self._write(self._join([("error", "failed"), "  ", one_line(event.error)]))
 
     def _run_finished(self, event: RunFinished) -> None:
         """Print the remaining warnings, the report or the list of failures, and the last line."""
@@ -610,7 +612,7 @@ class TextView:
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")
         warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""
         # These fail a run although no target or task has failed.
-        loose_errors = len(self._results.loose_errors.lines())
+        loose_errors = len(self._results.loose_errors.lines()) + bool(event.error)
         errors = f"{pluralize(loose_errors, 'error')}; " if loose_errors else ""
         decided = replace(event.tasks, ignored=event.tasks.ignored - self._waiting_tasks)
         decided = replace(decided, ok=decided.ok - self._held_back_tasks)

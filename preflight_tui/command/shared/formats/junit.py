@@ -221,7 +221,8 @@ class _Report:
                 SubElement(properties, "property", name="outcome", value=value)
                 self._suite(target).insert(0, properties)
         self._name_shared_causes()
-        _add_errors(self._root, self._results.loose_errors.lines())
+        errors = dict.fromkeys(self._results.loose_errors.lines(), str(Reason.WARNING_AS_ERROR))
+        _add_errors(self._root, errors | ({event.error: "failed"} if event.error else {}))
         _add_warnings(self._root, self._warnings)
         _set_totals(self._root, event.elapsed_ms)
         self._out.write(_document(self._root))
@@ -275,14 +276,14 @@ def _document(root: Element) -> str:
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{body}\n'
 
 
-def _add_errors(root: Element, errors: Sequence[str]) -> None:
-    """Add a suite for the warnings that are errors and that have failed no task or target."""
+def _add_errors(root: Element, errors: dict[str, str]) -> None:
+    """Add a suite for the errors that have failed no task or target. Each maps to its type."""
     if not errors:
         return
     suite = SubElement(root, "testsuite", name="preflight errors")
-    for error in errors:
+    for error, reason in errors.items():
         case = SubElement(suite, "testcase", name="error", classname="errors", time="0.000")
-        _add_problem(case, "error", Reason.WARNING_AS_ERROR, error)
+        _add_problem(case, "error", reason, error)
     _set_totals(suite, 0.0)
 
 

@@ -24,7 +24,7 @@ from preflight_tui.command.shared.report.text import totals_text
 from preflight_tui.views.changes.differences import Differences
 from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.results.warnings import Warnings
-from preflight_tui.views.review.markdown import markdown
+from preflight_tui.views.review.markdown import escape, markdown
 
 if TYPE_CHECKING:
     from preflight.engine import Engine
@@ -56,13 +56,15 @@ def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:
                     in_full=in_full,
                 )
             )
+            if event.error:
+                out.write(f"\n**Error:** {escape(event.error)}\n")
             out.flush()
 
     return on_event
 
 
 class ReviewWriter:
-    """The sink behind ``check --save``, which approves every change that the check finds."""
+    """The writer behind ``check --save``, which approves every change that the check finds."""
 
     def __init__(self, path: Path) -> None:
         """Validate the destination now, so that a long check is not wasted."""
@@ -73,14 +75,16 @@ class ReviewWriter:
             raise ConfigError(
                 f"--save {path}: exists and is not a review file: choose another name"
             )
+        self._name = path
         self._path = path.absolute()
         self._differences = Differences()
-        self._run_id = ""
+        self.error = ""  # why the review could not be written
         self._encrypted_key = ""
 
     def follow(self, engine: Engine, request: Request) -> None:
         """Record a check that is about to run, and warn of passwords that the file will hold."""
-        engine.add_sink(self)
+        engine.add_sink(self._differences.update)
+        engine.call_at_end(lambda: self._write(request, engine.run_id))
         self._encrypted_key = engine.encrypted_review_key()
         for override in request.overrides:
             name, _, value = override.partition("=")
@@ -93,18 +97,16 @@ class ReviewWriter:
                     )
                 )
 
-    def __call__(self, event: Event) -> None:
-        self._differences.update(event)
-        if isinstance(event, RunFinished):
-            self._run_id = event.run_id
-
-    def write(self, request: Request) -> None:
-        """Write the review file if the check finished. Raises ``OSError``."""
-        if self._run_id:
-            self._differences.select(self._differences.groups(), on=True)
-            review = self._differences.review(self._run_id)
-            review = replace(review, encrypted_key=self._encrypted_key)
+    def _write(self, request: Request, run_id: str) -> None:
+        self._differences.select(self._differences.groups(), on=True)
+        review = replace(self._differences.review(run_id), encrypted_key=self._encrypted_key)
+        try:
             write_reviewed(reviewed_request(request, review), self._path)
+        except OSError as exc:
+            self.error = f"--save {self._name}: {exc.strerror or exc}: nothing was saved"
+            if os.path.isfile(self._path):
+                self.error += ", and the file is not this review"
+            raise ConfigError(self.error) from exc
 
 
 def _is_review_file(path: Path) -> bool:

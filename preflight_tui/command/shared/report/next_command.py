@@ -226,6 +226,10 @@ def _new_review(run: _Run, label: str = "") -> Step | None:
     return run.again("check", *flag("--save", run.review_file or "review.json"), label=label)
 
 
+def _save_again(run: _Run) -> Step | None:
+    return _new_review(run, "After fixing that")
+
+
 def _apply_what_was_checked(run: _Run) -> Step | None:
     if run.invocation and run.review_file:
         waves = rollout_flags(run.invocation.request.rollout)
@@ -293,6 +297,7 @@ _AFTER_A_CHECK: Sequence[_Rule] = (
     (lambda run: run.would_undo_a_newer_apply, _update_and_check),
     (lambda run: run.results.problems.lacks_own_commit, _go_back),
     (lambda run: run.overlooks_broken_machine, _check_all),
+    (lambda run: bool(run.end.error), _save_again),
     (lambda run: run.is_ready_to_apply, _apply_what_was_checked),
     (lambda run: bool(run.problems) or not run.is_complete, _check),
 )

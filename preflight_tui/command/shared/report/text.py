@@ -76,6 +76,8 @@ def report_lines(
         closing += layout.heading([(CLOSED_HALT_HEADING, "")], closed, _MAX_NAMES)
     if uploads := results.uploads.describe(is_check=results.is_check):
         closing += layout.wrap(uploads, indent="")
+    if end.error:
+        closing += layout.wrap(f"! {plain(end.error)}", "failed", indent="")
     step = next_step(results, end, invocation)
     advice: list[Parts] = [[(f"{step.label}: ", ""), (step.command, "command")]] if step else []
     if step and step.caveat:
@@ -235,6 +237,8 @@ def _ending(results: Results, end: RunFinished) -> str:
         return "Halted."
     if end.status == "cancelled" or results.cancelled_by in _CANCELS:
         return f"{_CANCELS.get(results.cancelled_by, 'Cancelled')}."
+    if end.error:
+        return "Failed."
     if results.has_only_loose_errors:
         return "Failed on a warning that is an error."
     if results.waves.plan is None:
