@@ -67,6 +67,7 @@ GROUPS = {
     },
     "follow runs": {
         "runs": Command("list the history of checks and applies, with their results", "runs"),
+        "changes": Command("list who changed what on which target, and when", "changes"),
         "attach": Command("follow a run that is still in progress", "attach"),
         "replay": Command("show the output of a past run, without running it again", "replay"),
         "status": Command(

@@ -33,11 +33,16 @@ LAST = "last"
 """The alias for the newest run, unless a run has this id."""
 
 _MAX_LISTED = 5  # candidates of an ambiguous name
-_GENERATED_ID = re.compile(r"\d{8}-\d{6}-[0-9a-f]{4}")
+GENERATED_ID = re.compile(r"\d{8}-\d{6}-[0-9a-f]{4}")
 
 
 def state_folder() -> Path:
     return user_folder("XDG_STATE_HOME", ".local", "state")
+
+
+def bundles_folder() -> Path:
+    """Return the folder that has a project folder for each machine whose bundles ran here."""
+    return state_folder() / "bundles"
 
 
 def demo_folder() -> Path:
@@ -110,15 +115,15 @@ def find_run(name: str, *, priority: Callable[[PastRun], int] = lambda run: 0) -
 
 
 def _partial_matches(name: str, runs: list[PastRun]) -> list[PastRun]:
-    return [run for run in runs if _abbreviates(name, run.run_id)]
+    return [run for run in runs if abbreviates(name, run.run_id)]
 
 
-def _abbreviates(name: str, run_id: str) -> bool:
+def abbreviates(name: str, run_id: str) -> bool:
     """Return whether ``name`` is the start or the end of an id.
 
     A number in an id that the user chose must be whole: job 100 is not short for job 1001.
     """
-    if _GENERATED_ID.fullmatch(run_id):
+    if GENERATED_ID.fullmatch(run_id):
         return run_id.startswith(name) or run_id.endswith(name)
     cuts = [len(name)] if run_id.startswith(name) else []
     if run_id.endswith(name):

@@ -19,6 +19,8 @@ from preflight.run.link.protocol import is_listening
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 
+NO_SQLITE = "this Python lacks the module sqlite3: install the system's package for it"
+
 _WAIT_S = 2.0  # for another process's transaction, which takes milliseconds
 # The *extent* to which a record was read is one of these two, or its size if its run has died.
 _RUNNING = 0
@@ -63,6 +65,8 @@ def fill_change_list(
             _write_extents(project, extents)
     except ChangeListError as exc:
         return str(exc)
+    except ModuleNotFoundError:
+        return NO_SQLITE
     return ""
 
 

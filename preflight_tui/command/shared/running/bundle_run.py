@@ -16,7 +16,7 @@ from preflight.engine.bundle_preparation import prepare_bundle
 from preflight.engine.preparation import Prepared
 from preflight.errors import Reason
 from preflight.events import ItemFinished, RunFinished, TaskFinished, decode
-from preflight.history.past_runs import state_folder
+from preflight.history.past_runs import bundles_folder
 from preflight.request import Request
 from preflight.system.atomic import atomic_open
 from preflight.system.terminal import stdin_is_terminal
@@ -39,9 +39,7 @@ def prepare_bundle_run(request: Request, args: Namespace) -> Prepared:
         path, target = _choose(exc)
         request = replace(request, targets=[target])
     request = replace(request, playbook=path, folder=request.folder or Path.cwd())
-    return prepare_bundle(
-        request, state_folder() / "bundles", make_prompter(args), interactive=interactive
-    )
+    return prepare_bundle(request, bundles_folder(), make_prompter(args), interactive=interactive)
 
 
 def _choose(error: NoMatchError) -> tuple[Path, str]:
