@@ -61,6 +61,7 @@ from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
+from preflight.history.changes.filling import needed_by_change_list
 from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.interfaces.target import Target
@@ -399,7 +400,7 @@ class Engine:
         if not self._request.bundle:
             summarize_runs(project, list_runs(project))
         if keep := self._prepared.settings.keep_runs:
-            prune(project, keep)
+            prune(project, keep, needed_by_change_list(project))
 
     def _missing_approved_targets(self) -> list[str]:
         """Return the targets that have approved changes in the review, but are not in this run."""

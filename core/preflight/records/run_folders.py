@@ -249,8 +249,10 @@ def read_run(folder: Path) -> PastRun:
     )
 
 
-def prune(project: Path, keep: int) -> None:
-    """Remove all but the newest ``keep`` finished runs of each kind.
+def prune(
+    project: Path, keep: int, is_needed: Callable[[PastRun], bool] = lambda run: False
+) -> None:
+    """Remove all but the newest ``keep`` finished runs of each kind, and those that are needed.
 
     Applies that changed something, other applies, checks, ad-hoc commands and runs of ``health``
     do not push each other out. The passes of ``watch`` are not counted.
@@ -264,6 +266,7 @@ def prune(project: Path, keep: int) -> None:
     for run in finished:
         kinds.setdefault(_kind(run), []).append(run)
     kept = {run.run_id for kind in kinds.values() for run in kind[: max(0, keep)]}
+    kept |= {run.run_id for run in finished if is_needed(run)}
     kept |= _superseding([run for run in finished if _kind(run) in ("apply", "idle apply")], kept)
     for run in finished:
         if run.run_id not in kept:

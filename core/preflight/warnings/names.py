@@ -93,6 +93,7 @@ class Warn(StrEnum):
     BROKEN_TARGET_ABSENT = _Declared("broken_target_absent", Default.GUARD)
     BUNDLE_INCOMPLETE = _Declared("bundle_incomplete", Default.WARN)
     BUNDLED_PLUGIN_MAY_FAIL = _Declared("bundled_plugin_may_fail", Default.WARN)
+    CHANGE_LIST_NOT_UPDATED = _Declared("change_list_not_updated", Default.WARN)
     CHANGES_NOT_KEPT = _Declared("changes_not_kept", Default.ERROR)
     CHECKOUT_OUTDATED = _Declared("checkout_outdated", Default.GUARD)
     CLUSTER_UNENCRYPTED = _Declared("cluster_unencrypted", Default.ERROR)
