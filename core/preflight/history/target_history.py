@@ -587,15 +587,16 @@ class _Summary:
     def _finish_task(self, run: Run, task: TaskFinished) -> None:
         """Add a task's outcome to the target's ledger, and to the run's result on the target."""
         self._ledger(task.target).finish_task(run, task)
-        if task.status in ("changed", "failed"):
+        has_changed = task.status == "changed" or task.partly_applied
+        if has_changed or task.status == "failed":
             result = self._result(task, run)
             changed, message = result.changed, result.message
-            if task.status == "changed":
+            if has_changed:
                 changed += 1
                 actions = [key for key in result.changed_steps if task.task.startswith(f"{key}/")]
                 if actions:
                     result.changed_steps[min(actions, key=len)] += 1  # the outermost
-            elif not message:
+            if task.status == "failed" and not message:
                 message = _first_line(f"{task.name}: {summarize_error(task)}")
             result = replace(result, at=task.ts, changed=changed, message=message)
             self._set_result(task.target, run, result)

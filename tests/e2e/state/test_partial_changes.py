@@ -7,7 +7,10 @@ from pathlib import Path
 
 import pytest
 
-from preflight.records.run_folders import list_runs
+from preflight.events import RunStarted, TaskFinished, encode
+from preflight.history.changes.reading import read_changes
+from preflight.history.target_history import summarize_runs
+from preflight.records.run_folders import RECORD_NAME, create_run_folder, list_runs
 from preflight_tui.views.status.recent_runs import change_note
 from tests.support.command import Fields, RunningCommand, preflight
 
@@ -35,6 +38,14 @@ def write_project(folder: Path, *tasks: Fields) -> None:
     (folder / "site.yml").write_text(json.dumps({"tasks": tasks}))
 
 
+def listed(folder: Path) -> dict[str, str]:
+    """Return the outcomes that the change list takes from the only record, by task."""
+    (run,) = list_runs(folder)
+    assert run.started
+    rows = read_changes(run, run.started, is_running=False)
+    return {row.task.name: row.task.outcome for row in rows}
+
+
 def script(text: str, **fields: object) -> Fields:
     return {"name": "Work", "shell": {"script": text}, **fields}
 
@@ -47,6 +58,8 @@ def test_a_partly_applied_loop_counts_as_a_change(tmp_path: Path, processes: str
     assert "tasks 2 failed (2 changed only in part)" in report
     write_project(tmp_path, {"name": "Idle", "directory": {"path": str(tmp_path)}})
     assert preflight(tmp_path, "apply", "site.yml", *flags).code == 0
+    results = summarize_runs(tmp_path, list_runs(tmp_path))["a"].results
+    assert [result.changed for result in results] == [0, 1]
     notes = {run.run_id: change_note(run) for run in list_runs(tmp_path)}
     assert (notes.pop("partial"), *notes.values()) == ("; made changes", "")
 
@@ -60,7 +73,7 @@ def test_a_worker_begins_no_change_before_the_record_has_it(tmp_path: Path) -> N
     assert '"phase":"apply"' in (tmp_path / "seen").read_text()
 
 
-def test_a_failed_task_says_whether_it_is_known_to_have_changed_nothing(tmp_path: Path) -> None:
+def test_a_failed_task_is_listed_only_if_it_may_have_changed_something(tmp_path: Path) -> None:
     (tmp_path / "plain").touch()
     same_file = {"dest": f"{tmp_path}/plain/conf", "content": "{{ item }}"}
     tasks: dict[str, Fields] = {
@@ -69,10 +82,26 @@ def test_a_failed_task_says_whether_it_is_known_to_have_changed_nothing(tmp_path
         "never ran": {"shell": {"cmd": "no-such-program"}},
         "none ran": {"for_each": [1, 2], "shell": {"cmd": "no-such-program-{{ item }}"}},
         "only reads": script("exit 1", changed_when=False),
+        "read only": script("exit 1", read_only=True),
         "failed check": {"for_each": [1, 2], "file": same_file},
     }
     write_project(tmp_path, *({**t, "name": n, "ignore_errors": True} for n, t in tasks.items()))
-    output = preflight(tmp_path, "apply", "site.yml", "-t", "a", "--output", "json").out
-    events = [json.loads(line) for line in output.splitlines()]
-    begun = {event["name"] for event in events if event.get("phase") == "apply"}
-    assert begun - {e["name"] for e in events if e.get("changed_nothing")} == {"ran", "one ran"}
+    preflight(tmp_path, "apply", "site.yml", "-t", "a")
+    assert listed(tmp_path) == {"ran": "failed", "one ran": "failed"}
+
+    (run,) = list_runs(tmp_path)
+    as_before_0_17 = run.record.read_text().replace('"changed_nothing":true,', "")
+    run.record.write_text(as_before_0_17)
+    assert listed(tmp_path).keys() == {"ran", "one ran", "only reads"}
+
+
+def test_an_old_record_lists_what_a_cut_off_worker_may_have_applied(tmp_path: Path) -> None:
+    started = RunStarted(mode="apply", playbook="", path="", targets=["a"], version="0.16.0")
+    errors = {"unreported": "lost the worker (no reply)", "in its check": "lost the connection"}
+    results = [
+        TaskFinished(target="a", task=key, status="failed", reason="unknown_outcome", error=error)
+        for key, error in errors.items()
+    ]
+    record = create_run_folder(tmp_path) / RECORD_NAME
+    record.write_bytes(b"".join(map(encode, [started, *results])))
+    assert listed(tmp_path) == {"unreported": "failed"}

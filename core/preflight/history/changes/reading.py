@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import PureWindowsPath
 
+from preflight.errors import Reason
 from preflight.events import (
     Change,
     Event,
@@ -31,7 +32,7 @@ _COMMAND_MODULES = ("shell", "powershell")
 # The first fields of the lines that matter, each with a text that such a line must contain.
 _RELEVANT = {
     b'{"type":"task_started"': b'"phase":"apply"',
-    b'{"type":"item_finished"': b'"changes"',
+    b'{"type":"item_finished"': b"",
     b'{"type":"task_finished"': b"",
     b'{"type":"target_started"': b'"actions"',
     b'{"type":"target_finished"': b'"has_edits":true',
@@ -49,6 +50,7 @@ class _Task:
     module: str
     outcome: Outcome | None = None
     changes: list[Change] = field(default_factory=list[Change])
+    items_may_have_changed: bool | None = None  # None until the apply has reported a loop's item
 
 
 def read_changes(run: PastRun, started: RunStarted, *, is_running: bool) -> list[ChangeRow]:
@@ -102,23 +104,38 @@ def _follow_task(tasks: dict[tuple[str, str], _Task], event: Event) -> None:
     if isinstance(event, TaskStarted) and event.phase == "apply":
         tasks.setdefault(place, _Task(event.ts, event.name, event.module))
     elif isinstance(event, ItemFinished) and task is not None:
+        is_untouched = event.status == "ok" or event.never_started
+        task.items_may_have_changed = task.items_may_have_changed or not is_untouched
         if event.status not in ("ok", "skipped"):
             task.changes += event.changes
     elif isinstance(event, TaskFinished):
-        if outcome := _outcome(event, has_begun=task is not None):
+        if outcome := _outcome(event, task):
             changes = [*(task.changes if task else ()), *event.changes]
             tasks[place] = _Task(event.ts, event.name, event.module, outcome, changes)
         else:
             tasks.pop(place, None)
 
 
-def _outcome(task: TaskFinished, *, has_begun: bool) -> Outcome | None:
+def _outcome(task: TaskFinished, begun: _Task | None) -> Outcome | None:
     """Return how a task has ended, or ``None`` if it has changed nothing."""
     if task.status in ("changed", "ok", "skipped"):
         return "changed" if task.status == "changed" or task.partly_applied else None
-    if task.partly_applied or (has_begun and not task.never_started):
+    if task.partly_applied or _may_have_changed(task, begun):
         return "cancelled" if task.status == "cancelled" else "failed"
     return None
+
+
+def _may_have_changed(task: TaskFinished, begun: _Task | None) -> bool:
+    """Judge a task that did not succeed. It has ``begun`` if its apply phase was recorded.
+
+    Records before 0.17 lack ``changed_nothing``, so they are judged by what never started.
+    """
+    is_lost = task.reason == Reason.UNKNOWN_OUTCOME
+    if begun is None:  # before 0.17, a worker that was cut off went on without reporting
+        return is_lost and task.error.startswith("lost the worker")
+    if task.changed_nothing or task.never_started:
+        return False
+    return is_lost or begun.items_may_have_changed is not False
 
 
 def _is_command(started: RunStarted) -> bool:
