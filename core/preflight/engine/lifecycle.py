@@ -61,7 +61,8 @@ from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError
 from preflight.events import Event
 from preflight.events.bus import Bus, Sink
-from preflight.history.changes.filling import needed_by_change_list
+from preflight.events.warning_gate import warning_event
+from preflight.history.changes.filling import fill_change_list, needed_by_change_list
 from preflight.history.past_applies import last_changes
 from preflight.history.target_history import summarize_runs
 from preflight.interfaces.target import Target
@@ -699,8 +700,20 @@ class Engine:
         await self._context.sudo.operator.close()
         await self._inspector.close()
         self._trace.close()
+        if not self._request.dry_run:
+            self._list_changes()
         for step in self._final_steps:
             step()
+
+    def _list_changes(self) -> None:
+        """Add this run to the change list, while a problem can still be reported as an event."""
+        project = self._prepared.project.folder
+        if problem := fill_change_list(project, list_runs(project), ending=self.run_id):
+            warning = Warn.CHANGE_LIST_NOT_UPDATED.saying(
+                f"the change list was not updated, so the records that it lacks are kept: {problem}"
+            )
+            warning.is_advisory = True
+            self.bus.emit(warning_event(warning))
 
 
 def _user() -> str:

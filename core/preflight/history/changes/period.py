@@ -27,9 +27,11 @@ _FORMS = "a date such as 2027-01-31 or '2027-01-31 14:00', a duration such as 7d
 def run_ends(applies: Sequence[Apply], runs: Sequence[PastRun]) -> dict[str, str]:
     """Return when each run ended, the newest last. A reused ID stands for its newest run."""
     ends = [(apply.ended_at, apply.run_id) for apply in applies]
-    for run in runs:
-        if (event := run.finished or run.started) and not is_pass(run.folder):
-            ends.append((event.ts, run.run_id))
+    ends += [
+        (event.ts, run.run_id)
+        for run in runs
+        if (event := run.finished or run.started) and not is_pass(run.folder)
+    ]
     latest = {run_id: at for at, run_id in sorted(ends)}
     return dict(sorted(latest.items(), key=lambda item: item[1]))
 
