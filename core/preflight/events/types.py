@@ -107,7 +107,8 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     ``before_kind`` and ``after_kind`` mark a side that is a ``digest`` (a hash or size in place of
     content), a placeholder for ``hidden`` text, or the ``registry_text`` that is replaced.
     In the diff of a folder, ``sizes`` has the bytes of each side that exists, if all are files,
-    and ``omitted`` counts the changes that this entry stands for.
+    and ``omitted`` counts the changes that this entry stands for. A file that ``sync`` replaces may
+    have its changed ``lines``, as unified hunks without context, or the reason in ``why_no_lines``.
     """
 
     path: str
@@ -119,6 +120,8 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     after_kind: SideKind = msgspec.UNSET
     sizes: tuple[int, ...] | msgspec.UnsetType = msgspec.UNSET
     omitted: int | msgspec.UnsetType = msgspec.UNSET
+    lines: str | msgspec.UnsetType = msgspec.UNSET
+    why_no_lines: str | msgspec.UnsetType = msgspec.UNSET
 
     @staticmethod
     def of(

@@ -88,6 +88,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     The runner locks ``resources`` during apply, and keeps loop items in order if theirs overlap.
     It passes ``state`` back as :attr:`TaskContext.checked_state` if that is ``reusable`` or was
     read under the lock. Events carry ``redacted`` instead of ``changes`` if it is set.
+    They carry ``with_lines`` instead of either, which adds text that no review binds.
     ``needs_restart`` says whether the machine must restart, and is ``None`` if that is not known.
     ``cannot_tell`` skips the task, because the system has no means to answer. A probe that exists
     and fails raises instead.
@@ -119,6 +120,7 @@ class CheckResult(msgspec.Struct, frozen=True, kw_only=True):
     reusable: bool = False
     footprint: Touch = CHANGES_ANYTHING
     redacted: list[Change] | None = None
+    with_lines: list[Change] | None = None
     implied: list[Change] = []
     essential: list[Change] | None = None
     as_reviewed: tuple[list[Change], str] | None = None
@@ -335,7 +337,8 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
 
     def visible_changes(self, check: CheckResult) -> list[Change]:
         """Return the changes of a check in the form that events may carry."""
-        return [*(check.redacted or self.hide_replaced_secrets(check.changes)), *check.implied]
+        changes = check.with_lines or check.redacted or self.hide_replaced_secrets(check.changes)
+        return [*changes, *check.implied]
 
     def source_path(self, name: str) -> Path:
         """Resolve a param that names a file on the controller."""

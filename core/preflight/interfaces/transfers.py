@@ -114,7 +114,8 @@ class Transfers:
     ``bytes_per_s`` is 0 for no limit. With ``checksum``, no digest of an earlier run is trusted.
     With ``has_old_review``, copies plan the changes that a review from before 0.6.0 has shown.
     ``copies_finder_files`` does the same for a review from before 0.11.0.
-    ``estimates`` is on in a check that an operator reads, which then works out :class:`Savings`.
+    ``estimates`` is on in a check that an operator reads, which then works out :class:`Savings`,
+    and fetches the old text of the files that a ``sync`` replaces.
     """
 
     def __init__(

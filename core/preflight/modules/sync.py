@@ -43,7 +43,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 import msgspec
 
@@ -51,7 +51,7 @@ from preflight.builtin_actions import folder_rules
 from preflight.errors import ModuleError, PreflightError, Reason
 from preflight.events import Change
 from preflight.interfaces.effects import Effects, on_path
-from preflight.interfaces.module import Args, Requirements, TaskContext
+from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.transfers import Savings
 from preflight.module_support.base import Applied, Diff, StateModule
@@ -273,6 +273,17 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         # Reusing the plan also means that nothing is deleted that the check did not list.
         message = f"{params.dest} would be synced: {state.folder.plan.summary()}"
         return state.folder.diff(message, reusable=True, uploads=params.src is not None)
+
+    async def check_loaded(self, params: SyncParams, ctx: TaskContext) -> CheckResult:
+        check = await super().check_loaded(params, ctx)
+        is_read = ctx.transfers.estimates and not ctx.pipeline.is_health_check  # by an operator
+        if not (is_read and params.src and check.redacted):
+            return check
+        from preflight.modules.folders.changed_lines import with_changed_lines
+
+        state = cast("SyncState", check.state)
+        changes = await with_changed_lines(check.redacted, state.source, state.folder, ctx)
+        return msgspec.structs.replace(check, with_lines=changes)
 
     async def savings(
         self, _params: SyncParams, state: SyncState, ctx: TaskContext

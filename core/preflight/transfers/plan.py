@@ -77,6 +77,7 @@ class SyncPlan:
         self._changes: list[Change] = []
         self._digests: dict[str, str] = {}  # the names of the changes that show one, by path
         self._private: set[str] = set()
+        self._private_now: set[str] = set()  # by the target's permissions, not the planned ones
         self._desired: set[str] = set()
         self._contents: set[str] = set()  # the digests of the files
         self._conflicts: set[str] = set()
@@ -348,6 +349,16 @@ class SyncPlan:
     def mark_private(self, names: Collection[str]) -> None:
         """Keep the digests of these files out of the redacted diff."""
         self._private.update(names)
+        self._private_now.update(names)
+
+    @property
+    def public_replacements(self) -> dict[str, str]:
+        """The replaced files that every account can read before and after, by path in the diff."""
+        # A replaced file on Windows has the mode 0, so the redacted diff hides all of them. Saved
+        # reviews depend on that, because a hidden value makes their fingerprint a keyed one.
+        private = self._private_now if self._dest.naming == "windows" else self._private
+        replaced = self.steps.moves.keys() & files_at_risk(self._dest, self.steps)
+        return {self._display(name): name for name in replaced - private}
 
     @property
     def public_copies(self) -> list[str]:

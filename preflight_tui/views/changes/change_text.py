@@ -263,7 +263,8 @@ class ChangeText:
         """Return a path with the lines that differ."""
         head, *body = [line for line in diff_lines([change]) if line]
         head = [(text, "" if style == "bold" else style) for text, style in head]
-        if change.sizes:
+        if change.sizes and not (change.lines and self._for_review):
+            self._layout.is_shortened |= bool(change.lines)
             text = " to ".join(dict.fromkeys(map(format_bytes, change.sizes)))
             return [[*head, (f": {text}", "muted")]]
         self._layout.is_shortened |= with_short_digests(change) != change

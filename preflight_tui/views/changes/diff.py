@@ -58,24 +58,39 @@ def diff_lines(changes: Sequence[Change], *, whole_digests: bool = False) -> lis
             lines += [[(f"{change.omitted} more changes in {plain(change.path)}", "muted")], []]
             continue
         lines.append([(plain(change.path), "bold"), (f"  {change_kind(change)}", "muted")])
-        before, after = _lines(change.before, change.after), _lines(change.after, change.before)
-        is_whole_text = None in (change.before, change.after) or max(len(before), len(after)) == 1
-        # Skip the two file headers, and the hunk header too if the hunk is the whole text.
-        for text in list(unified_diff(before, after, n=3, lineterm=""))[
-            3 if is_whole_text else 2 :
-        ]:
+        for text in _hunks(change):
             style = _STYLES.get(text[:1], "")
             line = text.removesuffix(_NO_NEWLINE)
             line = visible(line) if style in ("ok", "error") else line.removesuffix("\r")
             lines.append([(_safe(line) or " ", style)])
             if text.endswith(_NO_NEWLINE):
                 lines.append([("\\ No newline at end of file", "muted")])
+        if change.why_no_lines:
+            lines.append([(f"lines not shown: {plain(change.why_no_lines)}", "muted")])
         lines.append([])
     return lines
 
 
+def _hunks(change: Change) -> list[str]:
+    """Return the lines of a unified diff. A synced file's changed lines replace its digests."""
+    if change.lines:
+        hunks: list[str] = []
+        for line in change.lines.split("\n"):
+            if line.startswith("\\") and hunks:  # "\ No newline at end of file"
+                hunks[-1] += _NO_NEWLINE
+            else:
+                hunks.append(line)
+        return hunks
+    before, after = _lines(change.before, change.after), _lines(change.after, change.before)
+    is_whole_text = None in (change.before, change.after) or max(len(before), len(after)) == 1
+    # Skip the two file headers, and the hunk header too if the hunk is the whole text.
+    return list(unified_diff(before, after, n=3, lineterm=""))[3 if is_whole_text else 2 :]
+
+
 def edited_lines(change: Change) -> list[str]:
     """Return the removed and added lines with their signs, without context or positions."""
+    if change.lines:
+        return [line for line in _hunks(change) if not line.startswith("@")]
     before, after = _lines(change.before, change.after), _lines(change.after, change.before)
     return [line for line in unified_diff(before, after, n=0) if not line.startswith("@")][2:]
 

@@ -311,7 +311,8 @@ def _facts(group: Difference, is_apply: bool) -> Iterator[Fact]:
         elif not is_deletion:
             for line in edited_lines(change):
                 kind = change.before_kind if line.startswith("-") else change.after_kind
-                yield Fact("edit", step, change.path, line, is_digest=kind == "digest")
+                is_digest = kind == "digest" and not change.lines
+                yield Fact("edit", step, change.path, line, is_digest=is_digest)
     yield from (Fact("deletion", step, path, "removed") for path in outlook.deletes)
     details = detail_lines(outlook)
     notes = [*details, *group.errors, *(f"for {item}" for item in group.items)]

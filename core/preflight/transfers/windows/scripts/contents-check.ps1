@@ -1,0 +1,26 @@
+# Report the first bytes of files in a folder, up to each file's limit. A file that cannot be read has no content.
+param([psobject]$Params)
+$ErrorActionPreference = 'Stop'
+
+$contents = New-Object 'Collections.Generic.List[object]'
+foreach ($file in $Params.files) {
+    $content = $null
+    try {
+        $path = [IO.Path]::Combine($Params.root, $file.name)
+        if (-not ([IO.File]::GetAttributes($path) -band [IO.FileAttributes]::ReparsePoint)) {
+            # Another program may be writing to it.
+            $stream = [IO.File]::Open($path, 'Open', 'Read', 'ReadWrite, Delete')
+            try {
+                $content = [Convert]::ToBase64String([IO.BinaryReader]::new($stream).ReadBytes([int]$file.limit))
+            }
+            finally {
+                $stream.Close()
+            }
+        }
+    }
+    catch {
+        $Error.Clear()
+    }
+    $contents.Add($content)
+}
+Send-PreflightResult @{ contents = $contents.ToArray() }

@@ -1,0 +1,41 @@
+"""The changed lines of synced files on Windows, in real PowerShell."""
+
+from preflight.interfaces.transfers import Transfers
+from preflight.transfers.windows.folders import WindowsFolders
+from tests.support.folders import write_tree
+from tests.support.windows.targets import shares_powershell
+
+pytestmark = shares_powershell("powershell-modules")
+
+USERS_READ = [["S-1-5-32-545", "Allow", 0x1200A9]]
+ONLY_ADMINISTRATORS = [["S-1-5-32-544", "Allow", 0x1F01FF]]
+
+
+async def test_only_public_files_show_their_lines(bench, machine, monkeypatch):
+    names = ["[en]/it's $x é.js", "closed.ini", "empty", "gone", "linked"]
+    old = dict.fromkeys(names, b"same\r\nold\r\n") | {"empty": b""}
+    dest = write_tree(machine.path(r"C:\App"), old)
+    src = write_tree(bench.folder / "src", dict.fromkeys(names, b"same\r\nnewer\r\n"))
+    for name in names:
+        (src / name).chmod(0o644)
+    acls = {str(dest / name): USERS_READ for name in names}
+    machine["acl"] = acls | {str(dest / "closed.ini"): ONLY_ADMINISTRATORS}
+
+    async def change_after_the_listing(*args, private=WindowsFolders.private):
+        found = await private(*args)
+        (dest / "gone").unlink()
+        (dest / "linked").unlink()
+        (dest / "linked").symlink_to(dest / "closed.ini")
+        return found
+
+    monkeypatch.setattr(WindowsFolders, "private", change_after_the_listing)
+    bench.change_context(transfers=Transfers(estimates=True))
+    check = await bench.check("sync", src="src", dest=r"C:\App")
+    page, closed, empty, gone, linked = bench.ctx.visible_changes(check)
+    assert page.lines == "@@ -2 +2 @@\n-old\r\n+newer\r"
+    assert (closed.before_kind, bool(closed.lines)) == ("hidden", False)
+    assert check.redacted[0].before_kind == "hidden"  # which saved reviews depend on
+    assert empty.lines == "@@ -0,0 +1,2 @@\n+same\r\n+newer\r"
+    assert "could not be read" in gone.why_no_lines
+    assert "could not be read" in linked.why_no_lines
+    assert sum("contents" in name for name in bench.target.calls) == 1
