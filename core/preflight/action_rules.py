@@ -8,9 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence, Sized
 from functools import cached_property
-from typing import NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.events import Change
 
 Values = Mapping[str, object]
 """An action's inputs. A bundle of an earlier release lacks those that were added since."""
@@ -55,6 +58,16 @@ class Mistake(NamedTuple):
     describe: Callable[[str, str], NamedWarning]  # gets the machines, and where the inputs are set
     inputs: tuple[str, ...] = ()
     is_certain: bool = True
+
+
+class Setting(NamedTuple):
+    """A changed input, such as ``rotate`` with the ``text`` "0 → 90"."""
+
+    name: str
+    text: str
+
+    def __str__(self) -> str:
+        return f"{self.name}: {self.text}"
 
 
 class Folder(NamedTuple):
@@ -118,6 +131,8 @@ class ActionRules(NamedTuple):
     """Each first gets a ``parse_address`` that keeps a secret's parts masked, then plain values."""
     folders: Mapping[str, FolderRules] = {}
     """By their path on the target, which a stored bundle's copy of the action has too."""
+    changed_input_names: Callable[[Sequence[Change]], Sequence[str]] = lambda _changes: ()
+    """Gets diffs of the action's files, and returns the inputs that they show to have changed."""
     content_inputs: tuple[str, ...] = ()
     """For these, an empty value differs from none: it counts as given, and is never advised."""
     list_inputs: tuple[str, ...] = ()

@@ -4,8 +4,23 @@ Its steps and scripts are in ``builtin_actions/linux-kiosk``. Stored bundles car
 those, so a filter keeps its name and arguments, and a folder its path.
 """
 
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
 from preflight.action_rules import ActionRules, FolderRules
 from preflight.kiosk import filters, inputs, media, mistakes
+
+if TYPE_CHECKING:
+    from preflight.events import Change
+
+
+def _changed_input_names(changes: Sequence[Change]) -> list[str]:
+    from preflight.kiosk.changed_inputs import changed_input_names  # would slow every start
+
+    return changed_input_names(changes)
+
 
 RULES = ActionRules(
     problems=inputs.problems_of_use,
@@ -16,6 +31,7 @@ RULES = ActionRules(
         media.DEST: media.RULES,
         "/var/lib/preflight-kiosk/site": FolderRules(guards_build=True),
     },
+    changed_input_names=_changed_input_names,
     content_inputs=inputs.CONTENT,
     list_inputs=("media_folder",),
     is_later_input=inputs.is_later_input,

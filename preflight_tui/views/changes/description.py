@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from preflight.action_rules import Setting as Setting
 from preflight.events import Change
 from preflight_tui.views.text.parts import Parts
 from preflight_tui.views.text.sanitize import one_line, plain
@@ -14,16 +15,6 @@ from preflight_tui.views.text.wording import pluralize
 
 VERBS = {"-": "removed", "+": "added", "~": "updated"}
 _STYLES = {"+": "ok", "-": "error", "~": "changed"}
-
-
-class Setting(NamedTuple):
-    """A changed input, such as ``rotate`` with the ``text`` "0 → 90"."""
-
-    name: str
-    text: str
-
-    def __str__(self) -> str:
-        return f"{self.name}: {self.text}"
 
 
 class File(NamedTuple):

@@ -2,8 +2,8 @@
 
 The action has many internal steps, whose diffs mean little to an operator. :func:`describe`, which
 ``describers.py`` registers, turns them into a :class:`Description` in the operator's terms: the
-inputs that changed (``inputs.py``), the content files that are added or removed, warnings, and what
-visitors will see happen on the screen.
+inputs that changed (``changed_inputs.py``), the content files that are added or removed, warnings,
+and what visitors will see happen on the screen.
 
 Steps are recognised by their keys, such as ``remove-the-page``, which come from the step names in
 ``linux-kiosk/action.yml``. Renaming a step there needs an edit here.
@@ -18,16 +18,16 @@ from pathlib import PureWindowsPath
 import msgspec
 
 from preflight.events import Change
-from preflight.kiosk.places import media_places
-from preflight.transfers.tree import STAGING_NAME
-from preflight_tui.views.changes.description import VERBS, Description, File, Setting, sign_of
-from preflight_tui.views.changes.differences import ActionSteps, Difference
-from preflight_tui.views.changes.kiosk.inputs import (
+from preflight.kiosk.changed_inputs import (
     ALL_SITES,
     HIDDEN,
     changed_inputs,
     former_folder,
 )
+from preflight.kiosk.places import media_places
+from preflight.transfers.tree import STAGING_NAME
+from preflight_tui.views.changes.description import VERBS, Description, File, Setting, sign_of
+from preflight_tui.views.changes.differences import ActionSteps, Difference
 from preflight_tui.views.changes.outlook import without_advice
 from preflight_tui.views.text.wording import join_names
 

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from preflight.builtin_actions import BUILTIN_FOLDERS
 from preflight.engine.preparation import prepare
 from preflight.events import Change
+from preflight.kiosk.changed_inputs import changed_inputs
 from preflight.plan.offline import OfflineRenderer
 from preflight.request import Request
-from preflight_tui.views.changes.kiosk.inputs import changed_inputs
 from preflight_tui.views.changes.own_scripts import describe_file
 from tests.support.modules import workbench
 

@@ -7,8 +7,8 @@ from contextlib import suppress
 from datetime import date
 from itertools import groupby
 
+from preflight.action_rules import Setting
 from preflight.system.patterns import lazy_pattern
-from preflight_tui.views.changes.description import Setting
 
 _SPAN = lazy_pattern(r"^([A-Za-z]+) (\d\d:\d\d) (\d\d:\d\d)$", re.MULTILINE)
 _DATED = lazy_pattern(r"^([\d-]{10}) (\d\d:\d\d \d\d:\d\d|closed)$", re.MULTILINE)

@@ -1,8 +1,8 @@
 """Work out which inputs of ``linux-kiosk`` changed, from the diffs of the files that it generates.
 
 The operator edits inputs such as ``rotate: 90``, but a run reports only diffs of shell and JSON
-files on the machine. ``steps.py`` calls :func:`changed_inputs` to turn those diffs back into lines
-such as ``rotate: 0 → 90``. There are three sources:
+files on the machine. For the report and the change list, :func:`changed_inputs` turns those diffs
+back into lines such as ``rotate: 0 → 90``. There are three sources:
 
 1. Most inputs are a line ``NAME=VALUE``, or the arguments of ``set --``, in a generated shell file.
    The old and the new text are parsed, and their values compared.
@@ -24,18 +24,19 @@ import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import cache, lru_cache
+from pathlib import Path
 
 import msgspec
 
-from preflight.builtin_actions import BUILTIN_FOLDERS
+from preflight.action_rules import Setting
 from preflight.events import Change
+from preflight.kiosk.timetable import changed_dates, weekly_periods
 from preflight.parsing.addresses import hide_login
-from preflight_tui.views.changes.description import Setting
-from preflight_tui.views.changes.kiosk.timetable import changed_dates, weekly_periods
 
 HIDDEN = "(hidden)"
 ALL_SITES = "all sites"
 
+_ACTION = Path(__file__).parents[1] / "builtin_actions/linux-kiosk/action.yml"
 _CHANGED = f"changed {HIDDEN}"
 _SETTINGS = "/etc/preflight/kiosk/settings"
 _INPUTS_FILE = "/etc/preflight/kiosk/inputs.json"
@@ -105,6 +106,12 @@ def changed_inputs(changes: Sequence[Change], *, are_noted: bool) -> list[Settin
     return list(dict.fromkeys(settings))
 
 
+def changed_input_names(changes: Sequence[Change]) -> list[str]:
+    """Return only the names, without the dates in one such as "screen_hours on 2027-12-24"."""
+    settings = changed_inputs(changes, are_noted=True)
+    return list(dict.fromkeys(setting.name.partition(" on ")[0] for setting in settings))
+
+
 def _allowed_urls_setting(
     before: str | None,
     after: str | None,
@@ -170,7 +177,7 @@ def _recorded_inputs(text: str | None) -> dict[str, str]:
 @cache
 def _defaults() -> Mapping[str, str]:
     """Return the default of each input, as the machine's files would have it."""
-    action = msgspec.yaml.decode((BUILTIN_FOLDERS[0] / "linux-kiosk/action.yml").read_bytes())
+    action = msgspec.yaml.decode(_ACTION.read_bytes())
     values = {name: declared.get("default", "") for name, declared in action["inputs"].items()}
     return {name: _as_text(value) for name, value in values.items()} | {"screen_hours": _ALWAYS_ON}
 
