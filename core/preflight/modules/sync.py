@@ -10,7 +10,8 @@
 ```
 
 `dest` receives the contents of the source, not the folder itself.
-[Folders and large files](../transfers.md) explains deletion, excludes and resuming.
+[Folders and large files](../transfers.md) explains deletion, excludes and resuming. A check shows
+[the changed lines](../transfers.md#see-the-changed-lines-of-synced-text-files) of small text files.
 
 ## Permissions of synced files
 
