@@ -152,7 +152,7 @@ async def test_problem_without_a_matching_query_filters_by_rows(
             name, "no route to host" if number % 3 else "its host key has changed", 0.1
         )
     scene.finish("failed", 1, unreachable=7)
-    async with console(scene.lines, live=False, keys=("6", "enter")) as ui:
+    async with console(scene.lines, live=False, keys=("6", "down", "enter")) as ui:
         await ui.sees("3 of 7 machines · its host key has changed", "▸pc-1", "pc-4", "pc-7")
         assert "pc-2" not in ui.text
         await ui.press("F")

@@ -482,7 +482,9 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         elif foreign is None:
             hint = f"narrow the pattern, use block, or remove {param}"
         else:
-            pattern = " and remove like" if self.like else " and remove regex" if self.regex else ""
+            pattern = ""
+            if self.like or self.regex:
+                pattern = " and remove like" if self.like else " and remove regex"
             hint = (
                 f"to add your line there and leave line {number} alone, rename line to block"
                 f"{pattern}; give each block in the file its own marker"

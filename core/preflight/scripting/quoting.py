@@ -49,6 +49,9 @@ def occurrences(text: str, script: str, *, powershell: bool) -> Iterator[tuple[i
             yield start, places[start]
 
 
+_QUOTES: dict[str, Place] = {"'": "single", '"': "double"}
+
+
 def _places(script: str, *, powershell: bool) -> list[Place]:
     """Return the place of each character. An opening quote is still outside its quotes."""
     places: list[Place] = []
@@ -56,7 +59,7 @@ def _places(script: str, *, powershell: bool) -> list[Place]:
     documents: list[re.Match[str]] = []  # the here-documents that begin in the next line
     while (at := len(places)) < len(script):
         char, inside, length = script[at], "".join(opened[-1:]), 1
-        place: Place = "single" if inside == "'" else "double" if inside == '"' else "bare"
+        place = _QUOTES.get(inside, "bare")
         if char == (")" if inside == "(" else inside):
             opened.pop()
         elif place == "single":

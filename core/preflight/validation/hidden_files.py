@@ -33,7 +33,9 @@ def hidden_action_files(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iter
         if not folders.has_namesake("."):  # no action has such folders
             continue
         for param in dict.fromkeys((*builtin.sources, *builtin.optional_sources)):
-            for name in source_names(task, param, plans) if param in task.params else ():
+            if param not in task.params:
+                continue
+            for name in source_names(task, param, plans):
                 if warning := _hidden(task, name, folders):
                     yield task.warning(warning)
 

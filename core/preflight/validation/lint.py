@@ -68,8 +68,9 @@ def lint_playbook(
         if secrets and not (builtin and builtin.only_reports):
             yield from map(step.warning, _literal_secrets(_argument_texts(step), secrets))
     for name, value in playbook.vars.items():
-        for warning in _literal_secrets(texts_in(value), secrets) if secrets else ():
-            yield about_variable(warning, name, playbook, plans, key="vars")
+        if secrets:
+            for warning in _literal_secrets(texts_in(value), secrets):
+                yield about_variable(warning, name, playbook, plans, key="vars")
         for warning in _lost_backslashes(value):
             yield about_variable(warning, name, playbook, plans, key=f"vars.{name}")
     for task in playbook.tasks:

@@ -91,10 +91,11 @@ def _variable_at(
     """Return the host or group that a value is for, and the value's path among its variables."""
     if source in playbook.role_sources:
         return "all", path
-    for files in (*project.variables.group_files, *project.variables.host_files):
-        for owner, layers in files.items() if source in project.sources else ():
-            if any(project.folder / layer.name == Path(source.file) for layer in layers):
-                return owner, path
+    if source in project.sources:
+        for files in (*project.variables.group_files, *project.variables.host_files):
+            for owner, layers in files.items():
+                if any(project.folder / layer.name == Path(source.file) for layer in layers):
+                    return owner, path
     match path:
         case ("vars", *variable) | ("inventory", "vars", *variable):
             return "all", tuple(variable)

@@ -134,11 +134,11 @@ class OutputPane(Pane, can_focus=True):
         return self._state.finding.search
 
     @property
-    def wider(self) -> WiderSearch | None:
+    def wider(self) -> WiderSearch[OutputPane] | None:
         return self._state.finding.wider
 
     @wider.setter
-    def wider(self, search: WiderSearch | None) -> None:
+    def wider(self, search: WiderSearch[OutputPane] | None) -> None:
         self._state.finding.wider = search
 
     @property
@@ -153,7 +153,8 @@ class OutputPane(Pane, can_focus=True):
         origins = self._state.selecting.origins
         if origins is None or not self.lines or self._state.awaits_filter:
             return None
-        return SelectedLines(*map(self.lines.nearest, origins))
+        anchor, cursor = origins
+        return SelectedLines(self.lines.nearest(anchor), self.lines.nearest(cursor))
 
     def unselect(self) -> None:
         """End the selection, but not the search."""
@@ -253,7 +254,7 @@ class OutputPane(Pane, can_focus=True):
         if anchor.was_following and self.viewport.last == self._painted.length - 1:
             self._follow_end()
 
-    def search(self, needle: str, *, wider: WiderSearch | None = None) -> None:
+    def search(self, needle: str, *, wider: WiderSearch[OutputPane] | None = None) -> None:
         """Find ``needle``; an empty one ends the search."""
         search = Search(self.lines, needle) if needle and self.lines is not None else None
         self._state.finding = Finding(search, wider, is_seeking=search is not None)

@@ -25,7 +25,7 @@ from collections.abc import Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
-from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeAlias
+from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from textual.geometry import Size
 
@@ -35,12 +35,10 @@ from preflight_tui.views.logs.cause import CauseSearch
 from preflight_tui.views.logs.log import Lines, LogReader
 from preflight_tui.views.logs.search import Filter, Search
 
-if TYPE_CHECKING:
-    from preflight_tui.console.panes.output_pane import OutputPane
-
 Origin: TypeAlias = int
 Line: TypeAlias = int
 Y: TypeAlias = int
+Pane_contra = TypeVar("Pane_contra", contravariant=True)
 
 NOWHERE = -1
 """Stands for a missing origin or line."""
@@ -93,9 +91,11 @@ class Place:
         if last_selected in origins:
             if anchor is None or anchor.origin != last_selected:
                 y = origins.index(last_selected)
-                anchor = Anchor(*rows[y], y, is_following)
+                origin, piece = rows[y]
+                anchor = Anchor(origin, piece, y, is_following)
         elif rows and anchor is None and not is_following:
-            anchor = Anchor(*rows[0], 0)
+            origin, piece = rows[0]
+            anchor = Anchor(origin, piece, y=0)
         if anchor is not None:
             self.aim(anchor)
 
@@ -112,15 +112,15 @@ class Place:
         self.placement, self.anchor = Placement.FREE, None
 
 
-class WiderSearch(Protocol):
+class WiderSearch(Protocol[Pane_contra]):
     """A search that goes beyond the pane's lines, and so counts and steps in its place."""
 
     @property
     def is_ready(self) -> bool: ...
 
-    def label(self, pane: OutputPane) -> str: ...
+    def label(self, pane: Pane_contra) -> str: ...
 
-    def step(self, pane: OutputPane, direction: int) -> None: ...
+    def step(self, pane: Pane_contra, direction: int) -> None: ...
 
 
 @dataclass
@@ -128,7 +128,7 @@ class Finding:
     """The search, if there is one, and its current match."""
 
     search: Search | None = None
-    wider: WiderSearch | None = None
+    wider: WiderSearch[Any] | None = None
     hit: Origin = NOWHERE
     is_seeking: bool = False
     """Whether a new search has yet to show its first match."""

@@ -6,6 +6,13 @@ from collections.abc import Callable, Mapping
 
 from preflight_tui.views.changes.description import Description
 from preflight_tui.views.changes.differences import ActionSteps
-from preflight_tui.views.changes.kiosk import steps
+from preflight_tui.views.changes.kiosk import USES
 
-DESCRIBERS: Mapping[str, Callable[[ActionSteps], Description]] = {steps.USES: steps.describe}
+
+def _describe_kiosk(action: ActionSteps) -> Description:
+    from preflight_tui.views.changes.kiosk.steps import describe  # most runs have no kiosk
+
+    return describe(action)
+
+
+DESCRIBERS: Mapping[str, Callable[[ActionSteps], Description]] = {USES: _describe_kiosk}

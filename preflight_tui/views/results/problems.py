@@ -39,7 +39,6 @@ from preflight.events import (
 )
 from preflight.events.warning_gate import was_left_alone
 from preflight.events.whole_lines import LineTail
-from preflight.grouping.causes import group_by_cause
 from preflight.interfaces.target import UNCONFIRMED
 from preflight.warnings import Warn
 from preflight_tui.views.changes.differences import Differences
@@ -168,6 +167,8 @@ class Problems:
         return [each for kind in Kind for each in found if each.kind is kind]
 
     def _causes(self, problem: Problem) -> list[Cause]:
+        from preflight.grouping.causes import group_by_cause  # most runs have no problem
+
         groups = group_by_cause(
             [(report.target, report.text) for report in problem.reports],
             self._differences.own_names,

@@ -31,8 +31,6 @@ from preflight_tui.views.changes.differences import ActionSteps, Difference
 from preflight_tui.views.changes.outlook import without_advice
 from preflight_tui.views.text.wording import join_names
 
-USES = "preflight/linux-kiosk"
-
 _FILE_MODULES = ("file", "file_line")
 _OWN_MODULES = (*_FILE_MODULES, "shell", "assert", "debug")
 _MAX_PACKAGES = 6

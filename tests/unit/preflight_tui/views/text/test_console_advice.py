@@ -22,7 +22,7 @@ NOT_IN_THE_CONSOLE = re.compile(
     r"|keys/page\.py"
 )
 NO_ADVICE = re.compile(
-    r"^-|omit --cluster|preflight secret|for a bundle|write -e name=value"
+    r"^-|omit --cluster|preflight secret|for a bundle|stage --tags|write -e name=value"
     r"|run with --fail-fast"  # for porting an Ansible playbook, which has no other way
     r"|to read as root"  # the console asks instead
     r"|\n|curl|attributes-only|status --json$"  # scripts

@@ -3,6 +3,7 @@
 import io
 import sys
 from argparse import Namespace
+from datetime import datetime
 
 import pytest
 
@@ -33,7 +34,7 @@ def test_replay_folds_steps_only_on_a_terminal(is_terminal, verbose, capsys, mon
 
 
 @pytest.mark.parametrize(("phase", "news"), [("check", "copy a"), ("apply", "copy a: 1001")])
-async def test_the_live_line_names_the_step(phase, news):
+async def test_the_live_line_names_the_step(phase, news, monkeypatch):
     scene = tree("a", uses="preflight/linux-app")
     scene.begin("a", 2, phase)
     scene.output("a", 2, "1001")
@@ -41,4 +42,6 @@ async def test_the_live_line_names_the_step(phase, news):
     for line in scene.lines:
         view(decode(line))
     view.live.stop()
+    last_event = datetime.fromisoformat(decode(scene.lines[-1]).ts)
+    monkeypatch.setattr("time.time", last_event.timestamp)
     assert text_of(view._live_lines(80)[1]).endswith(f"2/3 Kiosk of a  a  {news}")
