@@ -33,7 +33,7 @@ def entry_lines(entries: Sequence[Entry], width: int, *, is_search: bool) -> Ite
         if index:
             yield ""
         day = _local(own[0].at).date()
-        yield plain(f"{day}  {_origin(apply)}")
+        yield plain(f"{day}  {describe_apply(apply)}")
         for entry in own:
             at = _local(entry.at)
             time = f"{at:%H:%M}" if at.date() == day else f"{at:%Y-%m-%d %H:%M}"
@@ -58,7 +58,8 @@ def unlisted_apply_note(change: LastChange, machines: Sequence[str]) -> str:
     return plain(f"{names}: {describe_last_change(change)}. That apply is not in this list")
 
 
-def _origin(apply: Apply) -> str:
+def describe_apply(apply: Apply) -> str:
+    """Return an apply's playbook, user, commit and ID. The text is not sanitized."""
     commit = short_commit(apply.commit, has_edits=apply.has_edits)
     text = f"{apply.playbook or 'one-off command'} by {apply.user or 'an unknown user'}"
     return ", ".join(filter(None, [text, commit and f"commit {commit}", f"run {apply.run_id}"]))
