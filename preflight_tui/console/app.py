@@ -138,16 +138,16 @@ class ConsoleApp(RunConsole):
             self.jobs.forget_secret_vars()
         self.jobs.start(_STARTING, "starting the run", start)
 
-    def show_run(self, folder: Path, target: str = "", *, tab: str = "run") -> None:
+    def show_run(self, folder: Path, target: str = "", *, task: str = "", tab: str = "run") -> None:
         if folder.absolute() != self._open_folder:
             target = target or ("" if self.at_home else self.selection.selected)
             self._left_runs.pop(folder.absolute(), None)
             self._go_on_to(folder, tab)
-            self._open(folder, target=target, is_main=self.at_home)
+            self._open(folder, target=target, task=task, is_main=self.at_home)
             return
         if self.at_home:
             self._main_run = self._open_folder
-        self.selection.select_target(target)
+        self.selection.select_target(target, task)
         self._go_on_to(folder, self.trail.current.screen if self.at_home and not target else tab)
         self._enter_run()
 
@@ -159,7 +159,9 @@ class ConsoleApp(RunConsole):
         else:
             self.trail.visit(place)
 
-    def _open(self, folder: Path, *, target: str = "", review: bool = False, is_main: bool) -> None:
+    def _open(
+        self, folder: Path, *, target: str = "", task: str = "", review: bool = False, is_main: bool
+    ) -> None:
         if self._open_folder == self._main_run:
             self._main_code = self._run_code()
         if is_main:
@@ -172,6 +174,7 @@ class ConsoleApp(RunConsole):
             replay=False,
             review=review,
             target=target,
+            task=task,
         )
         self.replace_run(open_folder(folder, preload=True), options)
         self._enter_run()

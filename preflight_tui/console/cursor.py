@@ -109,10 +109,11 @@ class Cursor:
         rows = self._store.grid.rows
         return "" if self.follows_run or self.row >= len(rows) else rows[self.row].target
 
-    def select_target(self, target: str) -> None:
-        """Move to a target if it is part of the run."""
+    def select_target(self, target: str, task: str = "") -> None:
+        """Move to a target if it is part of the run, and to a task if the run has that too."""
         if target and (row := self._store.grid.locate(target)[0]) >= 0:
-            self.move(row, None, pin=False)
+            column = self._store.grid.find_column(task)
+            self.move(row, column if column >= 0 else None, pin=False)
 
     def reveal(self, row: int, column: int | None) -> None:
         """Move to a cell, and unfold any action that hides it."""

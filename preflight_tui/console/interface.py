@@ -51,6 +51,8 @@ class Options(NamedTuple):
     """Whether to open the review screen when the check finishes."""
     target: str = ""
     """The target to select initially."""
+    task: str = ""
+    """The key of the task to select on that target."""
     executable_location: Path = Path()
     """The folder of the program that the operator started, which is searched for plugins."""
 
@@ -196,8 +198,8 @@ class Console(App[int]):
         """Start a plugin of the project without an engine, and report the result."""
 
     @abstractmethod
-    def show_run(self, folder: Path, target: str = "", *, tab: str = "run") -> None:
-        """Show a run, with ``target`` selected. The run that was open continues."""
+    def show_run(self, folder: Path, target: str = "", *, task: str = "", tab: str = "run") -> None:
+        """Show a run, with ``target`` and ``task`` selected. The run that was open continues."""
 
 
 def console(node: DOMNode) -> Console:

@@ -321,7 +321,7 @@ class RunConsole(BaseApp, Console):
             position, self.marked, self.sorting = left
             self.selection.restore(position)
         else:
-            self.selection.select_target(self.options.target)
+            self.selection.select_target(self.options.target, self.options.task)
 
     def _paint_screens(self, changes: Changes | None) -> None:
         self._painted_at = self.monotonic()
