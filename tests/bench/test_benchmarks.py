@@ -13,6 +13,7 @@ from tests.support.pages import ROOT
 pytestmark = [pytest.mark.tier("full"), pytest.mark.xdist_group("debian13")]
 
 SMALL_RUNS = {
+    "changes": "--days 8 --machines 3 --targets 2 --rounds 1",
     "delta": "--scale 0.02",
     "downtime": "",
     "extensions": "--items 3 --tasks 3 --rounds 1",

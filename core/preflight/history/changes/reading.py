@@ -6,10 +6,12 @@ It never takes the sides of a diff, a message, a param, a loop's label or a comm
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PureWindowsPath
+from typing import TypeAlias
 
+from preflight.builtin_actions import rules_of
 from preflight.errors import Reason
 from preflight.events import (
     Change,
@@ -23,7 +25,7 @@ from preflight.events import (
     TaskStarted,
     decode,
 )
-from preflight.history.changes.rows import Apply, ChangedTask, ChangeRow, Outcome
+from preflight.history.changes.rows import SETTINGS_PREFIX, Apply, ChangedTask, ChangeRow, Outcome
 from preflight.records.run_folders import PastRun, RecordReader
 from preflight.system.patterns import lazy_pattern
 
@@ -40,6 +42,8 @@ _RELEVANT = {
 # A program's name, after any plain assignments. In other scripts, the first word may be a value.
 _PROGRAM = lazy_pattern(r"(?:\w+=[\w./:@%+,=*-]* +)*([\w./\\:+~-]+)(?:[ ;|&]|$)")
 
+_Place: TypeAlias = tuple[str, str]  # a machine, and a task's key
+
 
 @dataclass
 class _Task:
@@ -55,7 +59,7 @@ class _Task:
 
 def read_changes(run: PastRun, started: RunStarted, *, is_running: bool) -> list[ChangeRow]:
     """Return a row for each task that has changed a machine, or began to. Raises ``OSError``."""
-    tasks: dict[tuple[str, str], _Task] = {}
+    tasks: dict[_Place, _Task] = {}
     actions: dict[str, list[PlannedAction]] = {}
     has_edits = started.has_edits
     ended_at = started.ts
@@ -78,6 +82,8 @@ def read_changes(run: PastRun, started: RunStarted, *, is_running: bool) -> list
         commit=started.commit,
         has_edits=has_edits,
     )
+    used = {place: _outermost(place[1], actions.get(place[0], ())) for place in tasks}
+    inputs = _changed_inputs(tasks, used)
     rows: list[ChangeRow] = []
     for (machine, key), task in tasks.items():
         if task.outcome is None and is_running:
@@ -85,7 +91,7 @@ def read_changes(run: PastRun, started: RunStarted, *, is_running: bool) -> list
         if is_command:
             described = _describe_command(task)
         else:
-            described = _describe_task(key, task, actions.get(machine, ()))
+            described = _describe_task(key, task, used[machine, key], inputs.get((machine, key)))
         rows.append(ChangeRow(task.at, machine, described, apply))
     return rows
 
@@ -97,7 +103,7 @@ def _events(run: PastRun) -> Iterator[Event]:
             yield event
 
 
-def _follow_task(tasks: dict[tuple[str, str], _Task], event: Event) -> None:
+def _follow_task(tasks: dict[_Place, _Task], event: Event) -> None:
     """Update ``tasks``, which has the tasks that have changed something, or may yet."""
     place = event.target, event.task
     task = tasks.get(place)
@@ -151,16 +157,39 @@ def _describe_command(task: _Task) -> ChangedTask:
     return ChangedTask("command", "command", task.outcome or "interrupted", summary)
 
 
-def _describe_task(key: str, task: _Task, actions: Sequence[PlannedAction]) -> ChangedTask:
-    summary = _summarize(task.changes)
-    if not summary and task.module in _COMMAND_MODULES:
+def _outermost(key: str, actions: Sequence[PlannedAction]) -> PlannedAction | None:
+    enclosing = [action for action in actions if key.startswith(f"{action.key}/")]
+    return min(enclosing, key=lambda action: len(action.key), default=None)
+
+
+def _changed_inputs(
+    tasks: Mapping[_Place, _Task], used: Mapping[_Place, PlannedAction | None]
+) -> dict[_Place, list[str]]:
+    """Return the names of the action's inputs that each step of a built-in action has changed.
+
+    One diff alone may suggest an input that the diffs of the other steps rule out.
+    """
+    steps: dict[tuple[str, PlannedAction], list[_Place]] = {}
+    for place, action in used.items():
+        if action is not None:
+            steps.setdefault((place[0], action), []).append(place)
+    inputs: dict[_Place, list[str]] = {}
+    for (_, action), places in steps.items():
+        names_in = rules_of(action.uses).changed_input_names
+        if changed := names_in([change for place in places for change in tasks[place].changes]):
+            for place in places:
+                inputs[place] = [name for name in names_in(tasks[place].changes) if name in changed]
+    return inputs
+
+
+def _describe_task(
+    key: str, task: _Task, action: PlannedAction | None, inputs: Sequence[str] | None
+) -> ChangedTask:
+    summary = SETTINGS_PREFIX + ", ".join(inputs) if inputs else _summarize(task.changes)
+    if not summary and task.module in _COMMAND_MODULES and action is None:
         summary = "ran a command"
     described = ChangedTask(key, task.name or key, task.outcome or "interrupted", summary)
-    enclosing = [action for action in actions if key.startswith(f"{action.key}/")]
-    if not enclosing:
-        return described
-    outermost = min(enclosing, key=lambda action: len(action.key))
-    return described._replace(action=outermost.key, action_name=outermost.name)
+    return described._replace(action=action.key, action_name=action.name) if action else described
 
 
 def _summarize(changes: Sequence[Change]) -> str:

@@ -1,0 +1,172 @@
+"""``preflight changes``, after real applies to local targets."""
+
+import csv
+import io
+import json
+import shutil
+import subprocess
+
+import pytest
+
+from preflight.events.masking import MASK
+from preflight.history.changes.rows import database_path
+from tests.support.command import HEADLESS, environment, preflight
+from tests.support.pty_command import PtyCommand
+
+PLAYBOOK = """\
+name: Site
+targets: all
+tasks:
+  - name: =Write the page
+    file: {dest: "page-{{ target.name }}.html", content: "{{ vars.text }}"}
+"""
+
+
+def write_inventory(project, *names, **config):
+    hosts = [{"name": name, "transport": "local", "groups": ["hall"]} for name in names]
+    config |= {"inventory": {"hosts": hosts, "groups": {"hall": {}}}, "settings": {"keep_runs": 1}}
+    (project / "preflight.yml").write_text(json.dumps(config))
+
+
+@pytest.fixture
+def project(tmp_path):
+    write_inventory(tmp_path, "lobby", "cafe")
+    (tmp_path / "site.yml").write_text(PLAYBOOK)
+    return tmp_path
+
+
+def apply(project, run_id, *flags):
+    done = preflight(project, "apply", "site.yml", f"-etext={run_id}", "--run-id", run_id, *flags)
+    assert done.code == 0, done
+    return done.out + done.err
+
+
+def rows(project, *args):
+    done = preflight(project, "changes", *args, "--output", "json")
+    assert (done.code, done.err) == (0, "")
+    return json.loads(done.out)
+
+
+def runs(project, *args):
+    return list(dict.fromkeys(row["run"] for row in rows(project, *args)))
+
+
+def records(project):
+    return {folder.name for folder in (project / ".preflight/runs").iterdir()}
+
+
+def test_the_list_outlives_the_records_and_the_inventory(project):
+    apply(project, "one")
+    apply(project, "two", "-t", "cafe")
+    apply(project, "three", "-t", "lobby")
+    assert records(project) == {"three"}
+    assert database_path(project).stat().st_mode & 0o077 == 0
+    write_inventory(project, "lobby")
+
+    assert runs(project) == ["three", "two", "one"]
+    assert runs(project, "-t", "cafe") == runs(project, "-t", "c*,!lobby") == ["two", "one"]
+    assert runs(project, "-t", "hall", "--since", "1h") == ["three", "one"]
+    assert runs(project, "--since", "one", "--until", "two") == ["two"]
+    assert runs(project, "added", "PAGE") == ["one"]
+    assert runs(project, "--until", "1h") == []
+    misspelt = preflight(project, "changes", "-t", "caff")
+    assert (misspelt.code, "cafe" in misspelt.err) == (2, True)
+
+    text = preflight(project, "changes", "--until", "one").out
+    heading, task, summary = text.splitlines()
+    assert " Site by " in heading
+    assert heading.endswith("run one")
+    assert task.endswith("=Write the page  on cafe, lobby")
+    assert summary.strip().startswith("added ")
+    table = preflight(project, "changes", "--output", "csv").out.removeprefix("\ufeff")
+    assert [row["task"] for row in csv.DictReader(io.StringIO(table))] == ["'=Write the page"] * 4
+
+
+def test_no_value_message_secret_or_argument_reaches_the_file(project):
+    (project / "site.yml").write_text("""\
+targets: lobby
+tasks:
+  - name: "Name {{ vars.token }}"
+    file: {dest: "path-{{ vars.token }}", content: leak-content, mode: "0600"}
+  - name: Loop
+    for_each: [leak-label, "{{ vars.token }}"]
+    shell: {cmd: echo, args: ["{{ item }}"]}
+  - shell: {cmd: sh, args: [-c, "echo leak-output; exit 1"]}
+""")
+    env = environment(project, TOKEN="leak-secret")
+    done = preflight(project, "apply", "site.yml", "--secret-var", "token=env:TOKEN", env=env)
+    assert done.code == 1, done
+    assert preflight(project, "exec", "-t", "cafe", "--", "echo", "leak-argument").code == 0
+    assert [(row["task"], row["outcome"]) for row in rows(project)] == [
+        ("command", "changed"),
+        ("shell", "failed"),
+        ("Loop", "changed"),
+        (f"Name {MASK}", "changed"),
+    ]
+    assert rows(project)[0]["summary"] == "ran echo"
+    for file in database_path(project).parent.iterdir():
+        assert b"leak-" not in file.read_bytes()
+
+
+@pytest.mark.parametrize("fault", ["damaged", "cannot use"])
+def test_a_broken_list_fails_no_run_and_loses_no_record(project, fault):
+    write_inventory(project, "lobby", warnings={"change_list_not_updated": "error"})
+    apply(project, "one")
+    path = database_path(project)
+    if fault == "damaged":
+        path.write_bytes(b"not a database" * 100)
+    else:
+        path.unlink()
+        path.mkdir()
+    assert "change_list_not_updated" in apply(project, "two")
+    assert records(project) == {"one", "two"}
+    refused = preflight(project, "changes")
+    assert (refused.code, fault in refused.err, str(path) in refused.err) == (2, True, True)
+
+    shutil.move(path, project / "broken")
+    assert "change_list_not_updated" not in apply(project, "three")
+    assert (records(project), runs(project)) == ({"three"}, ["three", "two", "one"])
+
+
+def test_a_colleagues_later_apply_is_mentioned(project):
+    apply(project, "mine")
+    seen = project / ".preflight/targets/last-seen.json"
+    sightings = json.loads(seen.read_text())
+    own = sightings["cafe"]["last_change"]
+    sightings["lobby"]["last_change"] = own | {"user": "ben", "run_id": "theirs"}
+    seen.write_text(json.dumps(sightings))
+    (note,) = preflight(project, "changes").err.splitlines()
+    assert note.startswith("lobby: last changed ")
+    assert " by ben," in note
+    assert preflight(project, "changes", "-t", "cafe").err == ""
+    assert " by ben," not in preflight(project, "changes", "--until", "1h").err
+
+
+def test_a_bundles_apply_is_listed_where_it_ran(project, tmp_path_factory):
+    assert preflight(project, "stage", "site.yml", "-t", "lobby", "-etext=hello").code == 0
+    (bundle,) = project.rglob("*.zip")
+    machine = tmp_path_factory.mktemp("machine")
+    assert preflight(machine, "apply", "--bundle", str(bundle), "-t", "lobby").code == 0
+    assert [row["task"] for row in rows(machine, "-t", "lobby")] == ["=Write the page"]
+    assert rows(project) == []
+
+
+def test_a_terminal_shows_the_newest_runs_unless_a_period_is_given(project):
+    for number in range(11):
+        apply(project, f"job-{number}", "-t", "lobby")
+    shown = []
+    for flags in ([], ["--since", "1d"]):
+        command = PtyCommand(project, [HEADLESS, "changes", *flags], environment(project))
+        assert command.end() == 0
+        shown.append((command.shown.count("run job-"), "--since" in command.shown))
+    assert shown == [(10, True), (11, False)]
+
+
+def test_sqlite_is_imported_only_to_write_or_read(project):
+    def imports_sqlite(*args):
+        env = environment(project, PYTHONPROFILEIMPORTTIME="1")
+        done = subprocess.run([HEADLESS, *args], cwd=project, env=env, capture_output=True)
+        return b"_sqlite3" in done.stderr
+
+    same = ("apply", "site.yml", "-etext=same")
+    assert [imports_sqlite(*args) for args in (same, same, ["status"])] == [True, False, False]
