@@ -26,6 +26,7 @@ from preflight.events import (
     TargetInfo,
 )
 from preflight.fetch.log_text import LogUpdate
+from preflight.history.changes.rows import Apply, ChangedTask, ChangeRow
 from preflight.history.findings import Assessment, Cause, PendingTask, Uncertainty
 from preflight.history.target_history import Health, Result, TargetHistory
 from preflight.plugins.descriptors import Descriptor, LastStart
@@ -45,6 +46,7 @@ from preflight_tui.console.app import ConsoleApp
 from preflight_tui.console.feed.history import KnownRun
 from preflight_tui.console.home import tabs
 from preflight_tui.console.home.action_browser import ActionsScreen
+from preflight_tui.console.home.changes import ChangesScreen, Listing, Question
 from preflight_tui.console.home.live import Live
 from preflight_tui.console.home.model import Overview
 from preflight_tui.console.home.plugins import ProjectPluginsScreen
@@ -54,6 +56,7 @@ from preflight_tui.console.home.targets import TargetsScreen
 from preflight_tui.console.home.validation import Finding, Report
 from preflight_tui.console.interface import Options
 from preflight_tui.demo.exhibits import draw_black, draw_exhibits
+from preflight_tui.views.changes.entries import group_changes
 from screenshots.fleet_scenes import LOG, NOW, ago, fleet, log_of
 
 _GROUPS = {"lobby": 3, "gallery": 6, "cinema": 2, "shop": 2, "signage": 4}
@@ -286,6 +289,31 @@ def _fixed_targets() -> TargetsScreen:
     return screen
 
 
+def _fixed_changes() -> ChangesScreen:
+    """Return the tab with an apply whose record is kept, and two older ones."""
+    names = [status.host.name for status in _museum().targets]
+    page = ChangedTask("page/settings", "Write the settings", "changed", "set url")
+    page = page._replace(action="page", action_name=_TASKS[3])
+    slides = ChangedTask("slides", _TASKS[2], "changed", "added C:\\Kiosk\\slides\\04-spring.png")
+    player = ChangedTask("player", _TASKS[1], "failed", "updated C:\\Kiosk\\player.exe")
+    rows: list[ChangeRow] = []
+    for run_id, minutes, user, commit, tasks, machines in (
+        ("5c1e", 841, "ana", "3f9c2d1", (page, slides), names),
+        ("02b7", 4400, "jonas", "b81e07a", (player,), ["signage-02"]),
+        ("e6d4", 61_000, "jonas", "77ac410", (page,), names[-4:]),
+    ):
+        apply = Apply(run_id, ago(minutes), ago(minutes), "Set up the kiosks", user, commit, False)
+        rows += [ChangeRow(ago(minutes), name, task, apply) for task in tasks for name in machines]
+
+    def read_listing(project: Path, question: Question) -> Listing:
+        wanted = question.machines or names
+        return Listing(group_changes(row for row in rows if row.machine in wanted), [])
+
+    screen = ChangesScreen()
+    screen.read_listing = read_listing
+    return screen
+
+
 class _FixedLive(Live):
     def __init__(self, home: Session) -> None:
         super().__init__(home)
@@ -344,6 +372,7 @@ class FixedHome(ConsoleApp):
             "plugins": _FixedPlugins,
             "actions": _FixedActions,
             "targets": _fixed_targets,
+            "changes": _fixed_changes,
         }
         overview = HOME_SCENES[scene]()
         targets = {status.host.name: status for status in overview.targets}

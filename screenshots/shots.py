@@ -71,6 +71,8 @@ SHOTS: dict[str, Shot] = {
     "home-action-list-wide": Shot("museum", (160, 45), ("5", "down")),
     "home-add": Shot("museum", SMALL, ("n", *"shop-03", "down")),
     "home-runs": Shot("museum", SMALL, ("4",)),
+    "home-changes": Shot("museum", SMALL, ("6",)),
+    "home-changes-fleet": Shot("museum", SMALL, ("6", "6", "down", "down")),
     "home-broken": Shot("broken-project"),
     "home-welcome": Shot("no-project", ascii=True),
     "run": Shot("running", MEDIUM),

@@ -31,6 +31,7 @@ _TABS = [
     Tab("plugins", "home.plugins", "Plugins"),
     Tab("runs", "home.runs", "Runs"),
     Tab("actions", "home.action_list", "Actions"),
+    Tab("changes", "home.changes", "Changes"),
 ]
 
 
@@ -162,6 +163,10 @@ class HomeScreen(BaseScreen):
     def action_go(self, name: str) -> None:
         """Open a tab."""
         self.home.go(name)
+
+    def action_changes(self) -> None:
+        """Open the changes of the whole fleet."""
+        self.home.show_changes(())
 
     def action_tab(self, direction: int) -> None:
         """Open the next or the previous tab."""

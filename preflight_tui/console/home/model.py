@@ -31,6 +31,10 @@ class Choices(msgspec.Struct):
 
     query: str = ""
     runs_query: str = ""
+    changes_query: str = ""
+    changes_machines: tuple[str, ...] = ()
+    changes_of_fleet: bool = False
+    """Whether the changes tab shows all machines although it was opened for some."""
     marked: set[str] = set()
     worst_first: bool = True
     cursors: dict[str, str] = {}

@@ -298,6 +298,11 @@ class Session:
         self.choices.cursors[tab] = row
         self.redraw()
 
+    def show_changes(self, machines: Sequence[str]) -> None:
+        """Open the changes of some machines. Without any, open those of the whole fleet."""
+        self.choices.changes_machines, self.choices.changes_of_fleet = tuple(machines), False
+        self.go("changes")
+
     def back(self) -> None:
         """Stop background work, return to the targets, or clear filter and marks."""
         if self.jobs.activities:
@@ -305,6 +310,8 @@ class Session:
             self.jobs.stop(*self.jobs.activities)
         elif self._tab == "runs" and self.choices.runs_query:
             self.choices.runs_query = ""
+        elif self._tab == "changes" and self.choices.changes_query:
+            self.choices.changes_query = ""
         elif self._tab != "targets":
             self._tab = "targets"
         elif self.choices.query:

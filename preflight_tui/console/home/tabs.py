@@ -32,6 +32,12 @@ def _actions_screen() -> BaseScreen:
     return ActionsScreen()
 
 
+def _changes_screen() -> BaseScreen:
+    from preflight_tui.console.home.changes import ChangesScreen  # slow import
+
+    return ChangesScreen()
+
+
 SCREENS: dict[str, Callable[[], BaseScreen]] = {
     "targets": TargetsScreen,
     "broken": BrokenProjectScreen,
@@ -40,6 +46,7 @@ SCREENS: dict[str, Callable[[], BaseScreen]] = {
     "plugins": _plugins_screen,
     "runs": ProjectRunsScreen,
     "actions": _actions_screen,
+    "changes": _changes_screen,
 }
 
 

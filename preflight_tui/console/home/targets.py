@@ -177,6 +177,11 @@ class TargetsScreen(HomeScreen):
             self.notify("No longer live.", timeout=3)
             self.home.redraw()
 
+    def action_changes(self) -> None:
+        """Open the changes of the selection."""
+        names = self.home.marked_names() or [self._choose()]
+        self.home.show_changes(names if any(names) else ())
+
     def action_log(self) -> None:
         """Read a log of the selection."""
         self._with_selection(apps.read_log)

@@ -340,6 +340,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.plugins", "3", "go('plugins')", "plugins", "home"),
     Key("home.runs", "4,0", "go('runs')", "runs, live ones first", "home"),
     Key("home.action_list", "5", "go('actions')", "actions that playbooks can use", "home"),
+    Key("home.changes", "6", "changes", "changes: who changed what, and when", "home"),
     Key("home.last_run", "L", "last_run", "open a waiting rollout, or the newest run", "home"),
     Key("home.reload", "ctrl+r", "reload", "read the project's files again", "home"),
     Key("home.refresh", "r", "contact", "refresh health and apps, and stay live", "targets"),
@@ -347,7 +348,9 @@ TABLE: tuple[Key, ...] = (
     Key("home.screens", "v", "screens", "show what the machines display", "targets"),
     Key("home.wake", "W", "wake", "send Wake-on-LAN (asks)", "targets"),
     Key("home.add", "n", "add_machine", "add a machine", "targets"),
-    Key("home.find", "slash", "filter_targets", "filter by name or state", "targets runs"),
+    Key(
+        "home.find", "slash", "filter_targets", "filter or search the list", "targets runs changes"
+    ),
     Key("home.sort", "s", "sort", "sort: worst first, inventory order", "targets"),
     Key(
         "home.edit",
@@ -517,6 +520,7 @@ HOME_CONTEXTS = {
     "installed": "plugins",
     "actions": "actions",
     "runs": "runs",
+    "changes": "changes",
     "home": "every tab",
     "wall": "thumbnail wall",
     "viewer": "log viewer",

@@ -1,0 +1,194 @@
+"""The changes tab: who changed what and when, on the selected machines or on the whole fleet.
+
+A year on a large fleet has too many rows to read at once. The tab therefore reads the newest runs
+in a thread, and reads more of them when the cursor reaches the end of the list.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from pathlib import Path
+from typing import ClassVar, NamedTuple
+
+from preflight.errors import ConfigError
+from preflight.history.changes.rows import Apply
+from preflight_tui.console.home.base import HomeScreen
+from preflight_tui.console.keys.table import Key, bindings, by_id
+from preflight_tui.views.changes.entries import Entry, group_changes
+from preflight_tui.views.changes.entry_table import EntryTable, entry_details
+from preflight_tui.views.changes.entry_text import unlisted_apply_note
+from preflight_tui.views.changes.lookup import ChangeLists
+from preflight_tui.views.text.parts import LazyLines, Parts
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import join_names
+
+_FIRST_RUNS = 25
+_SETTLE_S = 0.08  # typing a word starts one search, and not one for each letter
+_MARGIN = 4  # the borders and the cursor
+_MAX_NAMES = 2
+
+
+class Question(NamedTuple):
+    """What to list. Without ``machines``, it is the changes of all machines."""
+
+    machines: tuple[str, ...] = ()
+    search: str = ""
+    run_count: int = _FIRST_RUNS
+
+
+class Listing(NamedTuple):
+    """The answer to a question. ``notes`` say what the list may be missing."""
+
+    entries: list[Entry]
+    notes: list[str]
+    has_more: bool = False
+
+
+def read_listing(project: Path, question: Question) -> Listing:
+    """Bring the change list up to date, and answer a question from it."""
+    machines = question.machines or None
+    try:
+        lists = ChangeLists(project)
+        rows = lists.query(
+            machines=machines, words=question.search.split(), limit=question.run_count
+        )
+        unlisted = lists.unlisted_applies(machines)
+    except ConfigError as exc:
+        return Listing([], [str(exc)])
+    notes = [f"Changes may be missing from this list: {each}" for each in lists.problems]
+    notes += [unlisted_apply_note(change, names) for change, names in unlisted.items()]
+    has_more = len({row.apply for row in rows}) >= question.run_count
+    return Listing(group_changes(rows), notes, has_more)
+
+
+class ChangesScreen(HomeScreen):
+    """Lists the entries of the change list, newest first."""
+
+    TAB = "changes"
+    BINDINGS = bindings("changes")
+    HINTS: ClassVar = {"nav.open": "open the run", "home.find": "search"}
+    DEFAULT_CSS = """
+    ChangesScreen #list { height: 1fr; max-height: 100%; }
+    ChangesScreen #detail { height: 40%; max-height: 12; }
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.read_listing = read_listing
+        self._asked = Question()
+        self._asked_at: object = None  # the overview, which is replaced whenever a run advances
+        self._listing: Listing | None = None
+        self._entries: dict[str, Entry] = {}
+
+    def hints(self) -> list[Key]:
+        choices = self.home.choices
+        if not choices.changes_machines:
+            return super().hints()
+        other = self._names(choices.changes_machines) if choices.changes_of_fleet else ""
+        hint = f"only {other}" if other else "all machines"
+        return [by_id("home.changes")._replace(hint=hint, rank=1), *super().hints()]
+
+    @staticmethod
+    def _names(machines: tuple[str, ...]) -> str:
+        return plain(join_names(machines, _MAX_NAMES))
+
+    def _ask(self, question: Question) -> None:
+        """Read the answer in the background. Until then, other machines' changes are not shown."""
+        if question.machines != self._asked.machines:
+            self._listing, self._entries = None, {}
+        settle_s = _SETTLE_S if question.search != self._asked.search else 0
+        self._asked, self._asked_at = question, self.home.overview
+
+        async def read() -> None:
+            await asyncio.sleep(settle_s)
+            self._listing = await asyncio.to_thread(self.read_listing, self.home.folder, question)
+            self._entries = {_row_id(entry): entry for entry in self._listing.entries}
+            self.home.redraw()
+
+        self.run_worker(read, exclusive=True)
+
+    def show_list(self) -> None:
+        home, choices = self.home, self.home.choices
+        machines = () if choices.changes_of_fleet else choices.changes_machines
+        if (machines, choices.changes_query) != (self._asked.machines, self._asked.search):
+            self._ask(Question(machines, choices.changes_query))
+        elif self._asked_at is not home.overview:
+            self._ask(self._asked)
+
+        title = f"Changes on {self._names(machines) or 'all machines'}"
+        title += f": {plain(choices.changes_query)}" if choices.changes_query else ""
+        has_more = self._listing is not None and self._listing.has_more
+        self.list_pane.frame(title, "older ones load at the end" if has_more else "")
+        entries = list(self._entries.values())
+        if not entries:
+            self.set_rows([], [self._empty_line()])
+            return
+        width, zone = home.app.size.width - _MARGIN, home.app.options.zone
+        table = EntryTable(entries, width, zone, has_machines=len(machines) != 1)
+        lines = LazyLines(
+            len(entries) + 1, lambda at: table.row(entries[at - 1]) if at else table.heading()
+        )
+        self.set_rows(list(self._entries), lines)
+
+    def _empty_line(self) -> Parts:
+        if self._listing is None:
+            return [("Reading the changes…", "checking")]
+        if self._asked.search:
+            hint = self.list_pane.hint("nav.back", "clears the search.", "muted")
+            return [("No change matches. ", "muted"), hint]
+        if self._listing.notes:
+            return [("No changes to show. See the note below.", "muted")]
+        return [("No changes yet. The list has the applies that were run from here.", "muted")]
+
+    def show_detail(self) -> None:
+        notes = self._listing.notes if self._listing else []
+        lines: list[Parts] = [[(plain(note), "warning")] for note in notes]
+        title = ""
+        if (entry := self._entries.get(self.selected)) is not None:
+            title, is_kept = plain(entry.name), self._record_of(entry.apply) is not None
+            # Only the first note comes before the details, so that many cannot hide them.
+            lines[1:1] = entry_details(entry, self.home.app.options.zone, is_kept=is_kept)
+        self.detail.frame(title)
+        self.detail.show(lines)
+
+    def on_list_pane_selected(self) -> None:
+        """Read older runs once the cursor is on the last row."""
+        self.detail.action_edge(-1)
+        listing = self._listing
+        if listing and listing.has_more and self.list_pane.selected == len(self._entries):
+            run_count = len({entry.apply for entry in listing.entries})
+            self._ask(self._asked._replace(run_count=2 * run_count))
+
+    def _record_of(self, apply: Apply) -> Path | None:
+        """Return the folder of an apply's record. A later run may have taken the same ID."""
+        for run, _ in self.home.overview.runs:
+            if run.started and (run.run_id, run.started.ts) == (apply.run_id, apply.started_at):
+                return run.folder
+        return None
+
+    def on_list_pane_opened(self) -> None:
+        if (entry := self._entries.get(self.selected)) is None:
+            return
+        folder = self._record_of(entry.apply)
+        if folder is None or not folder.exists():
+            self.notify("The record of that run is no longer kept, so it cannot be opened.")
+        else:
+            self.home.app.show_run(folder, entry.machines[0], task=entry.task)
+
+    def action_changes(self) -> None:
+        """Switch between the selected machines and the whole fleet."""
+        self.home.choices.changes_of_fleet ^= True
+        self.show()
+
+    def action_filter_targets(self) -> None:
+        """Prompt for words, and list the changes that have them while the operator types."""
+
+        def set_query(query: str) -> None:
+            self.home.choices.changes_query = query
+
+        hint = "words in the task's name or the summary"
+        self.ask_filter(hint, self.home.choices.changes_query, set_query)
+
+
+def _row_id(entry: Entry) -> str:
+    return repr((entry.apply.started_at, entry.apply.run_id, entry.task, entry.machines[0]))

@@ -1,0 +1,89 @@
+"""Lay out the entries of the change list as the rows and the details of the console."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from datetime import datetime, tzinfo
+
+from preflight_tui.views.changes.entries import OUTCOME_NOTES, Entry
+from preflight_tui.views.changes.entry_text import describe_apply
+from preflight_tui.views.text.cells import cell_width, fit_width
+from preflight_tui.views.text.parts import Parts, label
+from preflight_tui.views.text.sanitize import one_line, plain
+from preflight_tui.views.text.wording import join_names, pluralize
+
+_GAP = "  "
+_TIME_WIDTH = len("2027-01-31 14:05")
+_MAX_USER_WIDTH = 10
+_WIDE = 106  # from here on, the names of the machines get more room
+
+
+class EntryTable:
+    """The columns for some entries. The summary gets the width that the other columns leave."""
+
+    def __init__(
+        self, entries: Sequence[Entry], width: int, zone: tzinfo | None, *, has_machines: bool
+    ) -> None:
+        self._zone = zone
+        users = {entry.apply.user for entry in entries}
+        machines = {_machines(entry) for entry in entries}
+        self._widths = {"when": _TIME_WIDTH, "by": _widest({"by", *users}, _MAX_USER_WIDTH)}
+        if has_machines:
+            self._widths["on"] = _widest(machines, 24 if width >= _WIDE else 13)
+        rest = width - sum(self._widths.values()) - len(_GAP) * (len(self._widths) + 1)
+        names = {"task", *(_name(entry) for entry in entries)}
+        self._widths["task"] = _widest(names, max(1, rest * 3 // 5))
+        self._widths["change"] = max(1, rest - self._widths["task"])
+
+    def heading(self) -> Parts:
+        return self._line({name: (name, "muted") for name in self._widths})
+
+    def row(self, entry: Entry) -> Parts:
+        return self._line(
+            {
+                "when": (_time(entry, self._zone), "muted"),
+                "by": (entry.apply.user, ""),
+                "on": (_machines(entry), ""),
+                "task": (_name(entry), "" if entry.outcome == "changed" else "failed"),
+                "change": (entry.summary, "muted"),
+            }
+        )
+
+    def _line(self, cells: dict[str, tuple[str, str]]) -> Parts:
+        parts: Parts = []
+        for name, width in self._widths.items():
+            text, style = cells[name]
+            parts += [(fit_width(one_line(text), width), style), (_GAP, "")]
+        return parts[:-1]
+
+
+def entry_details(entry: Entry, zone: tzinfo | None, *, is_kept: bool) -> list[Parts]:
+    """Return all that is known of an entry. ``is_kept`` says whether its run has a record."""
+    when: Parts = [(_time(entry, zone), "")]
+    if note := OUTCOME_NOTES[entry.outcome]:
+        when.append((f"  {note}", "failed"))
+    record = "" if is_kept else "; its record is no longer kept"
+    return [
+        label("when", when),
+        label("apply", [(plain(describe_apply(entry.apply)), ""), (record, "muted")]),
+        *([label("change", [(plain(entry.summary), "")])] if entry.summary else []),
+        label("machines", [(plain(join_names(entry.machines, sys.maxsize)), "")]),
+    ]
+
+
+def _time(entry: Entry, zone: tzinfo | None) -> str:
+    return f"{datetime.fromisoformat(entry.at).astimezone(zone):%Y-%m-%d %H:%M}"
+
+
+def _name(entry: Entry) -> str:
+    return entry.name if entry.outcome == "changed" else f"✗ {entry.name}"
+
+
+def _machines(entry: Entry) -> str:
+    count = len(entry.machines)
+    return entry.machines[0] if count == 1 else pluralize(count, "machine")
+
+
+def _widest(texts: set[str], limit: int) -> int:
+    return min(limit, max(cell_width(one_line(text)) for text in texts))
