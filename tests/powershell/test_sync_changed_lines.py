@@ -1,6 +1,7 @@
 """The changed lines of synced files on Windows, in real PowerShell."""
 
 from preflight.interfaces.transfers import Transfers
+from preflight.sources.sync_memory import SyncMemory
 from preflight.transfers.windows.folders import WindowsFolders
 from tests.support.folders import write_tree
 from tests.support.windows.targets import shares_powershell
@@ -29,7 +30,7 @@ async def test_only_public_files_show_their_lines(bench, machine, monkeypatch):
         return found
 
     monkeypatch.setattr(WindowsFolders, "private", change_after_the_listing)
-    bench.change_context(transfers=Transfers(estimates=True))
+    bench.change_context(transfers=Transfers(estimates=True, memory=SyncMemory(bench.folder)))
     check = await bench.check("sync", src="src", dest=r"C:\App")
     page, closed, empty, gone, linked = bench.ctx.visible_changes(check)
     assert page.lines == "@@ -2 +2 @@\n-old\r\n+newer\r"

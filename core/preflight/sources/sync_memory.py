@@ -96,6 +96,11 @@ class SyncMemory:
         """Return whether Git ignores all of a file's folder. Call :meth:`ignores_file` first."""
         return self._ignored_in[os.path.dirname(path)].is_whole
 
+    @property
+    def has_checkout(self) -> bool:
+        """Whether the sources are those of the project itself, and not a bundle's copies."""
+        return self._folder is not None
+
     def is_in_git(self, source: str) -> bool:
         """Return whether a folder lies in a work tree. That a bundle does so means nothing."""
         return self._folder is not None and work_tree_of(source) is not None

@@ -153,7 +153,7 @@ def _withheld_sources(source: Tree, memory: SyncMemory) -> dict[str, str]:
     for root in source.roots:
         names = [path[len(root) + 1 :] for path in paths if path.startswith(f"{root}/")]
         ignored = _ignored(root, names, memory)
-        reason = "Git cannot tell whether it is ignored" if ignored.problem else "Git ignores it"
+        reason = "Git may ignore it" if ignored.problem else "Git ignores it"
         reasons |= {f"{root}/{name}": reason for name in ignored.names}
         reasons |= {f"{root}/{name}": "a copy of a dotfile" for name in filter(_is_dotted, names)}
     return reasons
@@ -164,6 +164,8 @@ def _ignored(root: str, names: Collection[str], memory: SyncMemory) -> Ignored:
     everything = Ignored(frozenset(names))
     if origin := bundled_origin(root):
         return everything if origin.ignored is None else Ignored(origin.ignored)
+    if not memory.has_checkout:  # a bundle has no origin for an ignored build, for example
+        return Ignored(everything.names, problem="the bundle does not say")
     if not memory.is_in_git(root):
         return Ignored(frozenset())
     return memory.ignored(root, names) or everything

@@ -10,6 +10,7 @@ from preflight.errors import TargetError
 from preflight.interfaces.module import PipelineHooks
 from preflight.interfaces.transfers import Transfers
 from preflight.modules.folders import changed_lines
+from preflight.sources.sync_memory import SyncMemory
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import write_tree
 
@@ -54,7 +55,7 @@ def folder(bench, tmp_path, monkeypatch):
         return await read_now(root, limits, ctx)
 
     monkeypatch.setattr(changed_lines, "_read_on_posix", read)
-    bench.change_context(transfers=Transfers(estimates=True))
+    bench.change_context(transfers=Transfers(estimates=True, memory=SyncMemory(tmp_path)))
     return folder
 
 
@@ -136,6 +137,13 @@ async def test_a_secret_on_either_side_hides_the_whole_file(folder):
     assert await folder.shown() == hidden | {"plain": LINES}
     folder.bench.change_context(used_secrets=["db"])
     assert set((await folder.shown()).values()) == {"the file may contain a secret"}
+
+
+async def test_a_bundle_that_does_not_say_what_git_ignored_shows_no_lines(folder):
+    folder.write({"build.js": EDIT})
+    folder.bench.change_context(transfers=Transfers(estimates=True, memory=SyncMemory(None)))
+    assert await folder.shown() == {"build.js": "Git may ignore it"}
+    assert not folder.fetches
 
 
 async def test_the_number_of_files_is_bounded(folder):
