@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Sequence
 from typing import NamedTuple
 
-from preflight.grouping.own_names import OwnNames
+from preflight.grouping.own_names import OwnNames, Pattern
 from preflight.history.changes.rows import SETTINGS_PREFIX, Apply, ChangeRow, Outcome
 
 OUTCOME_NOTES: dict[Outcome, str] = {
@@ -68,7 +68,7 @@ def _join_machines(entries: Sequence[Entry]) -> list[Entry]:
     """Join those entries of one task that are alike. Each has one machine."""
     texts = [(entry.machines[0], (entry.name, entry.summary)) for entry in entries]
     are_equal = len({lines for _, lines in texts}) == 1
-    patterns = [[]] * len(entries) if are_equal else OwnNames().patterns(texts)
+    patterns = [list[Pattern]()] * len(entries) if are_equal else OwnNames().patterns(texts)
     groups: dict[Hashable, list[Entry]] = {}
     for entry, pattern in zip(entries, patterns, strict=True):
         groups.setdefault((entry.outcome, *pattern), []).append(entry)

@@ -19,7 +19,7 @@ from preflight.run.link.protocol import is_listening
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 
-NO_SQLITE = "this Python lacks the module sqlite3: install the system's package for it"
+NO_SQLITE = "this Python has no module sqlite3: install the system's package for it"
 
 _WAIT_S = 2.0  # for another process's transaction, which takes milliseconds
 # The *extent* to which a record was read is one of these two, or its size if its run has died.
