@@ -710,7 +710,7 @@ class Engine:
         project = self._prepared.project.folder
         if problem := fill_change_list(project, list_runs(project), ending=self.run_id):
             warning = Warn.CHANGE_LIST_NOT_UPDATED.saying(
-                f"the change list was not updated, so the missing runs keep their records: {problem}"
+                f"the change list was not updated, so the runs' records are kept: {problem}"
             )
             warning.is_advisory = True
             self.bus.emit(warning_event(warning))
