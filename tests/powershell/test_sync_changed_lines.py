@@ -40,3 +40,12 @@ async def test_only_public_files_show_their_lines(bench, machine, monkeypatch):
     assert "could not be read" in gone.why_no_lines
     assert "could not be read" in linked.why_no_lines
     assert sum("contents" in name for name in bench.target.calls) == 1
+
+
+async def test_the_copy_of_a_builds_link_to_a_dotfile_shows_no_lines(bench, machine):
+    write_tree(machine.path(r"C:\App"), {"settings": b"old\n"})
+    src = write_tree(bench.folder / "src", {".env": b"newer\n"})
+    (src / "settings").symlink_to(".env")
+    bench.change_context(transfers=Transfers(estimates=True, memory=SyncMemory(bench.folder)))
+    check = await bench.check("sync", src="src", dest=r"C:\App", build=True, app="quiz")
+    assert check.with_lines[-1].why_no_lines == "a copy of a dotfile"
