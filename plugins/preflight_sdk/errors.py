@@ -56,7 +56,7 @@ class CommandFailed(HandleError):
 
     The message begins with the line that explains the failure, and then quotes the other last
     lines, as a terminal would show them. It quotes a line of stdout only if that line reports a
-    problem. ``result`` has the output unchanged.
+    problem, and hides what looks like a credential. ``result`` has the output unchanged.
     """
 
     def __init__(self, result: RunResult) -> None:
@@ -66,10 +66,11 @@ class CommandFailed(HandleError):
 
 def _describe_failure(result: RunResult) -> str:
     # Imported late, because compiling its patterns would slow every plugin's start.
-    from preflight_sdk.failed_output import quoted_lines, terminal_lines
+    from preflight_sdk.failed_output import quoted_lines, terminal_lines, without_credential_values
 
     ended = f"the command ended with exit code {result.exit_code}"
-    cause, *others = quoted_lines(terminal_lines(result.stderr), terminal_lines(result.stdout))
+    lines = quoted_lines(terminal_lines(result.stderr), terminal_lines(result.stdout))
+    cause, *others = map(without_credential_values, lines)
     return "\n".join([f"{cause.strip()} ({ended})" if cause else ended, *others])
 
 

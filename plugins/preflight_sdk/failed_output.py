@@ -11,23 +11,32 @@ from __future__ import annotations
 import re
 import unicodedata
 
+_MASK = "******"
 _SEARCHED_LINES = 50
 _QUOTED_LINES = 5  # the last lines that CommandFailed quotes besides the cause
 
 # No repeat in these patterns can scan a long line again and again.
-_REASON = re.compile(
-    r"(?i)\b(no (such|space)|not (found|exists?|permitted|recognized)|denied|refused|rejected"
+_REASONS = (
+    r"no (?:such|space)|not (?:found|exists?|permitted|recognized)|denied|refused|rejected"
     r"|timed out|unreachable|in use|read-only|busy|unknown|unrecognized|invalid|unexpected"
-    r"|undefined|missing|conflicts?|expired)\b"
+    r"|undefined|missing|conflicts?|expired"
 )
+_REASON = re.compile(rf"(?i)\b({_REASONS})\b")
 _LABEL = re.compile(r"(?i)(error|exception|fatal|panic)(\[\w{1,20}\]| [a-z]{0,5}\d{1,6})?:|^E: ")
 _COMPLAINT = re.compile(r"(?i)\b(errors?|fail(s|ed|ure)?|fatal|cannot|unable|not|no)\b|n['’]t\b")
 _SIGN_OFF = re.compile(r"(?i)\bexit(ing|ed)?\b|(?<!\*)\*\*\*(?!\*)")
-# This is wider than what masking takes for a credential, since a wrong match only skips a line.
+_NAME = re.compile(r"""(?<!\w)['"`‘][^\s'"`‘]""")  # the start of a quoted name
+# The group introduces a credential, and the rest is its value. This is wider than what masking
+# takes for a credential, since the output still has the whole line.
 _CREDENTIAL = re.compile(
-    r"(?i)(pass(word|wd|phrase)?|pwd|secret|token|psk|key|credentials?|auth(orization)?"
-    r"""|sig(nature)?)["']?([ \t]*[=:>]|\s+value=)"""
-    r"|--(pass(word)?|token|api-key) |\bBearer \S|://[^\s/@]+@|PRIVATE KEY-----|AGE-SECRET-KEY-"
+    r"(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|psk|key|credentials?|auth(?:orization)?"
+    r"""|sig(?:nature)?)["']?(?:\s+value=(?=["'])|[ \t]*+(?:=>?|>|:(?!:)"""
+    rf"(?! (?:permission |access |operation |connection )?(?:{_REASONS}|cannot|not?)\b)))"
+    r"""[ \t]*+(?:(?:Basic|Bearer|Token) |"[\w.:-]+"\s+value=)?|\bBearer |\bsshpass -p ?"""
+    r"""|--(?:pass(?:word)?|token|api-key)(?: +|["'], ?)"""
+    r"""|(?<![\w-])(?:-u|--user)(?:[ =]?|["'], ?)(?=["']?[\w.@\\-]{1,80}:))"""
+    r"""(?:"[^"]*"(?!\w)|'[^']*'(?!\w)|\S+)"""
+    r"|(://)(?!git@)[^\s/]+(?=@)|(PRIVATE KEY-----|AGE-SECRET-KEY-).+"
 )
 
 _ERASE = "\0"  # marks "erase to the end of the line"; the text has no other NUL by then
@@ -55,14 +64,14 @@ def likely_cause(stderr: list[str], stdout: list[str]) -> str:
     errors = [line for line in stderr[-_SEARCHED_LINES:] if not _SIGN_OFF.search(line)]
     printed = [line for line in _quotable(stdout[-_SEARCHED_LINES:]) if not _SIGN_OFF.search(line)]
     searches = (
-        (_REASON, reversed(errors)),
-        (_LABEL, reversed(errors)),
-        (_REASON, reversed(printed)),
-        (_LABEL, reversed(printed)),
-        (_COMPLAINT, errors),
-        (_COMPLAINT, printed),
+        (_is_specific, reversed(errors)),
+        (_LABEL.search, reversed(errors)),
+        (_is_specific, reversed(printed)),
+        (_LABEL.search, reversed(printed)),
+        (_COMPLAINT.search, errors),
+        (_COMPLAINT.search, printed),
     )
-    found = (line for pattern, lines in searches for line in lines if pattern.search(line))
+    found = (line for matches, lines in searches for line in lines if matches(line))
     return next(found, stderr[-1] if stderr else "")
 
 
@@ -73,13 +82,22 @@ def quoted_lines(stderr: list[str], stdout: list[str]) -> list[str]:
     return [cause, *(line for line in last if line != cause)]
 
 
+def without_credential_values(line: str) -> str:
+    """Hide the values that look like credentials, and leave the rest of a line readable."""
+    return _CREDENTIAL.sub(rf"\1\2\3{_MASK}", line)
+
+
+def _is_specific(line: str) -> bool:
+    """Return whether a line says what went wrong, unlike a summary such as "error: gave up"."""
+    return bool(_REASON.search(line) or (_LABEL.search(line) and _NAME.search(line)))
+
+
 def _quotable(stdout: list[str]) -> list[str]:
     """Return the lines that report a problem. The others are data, which may be confidential."""
     return [
         line
         for line in stdout
         if any(pattern.search(line) for pattern in (_REASON, _LABEL, _COMPLAINT))
-        and not _CREDENTIAL.search(line)
     ]
 
 

@@ -55,6 +55,12 @@ async def test_reports_the_cause_of_a_failure(bench, args, message):
         await bench.apply("shell", **args)
 
 
+@pytest.mark.tier("full")
+async def test_a_thrown_error_hides_a_credential(bench):
+    with pytest.raises(ModuleError, match=r"^denied: token=\*{6} \("):
+        await bench.apply("powershell", script="throw 'denied: token=hunter2'")
+
+
 @pytest.mark.parametrize("module", ["shell", "powershell"])
 async def test_creates_is_relative_to_the_working_directory(bench, module, machine):
     command = {"cmd": "app"} if module == "shell" else {"script": "app"}

@@ -139,9 +139,10 @@ WRAPPED = "Cannot find path '/srv/exhibit' because it does"
         (("x", CAUSE), f"1 of 2 items failed; first: item 1: {ERROR}", 1),
         ((CAUSE, "last line"), f"{ERROR}\nlast line", 0),
         ((f"   | {WRAPPED}", "   | not exist."), f"{WRAPPED} not exist. ({ENDED})", 0),
+        (("denied: token=abc", "bye"), f"denied: token=****** ({ENDED})", 0),
         (("", "the", "1"), "the disk is full\nfree some space", None),
     ],
-    ids=["repeated", "coloured", "tab", "cut", "loop", "plugin", "wrapped", "not quoted"],
+    ids=["repeated", "coloured", "tab", "cut", "loop", "plugin", "wrapped", "hidden", "not quoted"],
 )
 def test_the_line_is_found_from_the_errors_text(
     lines: tuple[str, ...], error: str, marked: int | None

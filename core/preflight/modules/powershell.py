@@ -87,7 +87,11 @@ from preflight.modules.shell import (
     validate_env,
 )
 from preflight.project.playbook.model import OtherModule, is_builtin_action
-from preflight.scripting.failed_output import failure_cause, last_error_line
+from preflight.scripting.failed_output import (
+    failure_cause,
+    last_error_line,
+    without_credential_values,
+)
 
 _REQUIRES_ADMINISTRATOR = re.compile(r"(?im)^#Requires\s+-RunAsAdministrator")
 _FIND_PWSH = (
@@ -316,7 +320,7 @@ def _expect_success(
         raise NotStartedError(problem)
     if result.exit_code != 0:
         cause, line = last_error(result, ctx.mask)
-        cause = cause or _cause_in_output(without_record(result), ctx)
+        cause = without_credential_values(cause) or _cause_in_output(without_record(result), ctx)
         ended = f"{name} ended with exit code {result.exit_code}"
         hint = f"see line {line}" if line and not is_builtin_action(ctx.folder) else ""
         if hint and result.exit_code != 1:  # an error that stops a script always gives 1

@@ -67,15 +67,19 @@ main.c:2:3: error: 'x' undeclared (first use in this function) (gcc ended with e
 preflight searches the last 50 lines of stderr and of stdout, in any letter case, and quotes:
 
 1. the last line of stderr that gives a reason, such as `not found`, `denied` or `timed out`, or
-   else the last line with a label, such as `error:`, `KeyError:` or `E:`;
+   that has a label and a quoted name, such as `KeyError: 'url'`, or else the last line with a
+   label, such as `error:`, `fatal:` or `E:`;
 2. otherwise such a line of stdout;
 3. otherwise the first line that complains, with a word such as `failed`, `cannot` or `not`, again
    from stderr before stdout;
 4. otherwise the last line of stderr.
 
-The searches skip sign-offs, which contain `exit`, `exiting`, `exited` or `***`. A line of stdout
-that looks like a credential, such as `token=…`, is never quoted. The search can pick an earlier
-error that the command tolerated, so also read the last lines of output, which follow the error.
+The searches skip sign-offs, which contain `exit`, `exiting`, `exited` or `***`. They can pick an
+earlier error that the command tolerated, so also read the last lines of output, which follow the
+error.
+
+In the quoted line, a value that looks like a credential is hidden, as in `password=******`,
+`Bearer ******` or `curl -u ******`. The command's output keeps that value unless it is a secret.
 
 The line is quoted as a terminal would show it, without colours or other control sequences. Of a
 line that was redrawn with carriage returns, such as a progress bar, only the last state counts. A

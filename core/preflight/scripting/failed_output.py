@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from preflight.events.masking import MASK
 from preflight.interfaces.target import ExecResult
 from preflight.system.patterns import lazy_pattern
 from preflight.system.terminal_text import shown_text, simplified, without_colours
@@ -21,19 +22,27 @@ _SEARCHED_LINES = 50
 _QUOTED_LINES = 5  # the last lines that CommandFailed quotes besides the cause
 
 # No repeat in these patterns can scan a long line again and again.
-_REASON = lazy_pattern(
-    r"(?i)\b(no (such|space)|not (found|exists?|permitted|recognized)|denied|refused|rejected"
+_REASONS = (
+    r"no (?:such|space)|not (?:found|exists?|permitted|recognized)|denied|refused|rejected"
     r"|timed out|unreachable|in use|read-only|busy|unknown|unrecognized|invalid|unexpected"
-    r"|undefined|missing|conflicts?|expired)\b"
+    r"|undefined|missing|conflicts?|expired"
 )
+_REASON = lazy_pattern(rf"(?i)\b({_REASONS})\b")
 _LABEL = lazy_pattern(r"(?i)(error|exception|fatal|panic)(\[\w{1,20}\]| [a-z]{0,5}\d{1,6})?:|^E: ")
 _COMPLAINT = lazy_pattern(r"(?i)\b(errors?|fail(s|ed|ure)?|fatal|cannot|unable|not|no)\b|n['’]t\b")
 _SIGN_OFF = lazy_pattern(r"(?i)\bexit(ing|ed)?\b|(?<!\*)\*\*\*(?!\*)")
-# This is wider than what masking takes for a credential, since a wrong match only skips a line.
+_NAME = lazy_pattern(r"""(?<!\w)['"`‘][^\s'"`‘]""")  # the start of a quoted name
+# The group introduces a credential, and the rest is its value. This is wider than what masking
+# takes for a credential, since the output still has the whole line.
 _CREDENTIAL = lazy_pattern(
-    r"(?i)(pass(word|wd|phrase)?|pwd|secret|token|psk|key|credentials?|auth(orization)?"
-    r"""|sig(nature)?)["']?([ \t]*[=:>]|\s+value=)"""
-    r"|--(pass(word)?|token|api-key) |\bBearer \S|://[^\s/@]+@|PRIVATE KEY-----|AGE-SECRET-KEY-"
+    r"(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|psk|key|credentials?|auth(?:orization)?"
+    r"""|sig(?:nature)?)["']?(?:\s+value=(?=["'])|[ \t]*+(?:=>?|>|:(?!:)"""
+    rf"(?! (?:permission |access |operation |connection )?(?:{_REASONS}|cannot|not?)\b)))"
+    r"""[ \t]*+(?:(?:Basic|Bearer|Token) |"[\w.:-]+"\s+value=)?|\bBearer |\bsshpass -p ?"""
+    r"""|--(?:pass(?:word)?|token|api-key)(?: +|["'], ?)"""
+    r"""|(?<![\w-])(?:-u|--user)(?:[ =]?|["'], ?)(?=["']?[\w.@\\-]{1,80}:))"""
+    r"""(?:"[^"]*"(?!\w)|'[^']*'(?!\w)|\S+)"""
+    r"|(://)(?!git@)[^\s/]+(?=@)|(PRIVATE KEY-----|AGE-SECRET-KEY-).+"
 )
 _LINE_END = lazy_pattern(r"[\n\v\f]")
 
@@ -48,12 +57,13 @@ def terminal_lines(output: str, mask: Callable[[str], str] = str) -> list[str]:
 
 def failure_cause(result: ExecResult, mask: Callable[[str], str]) -> str:
     """Return the masked line that explains a failure, or "" if there is none to quote."""
-    return likely_cause(*_streams(result, mask)).strip()
+    return without_credential_values(likely_cause(*_streams(result, mask))).strip()
 
 
 def last_error_line(result: ExecResult, mask: Callable[[str], str]) -> str:
     """Return the masked last line of stderr, or "" if stderr shows nothing."""
-    return "".join(terminal_lines(result.error_text, mask)[-1:]).strip()
+    last = "".join(terminal_lines(result.error_text, mask)[-1:])
+    return without_credential_values(last).strip()
 
 
 def lines_with_secret_parts(result: ExecResult, mask: Callable[[str], str]) -> list[str]:
@@ -62,10 +72,12 @@ def lines_with_secret_parts(result: ExecResult, mask: Callable[[str], str]) -> l
     safe_stderr, safe_stdout = _streams(result, mask)
     quoted = quoted_lines(stderr, stdout)
     return [
-        line.strip()
+        shown.strip()
         for lines, safe in ((stderr, safe_stderr), (stdout, safe_stdout))
-        for line in quoted
-        if line in lines and line not in safe and _masked_within_text(line, mask) not in safe
+        for line, shown in zip(quoted, map(without_credential_values, quoted), strict=True)
+        if line in lines
+        and line not in safe
+        and _masked_within_text(shown, mask) not in map(without_credential_values, safe)
     ]
 
 
@@ -83,14 +95,14 @@ def likely_cause(stderr: list[str], stdout: list[str]) -> str:
     errors = [line for line in stderr[-_SEARCHED_LINES:] if not _SIGN_OFF.search(line)]
     printed = [line for line in _quotable(stdout[-_SEARCHED_LINES:]) if not _SIGN_OFF.search(line)]
     searches = (
-        (_REASON, reversed(errors)),
-        (_LABEL, reversed(errors)),
-        (_REASON, reversed(printed)),
-        (_LABEL, reversed(printed)),
-        (_COMPLAINT, errors),
-        (_COMPLAINT, printed),
+        (_is_specific, reversed(errors)),
+        (_LABEL.search, reversed(errors)),
+        (_is_specific, reversed(printed)),
+        (_LABEL.search, reversed(printed)),
+        (_COMPLAINT.search, errors),
+        (_COMPLAINT.search, printed),
     )
-    found = (line for pattern, lines in searches for line in lines if pattern.search(line))
+    found = (line for matches, lines in searches for line in lines if matches(line))
     return next(found, stderr[-1] if stderr else "")
 
 
@@ -101,11 +113,20 @@ def quoted_lines(stderr: list[str], stdout: list[str]) -> list[str]:
     return [cause, *(line for line in last if line != cause)]
 
 
+def without_credential_values(line: str) -> str:
+    """Hide the values that look like credentials, and leave the rest of a line readable."""
+    return _CREDENTIAL.sub(rf"\1\2\3{MASK}", line)
+
+
+def _is_specific(line: str) -> bool:
+    """Return whether a line says what went wrong, unlike a summary such as "error: gave up"."""
+    return bool(_REASON.search(line) or (_LABEL.search(line) and _NAME.search(line)))
+
+
 def _quotable(stdout: list[str]) -> list[str]:
     """Return the lines that report a problem. The others are data, which may be confidential."""
     return [
         line
         for line in stdout
         if any(pattern.search(line) for pattern in (_REASON, _LABEL, _COMPLAINT))
-        and not _CREDENTIAL.search(line)
     ]

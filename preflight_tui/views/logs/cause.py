@@ -10,6 +10,8 @@ from collections.abc import Callable
 
 from preflight.errors import ErrorParts, Reason
 from preflight.events.from_text.failures import error_parts
+from preflight.events.masking import MASK
+from preflight.scripting.failed_output import without_credential_values
 from preflight_tui.views.logs.log import LogReader, LogRow
 from preflight_tui.views.logs.search import Term
 from preflight_tui.views.text.sanitize import plain_lines, plain_output
@@ -80,6 +82,8 @@ class CauseSearch:
         text, quote = _comparable(output), self._quote
         if not text:
             return False
+        if MASK in quote and text != quote:
+            text = without_credential_values(text)
         is_cut = len(quote) > _MIN_WRAPPED_CHARS and quote.endswith("…")
         if text == quote or (is_cut and text.startswith(quote[:-1])):
             return True

@@ -9,7 +9,11 @@ from preflight.events.masking import MASK, Secrets
 from preflight.interfaces.target import ExecResult
 from preflight.module_support.script_output import error_summary
 from preflight.scripting import failed_output
-from preflight.scripting.failed_output import failure_cause, lines_with_secret_parts
+from preflight.scripting.failed_output import (
+    failure_cause,
+    last_error_line,
+    lines_with_secret_parts,
+)
 from preflight_sdk import CommandFailed, RunResult
 from preflight_sdk import failed_output as sdk_output
 
@@ -87,18 +91,57 @@ def test_stdout_is_quoted_only_if_it_reports_a_problem(stdout, stderr, cause):
         *("https://me:hunter2@host/", "https://host/?sig=hunter2", "Bearer hunter2"),
         *("AWS_SECRET_ACCESS_KEY=hunter2", "Authorization: Basic hunter2"),
         *('key="password" value="hunter2"', "AGE-SECRET-KEY-hunter2"),
+        *("curl -u admin:hunter2", "curl -u 'admin:a hunter2'", "['-u', 'admin:hunter2']"),
+        *("['-H', 'Authorization: Bearer hunter2']", "['--password', 'hunter2']"),
+        *("password: hunter2", "password='a hunter2'", "sshpass -p hunter2", "://me:a@hunter2@b"),
     ],
 )
-def test_a_credential_on_stdout_is_never_quoted(credential):
-    stdout = f"could not log in\nerror: {credential} is invalid\n"
-    assert causes(stdout) == {"could not log in"}
-    assert "hunter2" not in sdk_message("", stdout=stdout)
+def test_a_credential_is_hidden_and_its_line_is_kept(credential):
+    output = f"could not log in\nerror: {credential} is invalid\n"
+    (cause,) = causes(output) | causes("", output)
+    assert cause.startswith("error: ")
+    assert MASK in cause
+    assert "hunter2" not in cause + sdk_message(f"{output}b: denied")
+    assert last_error_line(ExecResult(exit_code=1, stderr=output.encode()), str) == cause
 
 
-@pytest.mark.parametrize("piece", ["a", "error[", "Error ", "key ", "://", "*", "\x9d", "\b"])
+@pytest.mark.parametrize(
+    ("line", "cause"),
+    [
+        ("password: permission denied", None),
+        ("cat: tls.key: No such file or directory", None),
+        ("ssh://git@host/a: refused", None),
+        ("https://me:hunter2@host/a: refused", f"https://{MASK}@host/a: refused"),
+        ("token=hunter2 has expired", f"token={MASK} has expired"),
+    ],
+)
+def test_a_line_about_a_credential_still_gives_its_cause(line, cause):
+    assert causes(line) | causes("", line) == {cause or line}
+
+
+@pytest.mark.parametrize(
+    "fatal", ["a.c:1: error: ‘y’ undeclared", "error: pathspec 'v2' did not match", "KeyError: 'a'"]
+)
+def test_a_later_error_that_names_something_beats_a_tolerated_one(fatal):
+    assert causes("", f"rm: old.pid: No such file\n{fatal}\nerror: didn't start") == {fatal}
+
+
+def test_hiding_a_value_leaves_no_part_of_a_secret():
+    secrets = Secrets([f"{SECRET[:9]} {SECRET[9:]}"])
+    result = ExecResult(exit_code=1, stderr=f"error: token={SECRET[:9]} {SECRET[9:]}".encode())
+    assert failure_cause(result, secrets.mask) == f"error: token={MASK}"
+    for line in lines_with_secret_parts(result, secrets.mask):
+        secrets.add(line)
+    assert set(SECRET).isdisjoint(secrets.mask(sdk_message(result.error_text)))
+
+
+@pytest.mark.parametrize(
+    "piece", ["a", "error[", "Error ", "key ", "key='a", "-u", "://", "*", "\x9d", "\b"]
+)
 def test_a_very_long_line_is_searched_quickly(piece):
     started = time.process_time()
     assert causes("not " + piece * 30_000, "error: x") == {"error: x"}
+    assert causes("", "not " + piece * 30_000)
     assert time.process_time() - started < 3
 
 
@@ -127,7 +170,9 @@ def test_the_engine_and_the_sdk_agree():
         assert failed_output.quoted_lines(*streams) == sdk_output.quoted_lines(*streams), seed
 
 
-@pytest.mark.parametrize("name", ["_REASON", "_LABEL", "_COMPLAINT", "_SIGN_OFF", "_CREDENTIAL"])
+@pytest.mark.parametrize(
+    "name", ["_REASON", "_LABEL", "_COMPLAINT", "_SIGN_OFF", "_NAME", "_CREDENTIAL"]
+)
 def test_the_engine_and_the_sdk_search_for_the_same_words(name):
     assert getattr(failed_output, name).pattern == getattr(sdk_output, name).pattern
 
