@@ -29,7 +29,8 @@ _NAME = re.compile(r"""(?<!\w)['"`‘][^\s'"`‘]""")  # the start of a quoted n
 # The group introduces a credential, and the rest is its value. This is wider than what masking
 # takes for a credential, since the output still has the whole line.
 _CREDENTIAL = re.compile(
-    r"(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|psk|key|credentials?|auth(?:orization)?"
+    r"(?i)(?!(?:^|(?<=^ch))passwd: )"  # these are the names of programs
+    r"((?:pass(?:word|wd|phrase)?|pwd|secret|token|psk|key|credentials?|auth(?:orization)?"
     r"""|sig(?:nature)?)["']?(?:\s+value=(?=["'])|[ \t]*+(?:=>?|>|:(?!:)"""
     rf"(?! (?:permission |access |operation |connection )?(?:{_REASONS}|cannot|not?)\b)))"
     r"""[ \t]*+(?:(?:Basic|Bearer|Token) |"[\w.:-]+"\s+value=)?|\bBearer |\bsshpass -p ?"""

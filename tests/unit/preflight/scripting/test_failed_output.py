@@ -110,6 +110,8 @@ def test_a_credential_is_hidden_and_its_line_is_kept(credential):
     [
         ("password: permission denied", None),
         ("cat: tls.key: No such file or directory", None),
+        ("chpasswd: (user a) failed", None),
+        ("passwd: user 'a' does not exist", None),
         ("ssh://git@host/a: refused", None),
         ("https://me:hunter2@host/a: refused", f"https://{MASK}@host/a: refused"),
         ("token=hunter2 has expired", f"token={MASK} has expired"),
