@@ -25,6 +25,7 @@ from preflight_tui.console.feed.source import open_folder
 from preflight_tui.demo.scene import START, Scene
 from preflight_tui.views.run_screens.detail import status_text
 from preflight_tui.views.run_screens.silent_tasks import silent_tasks
+from preflight_tui.views.run_screens.target_filter import matching_rows
 from preflight_tui.views.store import Store
 from preflight_tui.views.text.clock import EngineClock
 from preflight_tui.views.text.parts import text_of
@@ -98,6 +99,15 @@ def test_the_time_of_a_wait_is_no_silence(waits_for):
     scene.emit(TaskWaiting(waits_for=None, **ON_A))
     pass_time(scene, 40)
     assert silences(store_of(scene)) == [40]
+
+
+def test_the_filter_finds_the_silent_machines():
+    scene = installing("a", "b")
+    pass_time(scene, 60)
+    scene.output("b", 0, "working")
+    store = store_of(scene)
+    queries = ("silent", "!silent", "Silent install", "silent !install")
+    assert [matching_rows(store, query) for query in queries] == [[0], [1], [0], []]
 
 
 def test_nothing_is_silent_in_a_record_that_has_ended():

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Sequence
 from itertools import takewhile
 
-from preflight.grouping.incidentals import split_at_incidentals
+from preflight.grouping.incidentals import split_at_incidentals, without_incidentals
 from preflight.grouping.own_names import OwnNames, Pattern
 
 _DIFFERS = "…"
@@ -25,10 +25,7 @@ def group_by_cause(
 
     In an error that ``is_about_login``, a port is a part of the machine's own address.
     """
-    blanked = {
-        text: "\0".join(split_at_incidentals(text, with_ports=is_about_login)[::2])
-        for text in {text for _, text in errors}
-    }
+    blanked = without_incidentals({text for _, text in errors}, with_ports=is_about_login)
     texts = [(machine, [blanked[text]]) for machine, text in errors]
     groups: dict[Pattern, list[int]] = {}
     for index, (pattern,) in enumerate(names.patterns(texts)):

@@ -10,7 +10,7 @@ Every repeat is bounded or starts at a word's beginning, so that a search takes 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from functools import cache
 
 _MONTH = "(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)"
@@ -39,6 +39,11 @@ _PROCESS_IDS = [
     r"\[\d{1,7}:\d{1,7}:\d{4}/\d{6}\.\d{1,6}",  # Chromium
     r"(?<=\] )\d{1,7}#\d{1,7}(?=:)",  # nginx
 ]
+# A shell's $$ in the name of a file. A year, a library's version and an error code are none.
+_PROCESS_IDS_IN_NAMES = [
+    r"(?<=\w[._-])\d{1,7}(?=\.te?mp\b)",
+    r"(?<=[a-z]\.)(?<!\.so\.)(?<!rror\.)(?<!code\.)(?!20\d\d\b)\d{4,7}(?![\w-]|\.\w)",
+]
 _GENERATED = [
     r"\b[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}\b",
     r"\b(?=\d*[a-fA-F])[0-9a-fA-F]{12,}\b",
@@ -49,13 +54,70 @@ _GENERATED = [
     r"SHA256:[\w+/]+|(?<=hosts:)\d+",  # a host key, and its line in known_hosts
     r"(?<=:)\d{5}(?=->)",  # the local port of a connection
 ]
-_TEMPORARY = r"(?:/tmp/|(?i:\\temp\\{1,2})|/T/)(?P<temporary>[\w.-]+)"
+_TEMPORARY_FOLDER = r"(?:/tmp/|(?i:\\temp\\{1,2})|/T/)"
+_TEMPORARY = rf"{_TEMPORARY_FOLDER}(?P<temporary>[\w.-]+)"
 _PORT = r"(?:(?<=:)|(?<=port ))\d+\b"
 
 # In a temporary folder, a word is generated unless it reads like one that a person chose.
 _WORD = re.compile(r"\w+")
 _CHOSEN = re.compile(r"(?:(?:[A-Z]?[a-z]{2,}(?:[A-Z][a-z]{2,})*|[A-Z]+|[a-z])?\d{0,2}(?:_|$))+")
 _GENERATED_NAME = re.compile(r"tmp\w{6,}|pip-[\w-]+")
+
+# In any folder, mktemp and mkdtemp end a name with random characters, which an extension is not.
+_SUFFIXED = re.compile(
+    r"(?<![\w.-])(?P<stem>tmp(?=[a-z0-9_]{8}\b)|[\w.-]{1,64}?[._-])"
+    r"(?P<suffix>[a-z0-9_]{8}|[A-Za-z0-9]{6,10})(?=\.tmp\b|(?![\w-]|\.\w))"
+)
+_MIXED_CASE = re.compile(r"(?=.*[a-z])(?=.*[A-Z])[A-Za-z0-9]+")
+_READABLE = re.compile(r"(?:[a-z]?[A-Z]*[a-z]{3,}|[A-Z][a-z])(?:[A-Z][a-z]{2,}|[A-Z]{2,}|\d)*")
+_PYTHON_SUFFIX = re.compile(r"(?=.*(?:[a-z]\d[a-z]|_$))[a-z0-9_]{8}")
+
+
+def without_incidentals(texts: Collection[str], *, with_ports: bool = False) -> dict[str, str]:
+    """Return each text in a form that is equal for texts that differ only in incidental parts.
+
+    Random characters sometimes read like a word. So if one text has a generated suffix, then a
+    suffix of that length after the same stem is generated in all texts.
+    """
+    shapes = {
+        _shape(name)
+        for text in texts
+        for name in _SUFFIXED.finditer(text)
+        if not _is_known(name[0]) and (_is_random(name["suffix"]) or _is_temporary(text, name))
+    }
+
+    def blank(name: re.Match[str]) -> str:
+        if _shape(name) not in shapes:
+            return name[0]
+        return "\0" if name["stem"] == "tmp" else name["stem"] + "\0"
+
+    return {
+        text: "\0".join(
+            split_at_incidentals(_SUFFIXED.sub(blank, text), with_ports=with_ports)[::2]
+        )
+        for text in texts
+    }
+
+
+def _is_known(name: str) -> bool:
+    """Return whether another rule covers a name, and must still find it whole."""
+    return bool(_stamp().search(name) or name.startswith("pip-"))
+
+
+def _shape(name: re.Match[str]) -> tuple[str, int]:
+    return name["stem"], len(name["suffix"])
+
+
+def _is_random(suffix: str) -> bool:
+    if _MIXED_CASE.fullmatch(suffix):
+        return not _READABLE.fullmatch(suffix)
+    return bool(_PYTHON_SUFFIX.fullmatch(suffix))
+
+
+def _is_temporary(text: str, name: re.Match[str]) -> bool:
+    """Return whether a name is in a temporary folder, and has a suffix that no person chose."""
+    is_inside = re.search(rf"{_TEMPORARY_FOLDER}$", text[max(0, name.start() - 8) : name.start()])
+    return bool(is_inside) and not _CHOSEN.fullmatch(name["suffix"])
 
 
 def split_at_incidentals(text: str, *, with_ports: bool = False) -> list[str]:
@@ -71,7 +133,14 @@ def split_at_incidentals(text: str, *, with_ports: bool = False) -> list[str]:
 @cache
 def _pattern(with_ports: bool) -> re.Pattern[str]:
     ports = [_PORT] if with_ports else []
-    return re.compile("|".join([*_TIMES, *_PROCESS_IDS, *_GENERATED, *ports, _TEMPORARY]))
+    parts = [*_TIMES, *_PROCESS_IDS, *_GENERATED, *ports, *_PROCESS_IDS_IN_NAMES, _TEMPORARY]
+    return re.compile("|".join(parts))
+
+
+@cache
+def _stamp() -> re.Pattern[str]:
+    """Return the pattern of the parts that show a whole name to be generated."""
+    return re.compile("|".join([*_TIMES, *_PROCESS_IDS, *_GENERATED]))
 
 
 def _spans(text: str, with_ports: bool) -> Iterator[tuple[int, int]]:
@@ -80,9 +149,7 @@ def _spans(text: str, with_ports: bool) -> Iterator[tuple[int, int]]:
             yield match.span("pids")
         elif not match["temporary"]:
             yield match.span()
-        elif _GENERATED_NAME.fullmatch(match["temporary"]) or _pattern(False).search(
-            match["temporary"]
-        ):
+        elif _GENERATED_NAME.fullmatch(match["temporary"]) or _stamp().search(match["temporary"]):
             yield match.span("temporary")
         else:
             for word in _WORD.finditer(text, *match.span("temporary")):

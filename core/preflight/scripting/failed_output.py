@@ -114,6 +114,17 @@ def quoted_lines(stderr: list[str], stdout: list[str]) -> list[str]:
     return [cause, *(line for line in last if line != cause)]
 
 
+def complaint_after(cause: str, lines: list[str]) -> str:
+    """Return the last of the masked lines that reports a problem, if it follows ``cause``."""
+    for line in reversed(lines):
+        shown = without_credential_values(line).strip()
+        if shown == cause:
+            break
+        if _quotable([line]) and not _SIGN_OFF.search(line):
+            return shown
+    return ""
+
+
 def without_credential_values(line: str) -> str:
     """Hide the values that look like credentials, and leave the rest of a line readable."""
     return _CREDENTIAL.sub(rf"\1\2\3{MASK}", line)

@@ -105,10 +105,14 @@ class Cause(msgspec.Struct):
         return self.texts[min(self.texts)] + (f" ({note})" if (note := self.note) else "")
 
 
-class _Report(NamedTuple):
+class Report(NamedTuple):
+    """One target's text for a problem, and the last lines that its task printed."""
+
     target: str
     text: str
     output: tuple[str, ...]
+    complaint: str = ""
+    """The output's last complaint after the line that the text quotes."""
 
 
 class Problem(msgspec.Struct):
@@ -119,7 +123,7 @@ class Problem(msgspec.Struct):
     headline: str
     subject: str
     """The headline as it reads after its targets."""
-    reports: list[_Report] = []
+    reports: list[Report] = []
     causes: list[Cause] = []
     """The reports in groups, the largest first. ``Problems.all`` fills it."""
 
@@ -167,22 +171,15 @@ class Problems:
         return [each for kind in Kind for each in found if each.kind is kind]
 
     def _causes(self, problem: Problem) -> list[Cause]:
-        from preflight.grouping.causes import group_by_cause  # most runs have no problem
+        # Most runs have no problem.
+        from preflight_tui.views.results.report_groups import by_cause, shared_outputs
 
-        groups = group_by_cause(
-            [(report.target, report.text) for report in problem.reports],
-            self._differences.own_names,
-            is_about_login=problem.kind in (Kind.OFFLINE, Kind.NO_LOGIN),
-        )
-        causes: list[Cause] = []
-        for group in groups:
-            cause = Cause()
-            for target, text, output in (problem.reports[index] for index in group):
-                cause.texts[target] = text
-                if output:
-                    cause.outputs.setdefault(output, []).append(target)
-            causes.append(cause)
-        return causes
+        names = self._differences.own_names
+        is_about_login = problem.kind in (Kind.OFFLINE, Kind.NO_LOGIN)
+        return [
+            Cause({each.target: each.text for each in group}, shared_outputs(group, names))
+            for group in by_cause(problem.reports, names, is_about_login=is_about_login)
+        ]
 
     def without_causes(self, reason: str) -> str:
         """Shorten the reason for a halt by the causes that are listed with their machines."""
@@ -331,7 +328,8 @@ class Problems:
             self._add(Kind.FAILED, event, cause, task, self._output(event, progress))
             self._last_begun[event.target] = key
         elif event.status == "cancelled" and progress is not None:
-            self._add(Kind.CANCELLED, event, "", task)
+            last_line = [line for line in event.output_tail if line.strip()][-1:]
+            self._add(Kind.CANCELLED, event, "", task, last_line)
             self._last_begun[event.target] = key
         elif event.reason == Reason.NOT_APPROVED:
             self._add(Kind.NOT_APPROVED, event, "", task)
@@ -389,7 +387,7 @@ class Problems:
         key, name = task
         headline, subject = kind.wording(name)
         problem = self._problems.setdefault((kind, key), Problem(kind, key, headline, subject))
-        problem.reports.append(_Report(event.target, text, tuple(output)))
+        problem.reports.append(Report(event.target, text, tuple(output), _later_complaint(event)))
         problem.causes = []
         self._kinds.setdefault(event.target, set()).add(kind)
         if kind is Kind.IGNORED:
@@ -405,6 +403,16 @@ def _only_lacks_commands(health: HealthChecked) -> bool:
 
 def _cause_of(event: TaskFinished) -> str:
     return event.error_parts.cause if event.error_parts else ""
+
+
+def _later_complaint(event: Event) -> str:
+    """Return the last complaint that a failed command printed after the line that is quoted."""
+    if not (isinstance(event, TaskFinished) and event.error_parts and event.error_parts.ending):
+        return ""
+    from preflight.scripting.failed_output import complaint_after  # most runs have no problem
+
+    lines = [plain_output(line) for line in event.output_tail]
+    return complaint_after(plain_output(_cause_of(event)).strip(), lines)
 
 
 class _Progress(msgspec.Struct):

@@ -47,6 +47,8 @@ ORDERS: tuple[Order, ...] = get_args(Order)
 _MIN_NAME_WIDTH = 16  # minimum width of a target name in a title
 _MIN_REASON_WIDTH = 24  # a long task name is shortened to leave this much for the reason
 _MIN_TASK_WIDTH = 24
+_FAILURE_WIDTH = 32  # a failure's cause gets this much before the task's name gets any
+_MIN_FAILED_TASK_WIDTH = 8
 _COMMAND_WIDTH = 40  # of a plugin's command in a title
 _BAR_WIDTH = 6  # width of the grace period countdown
 
@@ -170,9 +172,9 @@ def _running_status(store: Store, number: int, column: int, available: int) -> P
     return f"{_shortened(name, available - len(done))}{done}: {activity}", style
 
 
-def _shortened(name: str, available: int, following: int = _MIN_REASON_WIDTH) -> str:
+def _shortened(name: str, available: int) -> str:
     """Shorten a task's name to leave room for the text that follows it."""
-    room = available - len(": ") - min(following, _MIN_REASON_WIDTH)
+    room = available - len(": ") - _MIN_REASON_WIDTH
     return fit_width(name, max(_MIN_TASK_WIDTH, room)).rstrip()
 
 
@@ -244,8 +246,10 @@ def _task_problem(store: Store, number: int, available: int) -> Part | None:
     start = f"{symbol} {position} "
     if not reason:
         return start + name, "error"
-    name = _shortened(name, available - len(start), cell_width(reason))
-    return f"{start}{name}: {reason}", "error"
+    room = available - len(f"{start}: ") - min(cell_width(reason), _FAILURE_WIDTH)
+    if room < min(cell_width(name), _MIN_FAILED_TASK_WIDTH):
+        return start + reason, "error"  # the number still says which task it is
+    return f"{start}{fit_width(name, min(room, cell_width(name))).rstrip()}: {reason}", "error"
 
 
 def _plugin_of(store: Store, number: int, column: int) -> Instance | None:

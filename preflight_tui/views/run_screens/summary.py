@@ -16,6 +16,7 @@ from preflight.grouping.causes import common_text, group_by_cause
 from preflight.text import format_bytes
 from preflight_tui.views.changes.change_text import ChangeText
 from preflight_tui.views.results.problems import NOTICES, Cause, Problem
+from preflight_tui.views.results.report_groups import later_part
 from preflight_tui.views.run_screens import diagnostics
 from preflight_tui.views.run_screens.detail import glyph, state_reason
 from preflight_tui.views.run_screens.header import elapsed_s, run_state, task_counts
@@ -134,7 +135,10 @@ def _problem_rows(store: Store, problem: Problem, cause: Cause) -> Iterator[Prob
             reasons = [one_line(cause.texts[grid.rows[each].target]) for each in rows]
         else:
             subject = common_text(store.outline.title(each, column) for each in rows)
-            reasons = [state_reason(store, each, column) for each in rows]
+            reasons = [
+                state_reason(store, each, column) + later_part(cause.texts[grid.rows[each].target])
+                for each in rows
+            ]
         yield ProblemRow(rows, column, glyph(state), subject, common_text(reasons))
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from preflight_tui.views.logs.search import Term, parse_query
+from preflight_tui.views.run_screens.silent_tasks import silent_task
 from preflight_tui.views.store import Store
 from preflight_tui.views.tasks.grid import Column, Row
 from preflight_tui.views.tasks.states import FAILURES, RUNNING, State
@@ -15,6 +16,7 @@ STATES: dict[str, frozenset[State]] = {
     "moved": frozenset({State.NOT_AS_APPROVED}),
     "changed": frozenset({State.CHANGED, State.WOULD_CHANGE}),
     "running": RUNNING,
+    "silent": frozenset(),  # a running task is silent or not, which its state does not tell
     "waiting": frozenset({State.PENDING}),
     "offline": frozenset({State.UNREACHABLE}),
     "unreachable": frozenset({State.UNREACHABLE}),  # its earlier name
@@ -87,11 +89,14 @@ def _matches(
     states = {cells[column] for column in columns}
     if columns & store.grid.partly_changed(number):
         states.add(State.CHANGED)
-    return all(
-        (_matches_status(row, term) or not states.isdisjoint(STATES[term.text])) != term.negated
-        for term in terms
-        if term.text in STATES
-    )
+
+    def holds(term: Term) -> bool:
+        if term.text == "silent":
+            silent = silent_task(store, number)
+            return silent is not None and silent.column in columns
+        return _matches_status(row, term) or not states.isdisjoint(STATES[term.text])
+
+    return all(holds(term) != term.negated for term in terms if term.text in STATES)
 
 
 def _matches_status(row: Row, term: Term) -> bool:

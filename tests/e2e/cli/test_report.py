@@ -138,7 +138,8 @@ def test_keys_and_resizes_leave_no_debris(site):
         terminal.keys("C-c")
         terminal.sees("preflight retry")
         text = terminal.text_with_history
-        assert not re.search(r"Applying|Cancelling|Unpack|\^C|\d\d:\d\d", text), text
+        assert not re.search(r"Applying|Cancelling|(?<!\| )Unpack|\^C|\d\d:\d\d", text), text
+        assert text.count("| Unpacking") == 1
         assert text.count("No space left") == 1
         assert "\n8\n9\n" in text
         terminal.assert_restored()

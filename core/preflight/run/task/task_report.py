@@ -292,7 +292,9 @@ class TaskReport:
                 error=for_inputs(error, self._spec.builtin_inputs),
                 error_parts=error_parts,
                 error_so_far=error_so_far,
-                output_tail=self.output.tail if status in ("failed", "ignored") else [],
+                output_tail=self.output.tail
+                if status in ("failed", "ignored", "cancelled")
+                else [],
                 elapsed_ms=round((time.monotonic() - self._started_at) * 1000, 1),
                 changes=self.displayed_changes(self.changes),
                 # The events call the fingerprint "difference", and the params' digests "given".

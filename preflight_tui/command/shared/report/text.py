@@ -52,12 +52,13 @@ def report_lines(
     for_review = results.is_check and invocation is not None and invocation.review_file is not None
     changes = ChangeText(results.differences, layout, for_review=for_review)
     shows_output = bool(width) and not results.is_command
+    details = "add -v" if results.is_check else typed(["replay", end.run_id, "-v"])
     opening: list[Parts] = []
     trouble: list[Parts] = []
     for warning in folded(warnings):
         (opening if warning.comes_first else trouble).extend(warning_lines(warning, layout))
     for problem in results.problems.all():
-        trouble += problem_lines(problem, layout, shows_output=shows_output)
+        trouble += problem_lines(problem, layout, shows_output=shows_output, details=details)
         trouble += _left_out(problem, results, layout)
     for error in results.loose_errors.lines():
         trouble += layout.wrap(f"! {plain(error)}", "failed", indent="")
@@ -97,8 +98,7 @@ def report_lines(
         lines += [*section, []] if section else []
     lines += closing
     if layout.is_shortened or (shows_output and results.problems.hides_output):
-        replay = typed(["replay", end.run_id, "-v"])
-        lines.append([("Details: add -v" if results.is_check else f"Details: {replay}", "muted")])
+        lines.append([(f"Details: {details}", "muted")])
     return lines + advice
 
 
@@ -110,8 +110,13 @@ def warning_lines(warning: RunWarning, layout: Layout) -> list[Parts]:
     return [[(label, "warning"), (text, "")], *more, *detail]
 
 
-def problem_lines(problem: Problem, layout: Layout, *, shows_output: bool = False) -> list[Parts]:
-    """Return a problem's headline with its machines, and then each of its causes."""
+def problem_lines(
+    problem: Problem, layout: Layout, *, shows_output: bool = False, details: str = ""
+) -> list[Parts]:
+    """Return a problem's headline with its machines, and then each of its causes.
+
+    ``details`` says how to see the causes that are left out.
+    """
     style = "warning" if problem.kind in NOTICES else "failed"
     targets = problem.targets
     lines = layout.heading([(f"! {plain(problem.headline)}", style)], targets, _MAX_NAMES)
@@ -130,7 +135,10 @@ def problem_lines(problem: Problem, layout: Layout, *, shows_output: bool = Fals
         if shows_output:
             lines += _output_lines(cause, layout)
     if count < len(causes):
-        lines += layout.wrap(f"and {len(causes) - count} other causes", "muted")
+        others = layout.names(sorted({name for each in causes[count:] for name in each.texts}), 12)
+        lines += layout.wrap(f"and {len(causes) - count} other causes on {others}", "muted")
+        if details:
+            lines.append([(f"{INDENT}To see them: {details}", "muted")])
     return lines
 
 
@@ -142,8 +150,8 @@ def _output_lines(cause: Cause, layout: Layout) -> list[Parts]:
         if len(targets) < len(cause.texts):
             lines += layout.wrap(f"on {layout.names(sorted(targets), 3)}:", "muted")
         lines += [[(f"{INDENT}| {plain_output(line)}", "muted")] for line in output]
-    if others := sum(len(targets) for _, targets in outputs[count:]):
-        lines += layout.wrap(f"and other output on {others} machines", "muted")
+    if others := sorted(target for _, targets in outputs[count:] for target in targets):
+        lines += layout.wrap(f"and other output on {layout.names(others, 5)}", "muted")
     return lines
 
 

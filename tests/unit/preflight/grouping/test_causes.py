@@ -1,5 +1,10 @@
 """Which errors count as one cause, and what their group displays."""
 
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
 import pytest
 
 from preflight.grouping.causes import common_text, group_by_cause
@@ -39,6 +44,12 @@ def groups(*texts: str, is_about_login: bool = False) -> list[list[int]]:
         ("cannot write /tmp/job.{}", "812", "40112"),
         (r"cannot write C:\Windows\Temp\{}.tmp", "tmpA1B2", "tmp9F03"),
         ("cannot write /srv/.preflight-{}.tmp", "ab-12-0123456789ab", "cd-345-123456789012"),
+        ("cannot stat './stage.{}/player.bin'", "5QJfut", "7yDuJ0"),
+        ("cannot stat './stage.{}/player.bin'", "5QJfut", "Abcdef"),
+        ("cannot stat 'player.{}.tmp'", "812", "25617"),
+        ("cat: /srv/nofile.{}: missing", "2598", "25987"),
+        ("no '/tmp/deploy-{}/a'", "5g_fkxv_", "jlz_sqmq"),
+        ("no '/srv/deploy-{}/a'", "5g_fkxv_", "jlz_sqmq"),
         ("container {} is gone", "0123456789ab", "ba9876543210"),
         ("{} is not in the domain", "lobby", "cafe"),
         ("{} is not in the domain", "LOBBY", "CAFE"),
@@ -68,11 +79,43 @@ def test_incidental_parts_do_not_split_a_group(template: str, one: str, other: s
         ("/tmp/tmp.Xk3abQ91zz/{} is missing", "a.conf", "b.conf"),
         ("app.js:{}: undefined", "12:34", "13:10"),
         ("{} is missing", "intro-30s.mp4", "intro-60s.mp4"),
+        ("requests.exceptions.{}: failed", "SSLError", "URLError"),
+        ("Get-{} is not recognized", "ADUser", "VMHost"),
+        ("/srv/logo-{} is missing", "iPhone", "Galaxy"),
+        ("/srv/intro-{} is missing", "1080p_en", "1080p_de"),
+        ("/tmp/deploy-{} is missing", "settings", "playlist"),
+        ("/srv/index-{}.js is missing", "B7xK2mQp", "x9Ka1LmZ"),
+        ("/srv/backup.{} is missing", "2026", "2027"),
+        ("/run/.s.PGSQL.{} is missing", "5432", "5433"),
+        ("libcef.so.{} is missing", "5735", "6099"),
+        ("./stage.5QJfut/{} is missing", "a.conf", "b.conf"),
+        ("./{}.5QJfut is missing", "stage", "cache"),
         ("needs version {}", "1.2.3", "1.2.4"),
     ],
 )
 def test_different_causes_stay_apart(template: str, one: str, other: str) -> None:
     assert len(groups(template.format(one), template.format(other))) == 2
+
+
+def count_causes(paths: list[str]) -> int:
+    errors = [(f"pc{at}", f"cannot stat '{path}/player.bin'") for at, path in enumerate(paths)]
+    return len(group_by_cause(errors, OwnNames()))
+
+
+@pytest.mark.skipif(not shutil.which("mktemp"), reason="mktemp is not installed")
+@pytest.mark.parametrize("template", ["stage.XXXXXX", "my_app-XXXXXXXX", "job_XXXXXX"])
+def test_the_names_of_mktemp_are_one_cause(template: str, tmp_path: Path) -> None:
+    script = f"for i in $(seq 36); do mktemp -u -p . {template}; done"
+    names = subprocess.check_output(["sh", "-c", script], cwd=tmp_path, text=True).split()
+    assert count_causes(names) == 1
+    assert count_causes([f"/tmp/{name[2:]}" for name in names]) == 1
+
+
+@pytest.mark.parametrize("folder", ["/tmp", "/srv"])
+@pytest.mark.parametrize("prefix", ["deploy-", "deploy_", "my_app_", "tmp"])
+def test_the_names_of_mkdtemp_are_one_cause(folder: str, prefix: str, tmp_path: Path) -> None:
+    made = [Path(tempfile.mkdtemp(prefix=prefix, dir=tmp_path)) for _ in range(36)]
+    assert count_causes([f"{folder}/{path.name}" for path in made]) == 1
 
 
 def test_the_port_of_a_login_is_a_part_of_the_address() -> None:

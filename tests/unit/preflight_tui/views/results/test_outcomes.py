@@ -99,7 +99,7 @@ def test_a_failing_plugins_row_begins_with_the_cause():
         failed,
         TargetFinished(target="a", status="failed", counts=Counts(failed=1)),
     )
-    assert status_text(store, 0, 20)[0] == "✗ 01 on: no serial port"
+    assert status_text(store, 0, 23)[0] == "✗ 01 on: no serial port"
     assert state_reason(store, 0, 0) == "exited (status 3) before responding to initialize"
     assert [row.kind for row in log_rows(failed)] == ["result", "error"]
 

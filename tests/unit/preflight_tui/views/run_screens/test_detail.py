@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from preflight.errors import Reason
-from preflight.events import Change, Status
+from preflight.events import Change, Status, TaskFinished
 from preflight_tui.demo.scene import Scene
 from preflight_tui.views.results.script_run import OneTask
 from preflight_tui.views.run_screens.detail import cell_lines, status_text, task_diff
@@ -109,3 +109,30 @@ def test_a_row_counts_its_own_ignored_failures(status: Status, reason: str, text
     scene.close("b")
     store = store_from(scene.lines)
     assert [status_text(store, row)[0] for row in (0, 1)] == [text, "up to date"]
+
+
+@pytest.mark.parametrize(
+    ("available", "start"),
+    [(40, "✗ 01 cp: "), (50, "✗ 01 Deploy the…: cp: "), (60, "✗ 01 Deploy the player: cp: ")],
+)
+def test_the_cause_of_a_failure_gets_room_before_the_name_of_its_task(available, start):
+    scene = Scene()
+    scene.start(["a"], [("Deploy the player", "shell")])
+    scene.contact("a")
+    scene.begin("a", 0, "apply")
+    error = "cp: cannot stat 'a': No such file or directory"
+    scene.emit(TaskFinished(target="a", task="t01", status="failed", error=error))
+    assert status_text(store_from(scene.lines), 0, available)[0].startswith(start)
+
+
+def test_the_summary_says_why_machines_with_one_error_are_apart():
+    scene = Scene()
+    scene.start(["a", "b"], [("Deploy", "shell")])
+    error = "denied (the script ended with exit code 1)"
+    failure = {"task": "t01", "status": "failed", "error": error, "reason": Reason.MODULE_ERROR}
+    for name, line in (("a", "no branch"), ("b", "no compiler")):
+        scene.contact(name)
+        scene.begin(name, 0, "apply")
+        scene.emit(TaskFinished(target=name, output_tail=["denied", line], **failure))
+    reasons = [row.reason for row in find_problems(store_from(scene.lines))]
+    assert reasons == [f"{error}; later: no {each}" for each in ("branch", "compiler")]

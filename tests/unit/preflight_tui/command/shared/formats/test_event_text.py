@@ -313,7 +313,8 @@ def test_summary_limits_the_list_of_failures() -> None:
     failures = [finished("failed", error=f"e{n}\nmore") for n in range(15)]
     output = report(lines(target(), *failures, recap("failed", 1, failed=15)))
     assert output[:3] == ["! restart unit failed on web", "    e0", "    more"]
-    assert output[-1] == "    and 11 other causes"
+    assert output[-2] == "    and 11 other causes on web"
+    assert output[-1].startswith("    To see them: preflight replay ")
 
 
 def test_failure_is_in_the_log_and_once_in_the_report() -> None:

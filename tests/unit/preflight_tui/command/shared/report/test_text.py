@@ -223,6 +223,55 @@ def test_output_that_differs_is_shown_with_its_machines():
     assert lines == ["Aborted (exit code 1)", "on a:", "| disk full", "on b:", "| no network"]
 
 
+def failed_with(target, cause, *later):
+    return TaskFinished(
+        target=target,
+        task="t",
+        status="failed",
+        error=f"{cause} (exit code 1)",
+        error_parts=ErrorParts(cause=cause, ending="exit code 1"),
+        output_tail=[cause, *later],
+    )
+
+
+@pytest.mark.tier("quick")
+def test_different_complaints_after_the_same_error_are_different_causes():
+    later = {"a": "error: no branch", "b": "12:00:01 error: bad C", "c": "12:00:02 error: bad C"}
+    events = [failed_with(name, "old.pid: not found", line, name) for name, line in later.items()]
+    (problem,) = collect(list(later), events).problems.all()
+    assert [sorted(cause.texts) for cause in problem.causes] == [["b", "c"], ["a"]]
+    assert problem.causes[1].shared_text.endswith("(exit code 1); later: error: no branch")
+
+
+@pytest.mark.tier("quick")
+@pytest.mark.parametrize("line", ["copied {} files", "error: bad token={}"])
+def test_data_and_credentials_after_an_error_do_not_split_a_group(line):
+    events = [failed_with(name, "denied", line.format(ord(name))) for name in "ab"]
+    (problem,) = collect(["a", "b"], events).problems.all()
+    assert [cause.shared_text for cause in problem.causes] == ["denied (exit code 1)"]
+
+
+@pytest.mark.tier("quick")
+def test_closing_lines_that_differ_only_in_incidentals_are_shown_once():
+    folders = {"a": "yHZw5D1Ho5", "b": "oAKyUBbrS8", "c": "QfozuevpRS"}
+    events = [
+        failed_with(name, "Error: no module", f"at /tmp/tmp.{folder}/app.js", "Node.js v20")
+        for name, folder in folders.items()
+    ]
+    lines = report(collect(list(folders), events))[2:5]
+    assert lines == ["    | at /tmp/…/app.js", "    | Node.js v20", ""]
+
+
+@pytest.mark.tier("quick")
+def test_the_causes_that_are_left_out_name_their_machines_and_the_command():
+    events = [failed_with(name, f"got {ord(name)}") for name in "abcdef"]
+    lines = report_with_advice(collect(list("abcdef"), events, mode="apply"), 1)
+    assert lines[5:7] == [
+        "    and 2 other causes on e, f",
+        "    To see them: preflight replay ID -v",
+    ]
+
+
 def test_a_templated_name_is_not_that_of_one_machine():
     events = [
         TaskFinished(target=n, task="t", name=f"Note for {n}", status="changed") for n in "ab"
