@@ -21,6 +21,7 @@ async def test_build_is_exact_and_nothing_else_is_changed_or_lost(bench, machine
     def restarts():
         return calls.read_text().count("hold")
 
+    bench.change_context(ignored_warnings=["app_edits_saved"])
     await check_history(1, bench, tmp_path, machine.path("C:/Show"), TASK, restarts)
 
 

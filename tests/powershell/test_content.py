@@ -167,6 +167,7 @@ async def test_sync_closes_the_app_between_the_upload_and_the_renames(bench, mac
     task = {"src": "build", "dest": "C:/Show", "app": "show"}
     seen = f'cd {machine.drive}; echo "$* $(cat Show/show Show/.preflight-partial/*)" >>seen'
     machine.install("preflight-app", seen)
+    bench.change_context(ignored_warnings=["app_edits_saved"])  # no apply has written the old file
     await bench.converge("sync", **task)
     calls = machine.path("C:/seen").read_text().splitlines()
     assert calls == ["program show old", "hold show oldnew", "renew show new"]

@@ -15,6 +15,9 @@ _AFTER_COMMAND = re.compile(
 )
 _UNQUOTED = re.compile(r"the script|a script of \d+ lines")
 
+COMMAND_MODULES = ("shell", "powershell")
+"""The modules that run a user's command. A record has only the name of a task's module."""
+
 
 def fill(event: AnyEvent) -> AnyEvent:
     if not isinstance(event, TaskFinished | ItemFinished):
@@ -49,7 +52,7 @@ def facts_of(message: str) -> MessageFacts:
 def restart_in_format_1(event: TaskFinished | ItemFinished, mode: str) -> bool | None:
     """Derive ``needs_restart`` from the messages of the releases that did not record it."""
     notes = ("a restart is required to complete the change", "it takes a restart to be complete")
-    if isinstance(event, TaskFinished) and event.module in ("shell", "powershell"):
+    if isinstance(event, TaskFinished) and event.module in COMMAND_MODULES:
         return None  # the message is the command's output
     if any(note in event.message for note in notes):
         return True

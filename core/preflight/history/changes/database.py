@@ -109,9 +109,11 @@ def query_changes(
             if run_count == limit:
                 break
             apply, tasks = _apply(columns), _matching_tasks(db, number, folded)
+            if not tasks:
+                continue
             found = [
                 ChangeRow(at, machine, tasks[task], apply)
-                for at, machine, task in (_changes(db, number, wanted) if tasks else ())
+                for at, machine, task in _changes(db, number, wanted)
                 if task in tasks and since <= at <= until
             ]
             run_count += bool(found)
@@ -129,8 +131,10 @@ def listed_machines(project: Path) -> list[str]:
 def listed_applies(project: Path) -> list[Apply]:
     """Return the runs in the list, newest first. Raises :class:`ChangeListError`."""
     with _reading(project) as db:
+        if db is None:
+            return []
         query = f"SELECT {_APPLY_COLUMNS} FROM applies ORDER BY started_at DESC"
-        return [_apply(columns) for columns in (db.execute(query) if db else ())]
+        return [_apply(columns) for columns in db.execute(query)]
 
 
 def _apply(columns: Sequence[str]) -> Apply:
@@ -144,8 +148,8 @@ def _matching_tasks(
     """Search in Python, because SQLite ignores the case of ASCII letters only."""
     tasks: dict[int, ChangedTask] = {}
     query = f"SELECT id, {_TASK_COLUMNS} FROM tasks WHERE apply = ?"
-    for number, *columns in db.execute(query, (apply,)):
-        task = ChangedTask(*columns)
+    for number, key, name, outcome, summary, action, action_name in db.execute(query, (apply,)):
+        task = ChangedTask(key, name, outcome, summary, action, action_name)
         text = f"{task.action_name}\n{task.name}\n{task.summary}".casefold()
         if all(word in text for word in words):
             tasks[number] = task

@@ -25,12 +25,12 @@ from preflight.events import (
     TaskStarted,
     decode,
 )
+from preflight.events.from_text.messages import COMMAND_MODULES
 from preflight.history.changes.rows import SETTINGS_PREFIX, Apply, ChangedTask, ChangeRow, Outcome
 from preflight.records.run_folders import PastRun, RecordReader
 from preflight.system.patterns import lazy_pattern
 
 _MAX_PATHS = 50  # for each verb of a summary
-_COMMAND_MODULES = ("shell", "powershell")
 # The first fields of the lines that matter, each with a text that such a line must contain.
 _RELEVANT = {
     b'{"type":"task_started"': b'"phase":"apply"',
@@ -186,7 +186,7 @@ def _describe_task(
     key: str, task: _Task, action: PlannedAction | None, inputs: Sequence[str] | None
 ) -> ChangedTask:
     summary = SETTINGS_PREFIX + ", ".join(inputs) if inputs else _summarize(task.changes)
-    if not summary and task.module in _COMMAND_MODULES and action is None:
+    if not summary and task.module in COMMAND_MODULES and action is None:
         summary = "ran a command"
     described = ChangedTask(key, task.name or key, task.outcome or "interrupted", summary)
     return described._replace(action=action.key, action_name=action.name) if action else described

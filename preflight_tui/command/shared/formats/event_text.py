@@ -612,7 +612,7 @@ class TextView:
         status = {"ok": "ok", "cancelled": "cancelled"}.get(event.status, "failed")
         warnings = f"{pluralize(len(self._warnings), 'warning')}; " if self._warnings else ""
         # These fail a run although no target or task has failed.
-        loose_errors = len(self._results.loose_errors.lines()) + bool(event.error)
+        loose_errors = len(self._results.loose_errors.lines()) + (1 if event.error else 0)
         errors = f"{pluralize(loose_errors, 'error')}; " if loose_errors else ""
         decided = replace(event.tasks, ignored=event.tasks.ignored - self._waiting_tasks)
         decided = replace(decided, ok=decided.ok - self._held_back_tasks)
