@@ -18,7 +18,7 @@ from preflight_tui.command.shared.flags import add_output_flags, add_target_flag
 from preflight_tui.command.shared.formats.spreadsheet import print_csv
 from preflight_tui.command.shared.terminal.printing import print_error, print_json, terminal_width
 from preflight_tui.views.changes.entries import group_changes
-from preflight_tui.views.changes.entry_text import entry_lines, unlisted_apply_note
+from preflight_tui.views.changes.entry_text import entry_lines
 from preflight_tui.views.changes.lookup import ChangeLists
 
 _RUNS_ON_TERMINAL = 10  # without --since
@@ -66,6 +66,7 @@ def _print_changes(project: Path, lists: ChangeLists, args: Namespace) -> None:
     is_cut = is_text and sys.stdout.isatty() and not since
     limit = _RUNS_ON_TERMINAL + 1 if is_cut else None
     rows = lists.query(machines=machines, since=since, until=until, words=args.words, limit=limit)
+    note = lists.search_note(args.words, machines, since, until)
 
     if args.output == "json":
         print_json([_fields(row, row.at) for row in rows])
@@ -73,12 +74,14 @@ def _print_changes(project: Path, lists: ChangeLists, args: Namespace) -> None:
         print_csv(_COLUMNS, (_fields(row, datetime.fromisoformat(row.at)) for row in rows))
     elif rows:
         _print_entries(rows, is_cut=is_cut, is_search=bool(args.words))
+    elif note:
+        print_error("no name or path in the list matches")
     elif applies:
         print_error(f"no change matches; the list begins on {_first_day(applies)}")
     else:
         print_error("no changes yet: the list has only the applies that were run from here")
-    for change, names in lists.unlisted_applies(machines, since, until).items():
-        print_error(unlisted_apply_note(change, names))
+    if note:
+        print_error(note)
 
 
 def _print_entries(rows: Sequence[ChangeRow], *, is_cut: bool, is_search: bool) -> None:

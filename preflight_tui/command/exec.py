@@ -13,7 +13,7 @@ from preflight.events import Event, RunStarted, TargetFinished
 from preflight.events.warning_gate import warning_event
 from preflight.project.inventory.loader import find_project, select
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE, ad_hoc_playbook, implies_windows
-from preflight.records.run_folders import commands_folder, list_runs
+from preflight.records.run_folders import command_names, commands_folder, list_runs
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
 from preflight.system.terminal import stdin_has_data
@@ -115,8 +115,8 @@ def _watch_stdin(engine: Engine) -> None:
 
 
 def _remove_unused_playbooks(project: Path) -> None:
-    """Remove the playbooks of commands whose runs are gone, and so cannot be retried."""
-    used = {Path(run.started.path).name for run in list_runs(project) if run.started}
+    """Remove the playbooks of commands that never started, or whose runs were deleted by hand."""
+    used = command_names(list_runs(project))
     for path in commands_folder(project).glob("*.yml"):
         with suppress(OSError):
             if path.name not in used and time.time() - path.stat().st_mtime > _KEEP_UNUSED_S:

@@ -36,6 +36,7 @@ from preflight_tui.console.screens.help import HelpDialog
 from preflight_tui.console.trail import Place, Trail
 from preflight_tui.views.run_screens import unfinished
 from preflight_tui.views.run_screens.summary import exit_summary
+from preflight_tui.views.store import Changes
 from preflight_tui.views.text.parts import Parts
 
 if TYPE_CHECKING:
@@ -70,6 +71,7 @@ class ConsoleApp(RunConsole):
         """The run that gives the exit code: the last one started, or opened from home."""
         self._main_code = 0
         self._escape_stops_until = 0.0
+        self._due_diff: tuple[Path, str, str] | None = None  # a run, a target and a task
         self._visited: set[Path] = set()
         self._earlier_summaries: list[str] = []
 
@@ -150,6 +152,28 @@ class ConsoleApp(RunConsole):
         self.selection.select_target(target, task)
         self._go_on_to(folder, self.trail.current.screen if self.at_home and not target else tab)
         self._enter_run()
+
+    def show_diff(self, folder: Path, target: str, task: str) -> None:
+        self.show_run(folder, target, task=task)
+        self._due_diff = folder.absolute(), target, task
+        self.paint(None)
+
+    def paint(self, changes: Changes | None) -> None:
+        super().paint(changes)
+        if self._due_diff is not None:
+            self._open_due_diff(*self._due_diff)
+
+    def _open_due_diff(self, folder: Path, target: str, task: str) -> None:
+        """Open the diff once it was read, unless the operator has gone elsewhere meanwhile."""
+        if self.at_home or folder != self._open_folder or len(self.screen_stack) > 2:
+            self._due_diff = None
+            return
+        grid = self.store.grid
+        cell = grid.details.get((grid.locate(target)[0], grid.find_column(task)))
+        if self.over or (cell is not None and cell.changes):
+            self._due_diff = None
+            self.selection.select_target(target, task)
+            self.action_diff()
 
     def _go_on_to(self, folder: Path, screen: str, *, anew: bool = False) -> None:
         """Extend the trail. From home, or ``anew``, begin another."""

@@ -201,6 +201,9 @@ class Console(App[int]):
     def show_run(self, folder: Path, target: str = "", *, task: str = "", tab: str = "run") -> None:
         """Show a run, with ``target`` and ``task`` selected. The run that was open continues."""
 
+    def show_diff(self, folder: Path, target: str, task: str) -> None:
+        """Show a run, and above it the diff of ``task`` on ``target``."""
+
 
 def console(node: DOMNode) -> Console:
     """Return the application that a widget belongs to."""

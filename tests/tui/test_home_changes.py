@@ -12,6 +12,7 @@ import pytest
 from preflight.events.types import timestamp
 from preflight.history.changes.database import store_changes
 from preflight.history.changes.rows import Apply, ChangedTask, ChangeRow, database_path
+from preflight.records.last_seen import last_seen_path
 from preflight_tui.console.app import ConsoleApp
 from tests.support.command import preflight
 from tests.tui.harness import open_app
@@ -39,7 +40,7 @@ def store_days(project, count, name="Day {}"):
 async def test_a_change_is_found_and_opened_at_its_task(tmp_path):
     dest = f"{tmp_path}/{{{{ target.name }}}}"
     tasks = [
-        {"name": "Set the page", "file": {"dest": f"{dest}.html", "content": "x"}},
+        {"name": "Set the page", "file": {"dest": f"{dest}.html", "content": "new page"}},
         {"name": "Hang the poster", "file": {"dest": f"{dest}.png", "content": "x"}},
     ]
     Path("site.yml").write_text(json.dumps({"tasks": tasks}))
@@ -55,6 +56,8 @@ async def test_a_change_is_found_and_opened_at_its_task(tmp_path):
         await ui.press("enter")
         await ui.until(lambda: not ui.app.at_home and ui.app.selection.selected == "lobby")
         assert ui.app.store.grid.columns[ui.app.selection.column].name == "Set the page"
+        await ui.sees("+new page")
+        await ui.press("escape")
         await ui.press("escape")
         await ui.sees("Changes on all machines: PAGE")
         await ui.press("escape")
@@ -93,3 +96,18 @@ async def test_a_damaged_list_is_explained(tmp_path):
     async with open_app(ConsoleApp()) as ui:
         await ui.press("6")
         await ui.sees("See the note below", "damaged")
+
+
+async def test_a_search_shows_a_colleagues_apply(tmp_path):
+    store_days(tmp_path, 1)
+    change = {"user": "ben", "at": timestamp(), "playbook": "site.yml", "run_id": "theirs"}
+    last_seen_path(tmp_path).parent.mkdir(parents=True)
+    last_seen_path(tmp_path).write_text(json.dumps({"hall": {"last_change": change}}))
+    async with open_app(ConsoleApp()) as ui:
+        await ui.press("4", "6")
+        await ui.sees("Day 0")
+        await ui.press("slash", *"zz", "enter")
+        await ui.until(lambda: "Day 0" not in ui.text)
+        await ui.sees("unknown tasks", "site.yml by ben")
+        await ui.press("enter")
+        await ui.sees("That apply was run from elsewhere")

@@ -4,13 +4,17 @@ Runs, ``facts`` and ``screenshot`` record its time and error, the system, and th
 ``facts`` adds the facts, except for ``env`` and ``own``, which may contain secrets.
 
 The cache outlives the run records. Failing to read or write it never fails a command.
+
+The next apply replaces a machine's last-change file. So when a login finds an apply there that the
+cache does not have, that apply also gets a line in a second file, which the change list reads.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -59,6 +63,8 @@ class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     ``newer_commit`` is what the last check, apply or refresh has found. It may have been pulled
     since. ``unjudged`` is keyed by playbook. No record has that, since there may have been no run.
+
+    ``is_change_kept`` says that ``last_change`` is our own, or is among the found applies.
     """
 
     checked_at: str = ""
@@ -71,6 +77,7 @@ class Sighting(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     address: str = ""
     moved_at: str = ""
     last_change: LastChange | None = None
+    is_change_kept: bool = False
     newer_commit: NewerCommit | None = None
     unjudged: dict[str, Unjudged] = {}
     facts_at: str = ""
@@ -104,6 +111,37 @@ def read_last_seen(project: Path) -> dict[str, Sighting]:
         return {}
 
 
+def read_found_applies(project: Path) -> list[tuple[str, LastChange]]:
+    """Return the applies that logins have found in last-change files, each with its target.
+
+    An apply of this checkout is among them if it was killed, or was still running.
+    """
+    found = [
+        (target, sighting.last_change)
+        for target, sighting in read_last_seen(project).items()
+        if sighting.last_change and not sighting.is_change_kept
+    ]
+    decoder = msgspec.json.Decoder(tuple[str, LastChange])
+    with suppress(OSError):
+        for line in _found_applies_path(project).read_bytes().splitlines():
+            with suppress(msgspec.DecodeError, UnicodeDecodeError):
+                found.append(decoder.decode(line))
+    return list(dict.fromkeys(found))
+
+
+def _found_applies_path(project: Path) -> Path:
+    return last_seen_path(project).with_name("found-applies.ndjson")
+
+
+def _keep_new_applies(
+    project: Path, found: Sequence[tuple[str, LastChange]], sightings: Mapping[str, Sighting]
+) -> None:
+    kept = {(name, each.last_change) for name, each in sightings.items() if each.is_change_kept}
+    if lines := [msgspec.json.encode(pair) for pair in found if pair not in kept]:
+        with _found_applies_path(project).open("ab") as file:
+            file.write(b"\n".join([b"", *lines]))  # a full disk may have cut the last line
+
+
 class LastSeenRecorder:
     """Collects contacts in an event loop and saves them in batches. Also an event sink.
 
@@ -114,6 +152,7 @@ class LastSeenRecorder:
         self._project = project
         self.addresses = dict(addresses or {})
         self._unsaved: dict[str, dict[str, object]] = {}
+        self._found: list[tuple[str, LastChange]] = []  # since the last save
         self._timer: asyncio.TimerHandle | None = None
         self._compares_commits = False  # a one-off command or a health check does not
         self._newer_commits: dict[str, NewerCommit | None] = {}
@@ -141,7 +180,7 @@ class LastSeenRecorder:
 
     def _record_own_change(self, target: str, change: LastChange) -> None:
         """An apply that goes back replaces the newer commit, but only that of its own playbook."""
-        self.record_last_change(target, change)
+        self._update(target, last_change=change, is_change_kept=True)
         if (newer := self._newer_commits.get(target)) and newer.playbook == change.playbook:
             self._update(target, newer_commit=None)
 
@@ -166,7 +205,9 @@ class LastSeenRecorder:
 
     def record_last_change(self, target: str, change: LastChange | None) -> None:
         """Record what a target remembers. A machine that was installed anew remembers nothing."""
-        self._update(target, last_change=change)
+        self._update(target, last_change=change, is_change_kept=change is not None)
+        if change is not None:
+            self._found.append((target, change))
 
     def record_newer_commit(self, target: str, commit: NewerCommit | None) -> None:
         self._update(target, newer_commit=commit)
@@ -188,6 +229,7 @@ class LastSeenRecorder:
         if self._timer is not None:
             self._timer.cancel()
         updates, self._unsaved, self._timer = self._unsaved, {}, None
+        found, self._found = self._found, []
         if not updates or self._project is None:
             return
         path = last_seen_path(self._project)
@@ -195,6 +237,7 @@ class LastSeenRecorder:
             ensure_private_directory(path.parent)
             with file_lock(path.parent):
                 sightings = read_last_seen(self._project)
+                _keep_new_applies(self._project, found, sightings)
                 for target, fields in updates.items():
                     address, now = self.addresses.get(target, ""), str(fields.get("checked_at", ""))
                     previous = sightings.get(target, Sighting()).at(address, now)

@@ -12,7 +12,7 @@ import re
 import secrets
 import shutil
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 import msgspec
@@ -268,9 +268,22 @@ def prune(
     kept = {run.run_id for kind in kinds.values() for run in kind[: max(0, keep)]}
     kept |= {run.run_id for run in finished if is_needed(run)}
     kept |= _superseding([run for run in finished if _kind(run) in ("apply", "idle apply")], kept)
-    for run in finished:
-        if run.run_id not in kept:
-            shutil.rmtree(run.folder, ignore_errors=True)
+    pruned = [run for run in finished if run.run_id not in kept]
+    for run in pruned:
+        shutil.rmtree(run.folder, ignore_errors=True)
+    if names := command_names(pruned):  # their text may have a password
+        for name in names - command_names(list_runs(project)):
+            with contextlib.suppress(OSError):
+                (commands_folder(project) / name).unlink()
+
+
+def command_names(runs: Iterable[PastRun]) -> set[str]:
+    """Return the files in the commands' folder that some runs use. A retry shares its file.
+
+    Only the names count, because the project may have been moved since.
+    """
+    paths = (Path(run.started.path) for run in runs if run.started)
+    return {path.name for path in paths if path.parts[-3:-1] == commands_folder(Path()).parts}
 
 
 def _kind(run: PastRun) -> str:

@@ -16,7 +16,6 @@ from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.keys.table import Key, bindings, by_id
 from preflight_tui.views.changes.entries import Entry, group_changes
 from preflight_tui.views.changes.entry_table import EntryTable, entry_details
-from preflight_tui.views.changes.entry_text import unlisted_apply_note
 from preflight_tui.views.changes.lookup import ChangeLists
 from preflight_tui.views.text.parts import LazyLines, Parts
 from preflight_tui.views.text.sanitize import plain
@@ -52,11 +51,11 @@ def read_listing(project: Path, question: Question) -> Listing:
         rows = lists.query(
             machines=machines, words=question.search.split(), limit=question.run_count
         )
-        unlisted = lists.unlisted_applies(machines)
+        search_note = lists.search_note(question.search.split(), machines, "", "")
     except ConfigError as exc:
         return Listing([], [str(exc)])
     notes = [f"Changes may be missing from this list: {each}" for each in lists.problems]
-    notes += [unlisted_apply_note(change, names) for change, names in unlisted.items()]
+    notes += [search_note[0].upper() + search_note[1:]] if search_note else []
     has_more = len({row.apply for row in rows}) >= question.run_count
     return Listing(group_changes(rows), notes, has_more)
 
@@ -66,7 +65,7 @@ class ChangesScreen(HomeScreen):
 
     TAB = "changes"
     BINDINGS = bindings("changes")
-    HINTS: ClassVar = {"nav.open": "open the run", "home.find": "search"}
+    HINTS: ClassVar = {"nav.open": "diff", "home.find": "search"}
     DEFAULT_CSS = """
     ChangesScreen #list { height: 1fr; max-height: 100%; }
     ChangesScreen #detail { height: 40%; max-height: 12; }
@@ -133,7 +132,7 @@ class ChangesScreen(HomeScreen):
     def _empty_line(self) -> Parts:
         if self._listing is None:
             return [("Reading the changes…", "checking")]
-        if self._asked.search:
+        if self._asked.search and not self._listing.notes:
             hint = self.list_pane.hint("nav.back", "clears the search.", "muted")
             return [("No change matches. ", "muted"), hint]
         if self._listing.notes:
@@ -170,10 +169,12 @@ class ChangesScreen(HomeScreen):
         if (entry := self._entries.get(self.selected)) is None:
             return
         folder = self._record_of(entry.apply)
-        if folder is None or not folder.exists():
+        if entry.outcome == "unknown":
+            self.notify("That apply was run from elsewhere, so its record is not here.")
+        elif folder is None or not folder.exists():
             self.notify("The record of that run is no longer kept, so it cannot be opened.")
         else:
-            self.home.app.show_run(folder, entry.machines[0], task=entry.task)
+            self.home.app.show_diff(folder, entry.machines[0], entry.task)
 
     def action_changes(self) -> None:
         """Switch between the selected machines and the whole fleet."""

@@ -17,6 +17,7 @@ OUTCOME_NOTES: dict[Outcome, str] = {
     "failed": "failed after it began",
     "cancelled": "cancelled after it began",
     "interrupted": "its run died after it began",
+    "unknown": "",
 }
 
 

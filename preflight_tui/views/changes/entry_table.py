@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Sequence
 from datetime import datetime, tzinfo
@@ -17,6 +18,8 @@ _GAP = "  "
 _TIME_WIDTH = len("2027-01-31 14:05")
 _MAX_USER_WIDTH = 10
 _WIDE = 106  # from here on, the names of the machines get more room
+_FOLDERS = re.compile(r"((?:^|; )(?:removed|updated|added) |, )[^,;]*([/\\])(?=[^,;])")
+_FIRST_VERB = re.compile(r"^(?:removed|updated|added) ")
 
 
 class EntryTable:
@@ -45,8 +48,8 @@ class EntryTable:
                 "when": (_time(entry, self._zone), "muted"),
                 "by": (entry.apply.user, ""),
                 "on": (_machines(entry), ""),
-                "task": (_name(entry), "" if entry.outcome == "changed" else "failed"),
-                "change": (entry.summary, "muted"),
+                "task": (_name(entry), "failed" if OUTCOME_NOTES[entry.outcome] else ""),
+                "change": (_short_summary(entry.summary, self._widths["change"]), "muted"),
             }
         )
 
@@ -63,7 +66,7 @@ def entry_details(entry: Entry, zone: tzinfo | None, *, is_kept: bool) -> list[P
     when: Parts = [(_time(entry, zone), "")]
     if note := OUTCOME_NOTES[entry.outcome]:
         when.append((f"  {note}", "failed"))
-    record = "" if is_kept else "; its record is no longer kept"
+    record = "" if is_kept or entry.outcome == "unknown" else "; its record is no longer kept"
     return [
         label("when", when),
         label("apply", [(plain(describe_apply(entry.apply)), ""), (record, "muted")]),
@@ -72,12 +75,22 @@ def entry_details(entry: Entry, zone: tzinfo | None, *, is_kept: bool) -> list[P
     ]
 
 
+def _short_summary(summary: str, width: int) -> str:
+    """Leave out the folders, and then the first verb, so that the first file's name fits."""
+    text = one_line(summary)
+    if cell_width(text) <= width:
+        return text
+    text = _FOLDERS.sub(r"\1…\2", text)
+    first = re.split("(?<=[,;]) ", text)[0]
+    return text if cell_width(first) <= width else _FIRST_VERB.sub("", text)
+
+
 def _time(entry: Entry, zone: tzinfo | None) -> str:
     return f"{datetime.fromisoformat(entry.at).astimezone(zone):%Y-%m-%d %H:%M}"
 
 
 def _name(entry: Entry) -> str:
-    return entry.name if entry.outcome == "changed" else f"✗ {entry.name}"
+    return f"✗ {entry.name}" if OUTCOME_NOTES[entry.outcome] else entry.name
 
 
 def _machines(entry: Entry) -> str:

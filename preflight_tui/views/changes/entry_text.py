@@ -7,10 +7,9 @@ import textwrap
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from preflight.events import LastChange
 from preflight.history.changes.rows import Apply
 from preflight_tui.views.changes.entries import OUTCOME_NOTES, Entry
-from preflight_tui.views.text.commits import describe_last_change, short_commit
+from preflight_tui.views.text.commits import short_commit
 from preflight_tui.views.text.sanitize import one_line, plain
 from preflight_tui.views.text.wording import join_names
 
@@ -38,7 +37,7 @@ def entry_lines(entries: Sequence[Entry], width: int, *, is_search: bool) -> Ite
             at = _local(entry.at)
             time = f"{at:%H:%M}" if at.date() == day else f"{at:%Y-%m-%d %H:%M}"
             machines = join_names(entry.machines, sys.maxsize if is_whole else _MAX_MACHINES)
-            note = f"  ({OUTCOME_NOTES[entry.outcome]})" if entry.outcome != "changed" else ""
+            note = f"  ({OUTCOME_NOTES[entry.outcome]})" if OUTCOME_NOTES[entry.outcome] else ""
             yield f"  {time}  {one_line(entry.name)}  on {plain(machines)}{note}"
             yield from textwrap.wrap(
                 plain(entry.summary),
@@ -50,12 +49,6 @@ def entry_lines(entries: Sequence[Entry], width: int, *, is_search: bool) -> Ite
                 max_lines=None if is_search else _MAX_SUMMARY_LINES,
                 placeholder=" …",
             )
-
-
-def unlisted_apply_note(change: LastChange, machines: Sequence[str]) -> str:
-    """Say that the last-change file of some machines names an apply that the list lacks."""
-    names = join_names(machines, _MAX_MACHINES)
-    return plain(f"{names}: {describe_last_change(change)}. That apply is not in this list")
 
 
 def describe_apply(apply: Apply) -> str:

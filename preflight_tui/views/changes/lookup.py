@@ -7,14 +7,19 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from preflight.errors import ConfigError
-from preflight.events import LastChange
 from preflight.events.types import timestamp
 from preflight.history.changes.filling import NO_SQLITE, refresh_change_list
-from preflight.history.changes.rows import Apply, ChangeListError, ChangeRow
+from preflight.history.changes.rows import Apply, ChangedTask, ChangeListError, ChangeRow
 from preflight.history.past_runs import bundles_folder, is_own_project
-from preflight.records.last_seen import read_last_seen
+from preflight.records.last_seen import read_found_applies
 from preflight.records.run_folders import has_unreadable_runs, list_runs
 from preflight_tui.views.text.clock import parse_timestamp
+from preflight_tui.views.text.sanitize import plain
+from preflight_tui.views.text.wording import join_names
+
+_UNKNOWN_TASKS = ChangedTask(
+    "", "unknown tasks", "unknown", "applied from elsewhere, so its tasks are not known here"
+)
 
 
 class ChangeLists:
@@ -25,7 +30,6 @@ class ChangeLists:
     """
 
     def __init__(self, project: Path) -> None:
-        self._project = project
         self.folders = [project, *_bundle_folders(project)]
         self.problems = [problem for problem in map(refresh_change_list, self.folders) if problem]
         if has_unreadable_runs(project):
@@ -34,13 +38,16 @@ class ChangeLists:
             from preflight.history.changes.database import listed_applies  # imports sqlite3
 
             self.applies: list[Apply] = [a for each in self.folders for a in listed_applies(each)]
+        self._foreign_rows = _foreign_rows(project, self.applies)
+        self.applies += dict.fromkeys(row.apply for row in self._foreign_rows)
 
     def machines(self) -> set[str]:
         """Return the names of all machines that have a change."""
         from preflight.history.changes.database import listed_machines
 
         with _as_config_error():
-            return {name for folder in self.folders for name in listed_machines(folder)}
+            names = {name for folder in self.folders for name in listed_machines(folder)}
+        return names.union(row.machine for row in self._foreign_rows)
 
     def query(
         self,
@@ -51,37 +58,60 @@ class ChangeLists:
         words: Sequence[str] = (),
         limit: int | None = None,
     ) -> list[ChangeRow]:
-        """Return the rows that ``database.query_changes`` finds in each list, newest first."""
+        """Return the rows that ``database.query_changes`` finds in each list, newest first.
+
+        The applies of other checkouts match all ``words``, because they may have changed anything.
+        """
         from preflight.history.changes.database import query_changes
 
-        rows: list[ChangeRow] = []
+        wanted = None if machines is None else set(machines)
+        rows = [
+            row
+            for row in self._foreign_rows
+            if since <= row.at <= (until or "9") and (wanted is None or row.machine in wanted)
+        ]
         with _as_config_error():
             for folder in self.folders:
                 rows += query_changes(
                     folder, machines=machines, since=since, until=until, words=words, limit=limit
                 )
-        return sorted(rows, key=lambda row: row.at, reverse=True)
+        rows.sort(key=lambda row: row.at, reverse=True)
+        newest = set(list(dict.fromkeys(row.apply for row in rows))[:limit])
+        return [row for row in rows if row.apply in newest]
 
-    def unlisted_applies(
-        self, machines: Collection[str] | None, since: str = "", until: str = ""
-    ) -> dict[LastChange, list[str]]:
-        """Return the applies that only last-change files know, newest first, with their machines.
+    def search_note(
+        self, words: Sequence[str], machines: Collection[str] | None, since: str, until: str
+    ) -> str:
+        """Return why a search may have missed a path, or "" if it cannot have."""
+        if not words:
+            return ""
+        rows = self.query(machines=machines, since=since, until=until, words=["and ", " more"])
+        tasks = dict.fromkeys(
+            row.task.action_name or row.task.name
+            for row in rows
+            if row.task.lacks_paths and not row.task.matches(words)
+        )
+        if not tasks:
+            return ""
+        return plain(
+            "some entries have more paths than the list keeps, so this search may have missed a "
+            f"file. To see those entries, search for their task: {join_names(list(tasks), 3)}"
+        )
 
-        Those files are as they were at the last contact.
-        """
-        own = {(apply.run_id, apply.user) for apply in self.applies}
-        for past in list_runs(self._project):
-            if past.started:
-                own.add((past.run_id, past.started.by.rpartition("@")[0]))
-        unlisted: dict[LastChange, list[str]] = {}
-        for name, sighting in sorted(read_last_seen(self._project).items()):
-            change = sighting.last_change
-            if change is None or (change.run_id, change.user) in own:
-                continue
-            is_in_period = since <= timestamp(parse_timestamp(change.at)) <= (until or "9")
-            if is_in_period and (machines is None or name in machines):
-                unlisted.setdefault(change, []).append(name)
-        return dict(sorted(unlisted.items(), key=lambda pair: pair[0].at, reverse=True))
+
+def _foreign_rows(project: Path, listed: Sequence[Apply]) -> list[ChangeRow]:
+    """Return a row for each apply of another checkout that a machine's last-change file named."""
+    own = {(apply.run_id, apply.user) for apply in listed}
+    for past in list_runs(project):
+        if past.started:
+            own.add((past.run_id, past.started.by.rpartition("@")[0]))
+    rows: dict[tuple[str, str, str], ChangeRow] = {}  # a run may correct its own file
+    for machine, it in read_found_applies(project):
+        if (it.run_id, it.user) not in own:
+            at = timestamp(parse_timestamp(it.at))
+            apply = Apply(it.run_id, at, at, it.playbook, it.user, it.commit, it.has_edits)
+            rows[machine, it.run_id, at] = ChangeRow(at, machine, _UNKNOWN_TASKS, apply)
+    return list(rows.values())
 
 
 @contextmanager

@@ -128,18 +128,49 @@ def test_a_broken_list_fails_no_run_and_loses_no_record(project, fault):
     assert (records(project), runs(project)) == ({"three"}, ["three", "two", "one"])
 
 
-def test_a_colleagues_later_apply_is_mentioned(project):
+def test_a_colleagues_applies_stay_in_the_list(project, tmp_path_factory):
+    (project / "site.yml").write_text(PLAYBOOK.replace('"page-', f'"{project}/page-'))
+    clone = tmp_path_factory.mktemp("clone")
+    for name in ("site.yml", "preflight.yml"):
+        shutil.copy(project / name, clone)
+
+    def apply_as_ben(run_id):
+        env = environment(project, USER="ben", LOGNAME="ben")
+        flags = (f"-etext={run_id}", "--run-id", run_id, "-t", "lobby")
+        assert preflight(clone, "apply", "site.yml", *flags, env=env).code == 0
+
     apply(project, "mine")
-    seen = project / ".preflight/targets/last-seen.json"
-    sightings = json.loads(seen.read_text())
-    own = sightings["cafe"]["last_change"]
-    sightings["lobby"]["last_change"] = own | {"user": "ben", "run_id": "theirs"}
-    seen.write_text(json.dumps(sightings))
-    (note,) = preflight(project, "changes").err.splitlines()
-    assert note.startswith("lobby: last changed ")
-    assert " by ben," in note
-    assert preflight(project, "changes", "-t", "cafe").err == ""
-    assert " by ben," not in preflight(project, "changes", "--until", "1h").err
+    apply_as_ben("checked")
+    assert preflight(project, "check", "site.yml", "-etext=mine").code == 0
+    apply_as_ben("replaced")
+    apply(project, "last")
+
+    assert runs(project) == runs(project, "page") == ["last", "replaced", "checked", "mine"]
+    assert [(row["target"], row["user"], row["outcome"]) for row in rows(project, "absent")] == [
+        ("lobby", "ben", "unknown")
+    ] * 2
+    assert runs(project, "-t", "cafe") == ["last", "mine"]
+    assert runs(project, "--since", "checked") == ["last", "replaced"]
+    for output in ("text", "csv"):
+        shown = preflight(project, "changes", "--output", output).out
+        assert shown.count("its tasks are not known here") == 2
+    found = (project / ".preflight/targets/found-applies.ndjson").read_text()
+    assert len(found.split()) == 2  # our own applies are not in it
+
+
+def test_a_search_says_if_it_may_have_missed_a_path(project):
+    (project / "app").mkdir()
+    for number in range(60):
+        (project / "app" / f"f{number:02}.txt").touch()
+    task = {"name": "Web app", "sync": {"src": "app", "dest": f"{project}/copy"}}
+    (project / "site.yml").write_text(json.dumps({"tasks": [task]}))
+    apply(project, "one", "-t", "lobby")
+    missed = preflight(project, "changes", "f59.txt").err
+    assert "more paths than the list keeps" in missed
+    assert missed.endswith("Web app\n")
+    assert "no change matches" not in missed
+    assert runs(project, "f01.txt") == runs(project) == ["one"]
+    assert rows(project, "f59.txt", "-t", "cafe") == []
 
 
 def test_a_bundles_apply_is_listed_where_it_ran(project, tmp_path_factory):

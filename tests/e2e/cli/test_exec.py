@@ -79,3 +79,20 @@ def test_secret_in_the_command_is_neither_shown_nor_stored(project, secret):
     stored = [path.read_text("utf-8", "replace") for path in files]
     for text in (outcome.out, outcome.err, str(run.folder), *stored):
         assert [line for line in text.lower().splitlines() if "2027x" in line] == []
+
+
+def test_the_text_is_deleted_with_the_last_record_that_needs_it(project):
+    with (project / "preflight.yml").open("a") as config:
+        config.write("\nsettings: {keep_runs: 1}")
+
+    def texts():
+        return [path.read_text() for path in commands_folder(project).glob("*.yml")]
+
+    assert (
+        preflight(project, "exec", "-t", "a", "--run-id", "first", "--", "false hunter2").code == 1
+    )
+    assert preflight(project, "retry", "first").code == 1
+    assert "first" not in [run.run_id for run in list_runs(project)]
+    assert ["hunter2" in text for text in texts()] == [True]
+    assert preflight(project, "exec", "-t", "a", "--", "true").code == 0
+    assert ["hunter2" in text for text in texts()] == [False]

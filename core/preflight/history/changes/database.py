@@ -93,7 +93,6 @@ def query_changes(
     ``limit`` counts runs, so that a change on many machines is never cut in two.
     """
     wanted = None if machines is None else set(machines)
-    folded = [word.casefold() for word in words]
     until = until or "9"  # later than any time
     rows: list[ChangeRow] = []
     run_count = 0
@@ -108,7 +107,7 @@ def query_changes(
         for number, *columns in applies.fetchall():
             if run_count == limit:
                 break
-            apply, tasks = _apply(columns), _matching_tasks(db, number, folded)
+            apply, tasks = _apply(columns), _matching_tasks(db, number, words)
             if not tasks:
                 continue
             found = [
@@ -150,8 +149,7 @@ def _matching_tasks(
     query = f"SELECT id, {_TASK_COLUMNS} FROM tasks WHERE apply = ?"
     for number, key, name, outcome, summary, action, action_name in db.execute(query, (apply,)):
         task = ChangedTask(key, name, outcome, summary, action, action_name)
-        text = f"{task.action_name}\n{task.name}\n{task.summary}".casefold()
-        if all(word in text for word in words):
+        if task.matches(words):
             tasks[number] = task
     return tasks
 

@@ -21,7 +21,11 @@ from preflight.system.listing import first_few
 
 _DATE = re.compile(r"\d{4}-\d\d-\d\d(?P<time>[ T]\d\d:\d\d(?P<seconds>:\d\d)?(?P<rest>.*))?")
 _TICK = timedelta(microseconds=1)
-_FORMS = "a date such as 2027-01-31 or '2027-01-31 14:00', a duration such as 7d, or a run's ID"
+_SMALL_NUMBER = re.compile(r"[0-9]{1,3}")  # the random end of a run's ID has four digits
+_FORMS = (
+    "a date such as 2027-01-31 or '2027-01-31 14:00', a duration in d, h, m or s such as 7d or "
+    "12h, or a run's ID"
+)
 
 
 def run_ends(applies: Sequence[Apply], runs: Sequence[PastRun]) -> dict[str, str]:
@@ -79,6 +83,10 @@ def _seconds(text: str) -> float | None:
 def _run_end(flag: str, name: str, ends: dict[str, str]) -> datetime:
     if name in ends:
         matches = [name]
+    elif _SMALL_NUMBER.fullmatch(name):
+        raise ConfigError(
+            f"{flag} {name} has no unit: write {name}d for days, {name}h for hours, or a run's ID"
+        )
     elif name == LAST:
         matches = list(ends)[-1:]
     else:
@@ -90,4 +98,4 @@ def _run_end(flag: str, name: str, ends: dict[str, str]) -> datetime:
         return datetime.fromisoformat(ends[matches[0]])
     if GENERATED_ID.fullmatch(name):  # it changed nothing and was pruned, or was a colleague's
         return datetime.strptime(name[:15], "%Y%m%d-%H%M%S").replace(tzinfo=UTC)
-    raise ConfigError(f"{flag} {name!r} is no known run: write {_FORMS}")
+    raise ConfigError(f"{flag} {name!r} is not a date, a duration or a known run: write {_FORMS}")

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Literal, NamedTuple, TypeAlias
 
-Outcome: TypeAlias = Literal["changed", "failed", "cancelled", "interrupted"]
-"""How a task ended after it began to change something. ``interrupted`` means that its run died."""
+Outcome: TypeAlias = Literal["changed", "failed", "cancelled", "interrupted", "unknown"]
+"""How a task ended after it began to change something. ``interrupted`` means that its run died.
+
+``unknown`` stands for all tasks of an apply that only a machine's last-change file has named.
+"""
 
 SETTINGS_PREFIX = "set "
 """Begins a summary that names the inputs of a built-in action, instead of its generated files."""
@@ -50,6 +55,16 @@ class ChangedTask(NamedTuple):
     summary: str
     action: str = ""
     action_name: str = ""
+
+    def matches(self, words: Sequence[str]) -> bool:
+        """Return whether each word is a part of the names or the summary, in any case."""
+        text = f"{self.action_name}\n{self.name}\n{self.summary}".casefold()
+        return all(word.casefold() in text for word in words)
+
+    @property
+    def lacks_paths(self) -> bool:
+        """Whether the task has changed more paths than its summary names."""
+        return re.search(r"(^|; )and \d+ more$", self.summary) is not None
 
 
 class ChangeRow(NamedTuple):

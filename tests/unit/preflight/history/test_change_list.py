@@ -30,6 +30,7 @@ from preflight.history.changes.rows import database_path
 from preflight.history.target_history import summarize_runs
 from preflight.records.run_folders import list_runs, runs_folder
 from preflight_tui.views.changes.entries import group_changes
+from preflight_tui.views.changes.entry_table import EntryTable
 
 END = RunFinished(status="ok", tasks=Counts(), targets=TargetCounts(), exit_code=0)
 BEGUN = TaskStarted(target="a", task="slow", name="Slow", module="shell", index=1, phase="apply")
@@ -227,8 +228,11 @@ def test_a_date_is_a_whole_local_day_and_a_run_is_its_end(text, first, last):
 @pytest.mark.parametrize(
     ("since", "until", "error"),
     [
-        ("yesterday", None, "no known run: write a date"),
-        ("", None, "no known run"),
+        ("yesterday", None, "known run: write a date"),
+        ("", None, "known run"),
+        ("1", None, "--since 1 has no unit: write 1d"),
+        (None, "365", "--until 365 has no unit: write 365d"),
+        ("1w", None, "a duration in d, h, m or s such as 7d"),
         ("2027-02-30", None, "not a valid date"),
         ("job", None, "matches several runs"),
         ("1d", "7d", "swap the two values"),
@@ -237,3 +241,25 @@ def test_a_date_is_a_whole_local_day_and_a_run_is_its_end(text, first, last):
 def test_a_bad_period_is_explained(since, until, error):
     with pytest.raises(ConfigError, match=error):
         period(since, until, {"job-1": timestamp(), "job-2": timestamp()})
+
+
+def test_a_number_is_a_run_if_it_is_a_whole_id_or_its_random_end():
+    ends = {
+        "7": "2027-01-05T13:04:00.000000Z",
+        "20270105-130346-1234": "2027-01-06T13:04:00.000000Z",
+    }
+    assert period("7", "1234", ends) == (
+        "2027-01-05T13:04:00.000001Z",
+        "2027-01-06T13:04:00.000000Z",
+    )
+
+
+@pytest.mark.parametrize(
+    "folder", ["/srv/museum/screens/ground-floor/lobby/", "C:\\Program Files\\Museum\\Lobby\\"]
+)
+@pytest.mark.parametrize("name", ["Page", "Write the configuration of the screen"])
+def test_a_narrow_table_keeps_the_name_of_a_file(tmp_path, folder, name):
+    record(tmp_path, "one", changed(Change(path=f"{folder}kiosk.conf"), name=name), END)
+    entries = group_changes(listed(tmp_path))
+    row = EntryTable(entries, 76, None, has_machines=True).row(entries[0])
+    assert f"…{folder[-1]}kiosk.conf" in row[-1][0]
