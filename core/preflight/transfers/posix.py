@@ -175,6 +175,16 @@ remove_unless_filled() {{
   remove "$1" 2>/dev/null || [ -n "$(ls -A "$1/" 2>/dev/null)" ] || remove "$1"
 }}
 unlock() {{ [ -L "$1" ] || chmod u+w "$1" 2>/dev/null || :; }}
+# Takes the command, the mode and the names. Skips a name that has become a link since the listing.
+set_mode() {{
+  chmod=$1 mode=$2; shift 2
+  for name; do
+    [ -L "$name" ] || continue
+    for name; do [ -L "$name" ] || $chmod $mode "$name" || return; done
+    return
+  done
+  $chmod $mode "$@"
+}}
 move() {{ [ ! -d "$2" ] || die "$PWD/$2 has become a directory"; mv -f "$1" "$2"; }}
 move_here() {{
   for part; do [ ! -d "./${{part##*/}}" ] || die "$PWD/${{part##*/}} has become a directory"; done
@@ -560,10 +570,10 @@ def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
             move = "move" if _device(parent_of(name), dest) == dest.device else "move_across"
             yield from in_folder(f"{move} {paths}", name)
     # 5. Set the permissions of the folders, and of the files that keep their content.
-    for name, access in steps.access.items():
-        if name not in steps.moves:
-            yield from enter(name)
-            yield from _access_commands_in_place(access, quote_path(posixpath.basename(name)))
+    for access, names in _in_place_together(steps):
+        yield from enter(names[0])
+        paths = " ".join(quote_path(posixpath.basename(name)) for name in names)
+        yield from _access_commands_in_place(access, paths)
     # 6. Delete.
     for name in steps.removals:
         yield from in_folder("remove_unless_filled", name)
@@ -629,14 +639,30 @@ def _access_commands(access: Access, parts: str) -> Iterator[str]:
         yield f"! {keep_owner} || {chmod} {access.special_bits | access.mode:04o} {parts}"
 
 
-def _access_commands_in_place(access: Access, path: str) -> Iterator[str]:
-    """Set the owner and mode of an entry in the destination, without following a link."""
+def _in_place_together(steps: Commit) -> Iterator[tuple[Access, list[str]]]:
+    """Group the entries that are not moved, if they share a folder and get the same permissions.
+
+    The folders keep their order, because new permissions may close a folder to this account.
+    """
+    in_place = (name for name in steps.access if name not in steps.moves)
+    # The destination itself has the empty name, and is no sibling of its own entries.
+    for _, siblings in groupby(in_place, lambda name: (parent_of(name), bool(name))):
+        names_by_access: defaultdict[Access, list[str]] = defaultdict(list)
+        for name in siblings:
+            names_by_access[steps.access[name]].append(name)
+        for access, names in names_by_access.items():
+            for start in range(0, len(names), _MAX_ARGUMENTS):
+                yield access, names[start : start + _MAX_ARGUMENTS]
+
+
+def _access_commands_in_place(access: Access, paths: str) -> Iterator[str]:
+    """Set the owner and mode of entries in the destination, without following a link."""
     if access.owner:
-        yield f"chown -h {access.owner} {path}"
+        yield f"chown -h {access.owner} {paths}"
     elif access.old_owner:
-        yield f"chown -h {access.old_owner} {path} 2>/dev/null || :"
+        yield f"chown -h {access.old_owner} {paths} 2>/dev/null || :"
     if access.mode is not None:
-        yield f"[ -L {path} ] || {_chmod(access)} {access.mode:04o} {path}"
+        yield f"set_mode {_chmod(access)} {access.mode:04o} {paths}"
 
 
 def _chmod(access: Access) -> str:
