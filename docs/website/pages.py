@@ -17,7 +17,7 @@ _PICTURES = (".svg", ".png", ".jpg", ".gif", ".webp")
 _WEB_FONT = re.compile(rb',\s*url\("https://[^"]+"\) format\("\w+"\)')
 _LISTED = (".md", ".py", ".sh", ".ps1", ".cs", ".js", ".yml")
 # Zensical cannot rank a page lower, and these would push today's pages down in the results.
-_NOT_SEARCHED = ("source/", "start/upgrading.md", "start/older-upgrades.md")
+_NOT_SEARCHED = ("source/", "start/upgrading.md")
 
 
 def write_pages(docs: Path, output: Path) -> list[str]:

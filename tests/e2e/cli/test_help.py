@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.errors import Reason
+from preflight.errors import ConfigError, Reason
 from preflight.modules import BUILTINS
 from preflight.warnings import Warn
 from preflight_tui.command.help import run
@@ -237,18 +237,22 @@ def test_phrase_without_a_known_subject_finds_nothing(query: str) -> None:
     assert in_a_pipe(query) == ""
 
 
-def test_search_works_without_sqlite(monkeypatch) -> None:
+def test_without_sqlite_only_names_are_found(monkeypatch) -> None:
     monkeypatch.setitem(sys.modules, "sqlite3", None)
-    assert "Set a static IP address" in headings(in_a_pipe("static ip address"))[0]
+    with pytest.raises(ConfigError, match="this Python has no SQLite with full-text search"):
+        in_a_pipe("static ip address")
+    assert headings(in_a_pipe("ssh"))[0] == "Connect over SSH"
 
 
-def test_search_works_without_fts5(monkeypatch) -> None:
+def test_without_fts5_only_names_are_found(monkeypatch) -> None:
     class WithoutFts5(sqlite3.Connection):
         def execute(self, sql, *parameters):
             return super().execute(sql.replace("fts5", "missing_module"), *parameters)
 
     monkeypatch.setattr(sqlite3, "connect", WithoutFts5)
-    assert "Set a static IP address" in headings(in_a_pipe("static ip address"))[0]
+    with pytest.raises(ConfigError, match="this Python has no SQLite with full-text search"):
+        in_a_pipe("static ip address")
+    assert headings(in_a_pipe("ssh"))[0] == "Connect over SSH"
 
 
 @pytest.mark.parametrize(
@@ -297,18 +301,21 @@ def test_unknown_word_exits_1(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("query", ["old records", "plugin password"])
-def test_upgrade_steps_come_after_todays_pages(query: str) -> None:
-    is_old = [
-        section.page in ("upgrading", "older-upgrades")
+def test_upgrade_steps_and_then_internals_come_after_the_other_pages(query: str) -> None:
+    places = [
+        2 if section.path.startswith("internals/") else int(section.page == "upgrading")
         for section in search(query)
-        if not section.path.startswith("internals/")
     ]
-    assert set(is_old) == {False, True}
-    assert is_old == sorted(is_old)
+    assert set(places) == {0, 1, 2}
+    assert places == sorted(places)
 
 
 def test_number_of_a_release_opens_its_upgrade_steps() -> None:
-    assert headings(in_a_pipe("0.7.0"))[0].endswith("Upgrade to 0.7.0")
+    assert headings(in_a_pipe("0.17"))[0].endswith("Upgrade to 0.17.0")
+
+
+def test_number_of_an_earlier_release_points_to_the_changelog() -> None:
+    assert "CHANGELOG.md in preflight's source" in in_a_pipe("0.7.0")
 
 
 @pytest.mark.tier("full")

@@ -10,6 +10,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator
+from enum import IntEnum, auto
 from functools import cache
 from importlib.resources import files
 from importlib.resources.abc import Traversable
@@ -33,7 +34,15 @@ _BLOCK = re.compile(
     re.MULTILINE | re.VERBOSE,
 )
 _RELEASE = re.compile(r"\d+\.\d+(\.\d+)?")
-_UPGRADE_PAGES = ("upgrading", "older-upgrades")
+_UPGRADE_PAGE = "upgrading"
+
+
+class Audience(IntEnum):
+    """The readers of a section, in the order in which ``help`` lists their sections."""
+
+    USERS = auto()
+    UPGRADERS = auto()
+    CONTRIBUTORS = auto()
 
 
 class Block(NamedTuple):
@@ -95,9 +104,11 @@ class Section(NamedTuple):
         return names
 
     @property
-    def is_background(self) -> bool:
-        """Whether the section is about preflight's internals or its earlier releases."""
-        return self.path.startswith("internals/") or self.page in _UPGRADE_PAGES
+    def audience(self) -> Audience:
+        """The readers for whom the section is written."""
+        if self.path.startswith("internals/"):
+            return Audience.CONTRIBUTORS
+        return Audience.UPGRADERS if self.page == _UPGRADE_PAGE else Audience.USERS
 
     def contains(self, other: Section) -> bool:
         """Return whether ``other`` is this section or one of its subsections."""
@@ -192,7 +203,7 @@ def rows_named(name: str) -> list[Section]:
             tables[row.table_header] = f"{table}{row.text}\n"
         if tables:
             found.append(section._replace(text="\n".join(tables.values()).strip()))
-    return sorted(found, key=lambda section: section.is_background)
+    return sorted(found, key=lambda section: section.audience)
 
 
 def key_descriptions(name: str) -> dict[str, str]:
@@ -244,14 +255,19 @@ def _sections_named(name: str) -> list[Section]:
     """Return the sections with this name and their subsections. A page of that name is first."""
     named = [section for section in all_sections() if name in section.names]
     found = _with_subsections(named)
-    return sorted(found, key=lambda section: section.page != name.replace(" ", "-"))
+    page = name.replace(" ", "-")
+    return sorted(found, key=lambda section: (section.page != page, section.audience))
 
 
 def _upgrade_steps(release: str) -> list[Section]:
-    """Return the steps for upgrading to a release, such as 0.7.0 or 0.7."""
+    """Return the steps for upgrading to a release, such as 0.17.0 or 0.17.
+
+    For a release without steps in the manual, return the section that points to the changelog.
+    """
     number = re.compile(rf"\bto {re.escape(release)}\b")
-    upgrades = [section for section in all_sections() if section.page in _UPGRADE_PAGES]
-    return _with_subsections([section for section in upgrades if number.search(section.titles[-1])])
+    upgrades = [section for section in all_sections() if section.page == _UPGRADE_PAGE]
+    steps = [section for section in upgrades if number.search(section.titles[-1])]
+    return _with_subsections(steps) or _sections_named("earlier releases")
 
 
 def _with_subsections(parents: list[Section]) -> list[Section]:
@@ -261,7 +277,7 @@ def _with_subsections(parents: list[Section]) -> list[Section]:
 def _is_in_a_heading(word: str) -> bool:
     """Return whether a heading for users has the word. Headings about code do not count."""
     pattern = re.compile(rf"\b{word}s?\b", re.IGNORECASE)
-    headings = [section.titles[-1] for section in all_sections() if not section.is_background]
+    headings = [each.titles[-1] for each in all_sections() if each.audience is Audience.USERS]
     return any(pattern.search(heading) for heading in headings if "`" not in heading)
 
 

@@ -13,13 +13,24 @@ import re
 from collections.abc import Sequence
 from contextlib import closing
 from itertools import islice, pairwise
+from typing import TYPE_CHECKING
 
+from preflight.errors import ConfigError
 from preflight_tui.command.shared.docs.manual import (
     Block,
     Section,
     all_sections,
     pages,
     without_links,
+)
+
+if TYPE_CHECKING:
+    from sqlite3 import Connection
+
+_NO_SEARCH = (
+    "cannot search the manual, because this Python has no SQLite with full-text search (FTS5). "
+    "Open a page by its name, which `preflight help` lists, or install preflight with another "
+    "Python: uv tool install --reinstall --managed-python ."
 )
 
 _CONTEXT_WEIGHT = 0.5
@@ -62,7 +73,7 @@ _MANUALS_WORD = {
 def search(query: str) -> list[Section]:
     """Return the sections that have a word of the query, with the best first.
 
-    Sections about preflight's internals or its earlier releases come after all others.
+    The upgrade steps come after the other pages for users, and the pages for contributors are last.
     """
     terms = _terms(query)
     sections = [section for section in all_sections() if section.text]
@@ -85,7 +96,7 @@ def search(query: str) -> list[Section]:
         score += _CONTEXT_WEIGHT * context_scores[index] + _BLOCK_WEIGHT * block_scores[index]
         if score > 0:
             scores[section] = score * _factor(section, query)
-    return sorted(scores, key=lambda section: (section.is_background, -scores[section]))
+    return sorted(scores, key=lambda section: (section.audience, -scores[section]))
 
 
 def best_block(section: Section, query: str) -> Block:
@@ -147,32 +158,28 @@ def _searchable(markdown: str) -> str:
 
 
 def _scores(terms: list[str], texts: Sequence[str]) -> list[float]:
-    """Return a score for each text, which is 0 if the text has none of the terms."""
+    """Score each text by the stems of the terms. A text with none of the terms scores 0."""
     if not terms:
         return [0.0] * len(texts)
-    searchable = [_searchable(text) for text in texts]
-    scores = _bm25_scores(terms, searchable)
-    if scores is not None:
-        return scores
-    # Without FTS5, count the terms that each text has.
-    return [len(set(terms).intersection(_words(text))) for text in searchable]
-
-
-def _bm25_scores(terms: list[str], texts: list[str]) -> list[float] | None:
-    """Score the texts by the stems of the terms. Return None if this Python has no FTS5.
-
-    The usual builds of Python have FTS5, but both it and ``sqlite3`` are optional.
-    """
-    try:
-        import sqlite3
-    except ImportError:
-        return None
-    with closing(sqlite3.connect(":memory:")) as index:
-        try:
-            index.execute("CREATE VIRTUAL TABLE texts USING fts5(text, tokenize=porter)")
-        except sqlite3.OperationalError:
-            return None
-        index.executemany("INSERT INTO texts (rowid, text) VALUES (?, ?)", enumerate(texts))
+    with closing(_new_index()) as index:
+        rows = enumerate(map(_searchable, texts))
+        index.executemany("INSERT INTO texts (rowid, text) VALUES (?, ?)", rows)
         any_term = " OR ".join(f'"{term}"' for term in terms)
         matches = dict(index.execute("SELECT rowid, -bm25(texts) FROM texts(?)", (any_term,)))
     return [matches.get(number, 0.0) for number in range(len(texts))]
+
+
+def _new_index() -> Connection:
+    """Return a database with the empty full-text table ``texts``."""
+    # SQLite and its FTS5 are optional parts of Python, and only a search needs them.
+    try:
+        import sqlite3
+    except ImportError:
+        raise ConfigError(_NO_SEARCH) from None
+    index = sqlite3.connect(":memory:")
+    try:
+        index.execute("CREATE VIRTUAL TABLE texts USING fts5(text, tokenize=porter)")
+    except sqlite3.OperationalError:
+        index.close()
+        raise ConfigError(_NO_SEARCH) from None
+    return index
