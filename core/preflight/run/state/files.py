@@ -86,17 +86,46 @@ class StatePaths(msgspec.Struct, frozen=True):
         return self.folder / name
 
 
+class StateFile:
+    """A state file that a run reads and writes repeatedly, possibly for each task.
+
+    Every read goes to the disk, because another run may have written the file. Decoding takes most
+    of the time, so it is skipped if the bytes are those that were last read or written.
+    """
+
+    def __init__(self, path: Path, target: str, digests: Digests) -> None:
+        self.path = path
+        self._target = target
+        self._digests = digests
+        self._last: tuple[bytes, PlaybookState] | None = None  # one value, since threads share it
+
+    def read(self) -> PlaybookState:
+        """Return the stored state; see :func:`read_state`. The caller must not change it."""
+        try:
+            data = read_limited(self.path)
+        except FileNotFoundError:
+            return PlaybookState(version=VERSION, target=self._target)
+        except OSError as exc:
+            raise ConfigError(f"{self.path}: {exc.strerror or exc}") from exc
+        last = self._last
+        if last is None or last[0] != data:
+            last = self._last = data, _decode(data, self.path, self._target, self._digests)
+        return last[1]
+
+    def write(self, state: PlaybookState) -> None:
+        """Replace the stored state; see :func:`write_state`."""
+        self._last = write_state(self.path, state), state
+
+
 def read_state(path: Path, target: str, digests: Digests) -> PlaybookState:
     """Read a state file. A missing file yields an empty state.
 
     Raises :class:`ConfigError` if the file is damaged or belongs to another target.
     """
-    try:
-        data = read_limited(path)
-    except FileNotFoundError:
-        return PlaybookState(version=VERSION, target=target)
-    except OSError as exc:
-        raise ConfigError(f"{path}: {exc.strerror or exc}") from exc
+    return StateFile(path, target, digests).read()
+
+
+def _decode(data: bytes, path: Path, target: str, digests: Digests) -> PlaybookState:
     try:
         version = msgspec.json.decode(data, type=_Header).version
         if not version:  # never overwrite an unrelated file
@@ -137,14 +166,18 @@ def lock_state(path: Path) -> Generator[None]:
         yield
 
 
-def write_state(path: Path, state: PlaybookState) -> None:
-    """Write a state atomically, and durably if it has unfinished work. Raises ``OSError``."""
+def write_state(path: Path, state: PlaybookState) -> bytes:
+    """Write a state atomically, and durably if it has unfinished work. Return the file's content.
+
+    Raises ``OSError``.
+    """
     data = msgspec.json.format(msgspec.json.encode(state, order="deterministic")) + b"\n"
     partial = any(task.partial for task in state.tasks.values())
     durable = bool(state.triggers or state.in_progress or partial)
     atomic_write(path, data, durable=durable)
     if durable:
         sync_directory(path.parent.parent)  # the target's folder may be new
+    return data
 
 
 def _list_folder(folder: Path) -> list[str]:

@@ -18,7 +18,7 @@ from preflight.errors import ConfigError
 from preflight.notes.storage import Due
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state.digests import Digests
-from preflight.run.state.files import VERSION, StatePaths, lock_state, read_state, write_state
+from preflight.run.state.files import VERSION, StateFile, StatePaths, lock_state
 from preflight.run.state.half_made import HalfMadePaths
 from preflight.run.state.model import (
     PlaybookState,
@@ -70,11 +70,22 @@ class StateMerger:
         self._others = others
         self._definitions = definitions
         self.done_elsewhere: dict[str, set[Due]] = {}  # by target
+        self._open_files: dict[str, StateFile] = {}  # by target
+
+    def _file(self, target: str) -> StateFile:
+        if (file := self._open_files.get(target)) is None:
+            path = self._paths.of(target, self._playbook)
+            file = self._open_files[target] = StateFile(path, target, self._digests)
+        return file
+
+    def close(self, target: str) -> None:
+        """Free the memory that a finished target's state takes."""
+        self._open_files.pop(target, None)
 
     def read(self, target: str) -> PlaybookState:
         """Return the stored state. Raises :class:`ConfigError`."""
-        path = self._paths.of(target, self._playbook)
-        state = read_state(path, target, self._digests)
+        file = self._file(target)
+        path, state = file.path, file.read()
         if state.playbook not in ("", self._playbook):
             raise ConfigError(f"{path} holds the state of {state.playbook}: specify another file")
         return state
@@ -91,7 +102,7 @@ class StateMerger:
         This may run in a thread. Progress is copied under the file lock, so the last write
         always has the newest.
         """
-        path = self._paths.of(target, self._playbook)
+        path = self._file(target).path
         try:
             with lock_state(path):
                 return WriteOutcome(warnings=self._update(target, progress, handler_to_adopt))
@@ -115,7 +126,7 @@ class StateMerger:
             progress.adopt(handler_to_adopt, foreign)
         taken_marks = progress.taken_over()  # before the merge, which must include them
 
-        write_state(self._paths.of(target, self._playbook), self._merge(stored, progress, foreign))
+        self._file(target).write(self._merge(stored, progress, foreign))
 
         # Other playbooks give up their work only now, so that a crash cannot lose it.
         for other in previous_holders:

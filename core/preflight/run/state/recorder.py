@@ -143,10 +143,12 @@ class StateRecorder:
             self._update_triggers(event)
             self._finish_task(event)
             self._foresee(event.target)
-        elif isinstance(event, TargetFinished) and event.target in self._progress:
-            self._progress[event.target].finished = True
-            self._save(event.target)
-            del self._progress[event.target]
+        elif isinstance(event, TargetFinished):
+            if event.target in self._progress:
+                self._progress[event.target].finished = True
+                self._save(event.target)
+                del self._progress[event.target]
+            self._files.close(event.target)
 
     def foreseen_errors(self, targets: Sequence[str], policy: WarningPolicy) -> list[NamedWarning]:
         """Return the warnings about what a run would forget, if they are errors."""

@@ -441,3 +441,19 @@ async def test_another_run_does_not_clear_the_mark_of_a_running_command(tmp_path
     other.finish("setup", "ok")
     other.end()
     assert "setup" in await Run(tmp_path).unfinished()
+
+
+async def test_run_decodes_the_state_only_after_another_run_has_written_it(tmp_path, monkeypatch):
+    decoded, decode = [], files._decode
+    monkeypatch.setattr(files, "_decode", lambda *args: decoded.append(args) or decode(*args))
+    run = Run(tmp_path, alive=["other"])
+    for _ in range(20):
+        await run.apply("setup")
+        assert not await run.is_due()
+    assert len(decoded) == 0
+
+    await Run(tmp_path, name="other").begin("conf")
+    decoded.clear()
+    await run.apply("setup")
+    assert len(decoded) == 1
+    assert run.stored_due == ["restart"]
