@@ -41,6 +41,8 @@ trap 'echo saving; : >unsaved; exit' TERM
 while :; do sleep 600 & wait; done
 """.encode()
 
+SAVE_EDITS = ("--ignore-warning", "app_edits_saved")
+
 
 class Exhibit(Kiosk):
     def __init__(self, folder):
@@ -182,7 +184,8 @@ def test_deploy_update_and_go_back(exhibit, build):
     write_tree(exhibit.dest, data | {"-it's mine": b"drawing"})
 
     exhibit.build("1", build, old=b"", settings=b"default")
-    assert "/srv/it's a show.saved" in exhibit.deploy(**inputs)
+    assert "/srv/it's a show.saved" in exhibit.deploy(code=1, **inputs)
+    exhibit.deploy(*SAVE_EDITS, **inputs)
     (saved,) = exhibit.saved.iterdir()
     files = {name: content for name, content in read_tree(saved).items() if content is not None}
     assert files == data
@@ -433,14 +436,14 @@ def test_failures_leave_the_app_running(exhibit):
     assert "unless the new build brings it" in exhibit.deploy(verb="check", command="strat")
     (exhibit.dest / "app").write_bytes(APP + b"# mine")
     exhibit.saved.symlink_to("home")
-    assert "replaced by a link" in exhibit.deploy(code=1)
+    assert "replaced by a link" in exhibit.deploy(*SAVE_EDITS, code=1)
     exhibit.has_run("1 1")
     assert (exhibit.dest / "app").read_bytes() == APP + b"# mine"
     exhibit.saved.unlink()
     exhibit.program(
         "mv", 'case "$* " in */version\\ *) echo I/O error >&2; exit 1; esac; exec /bin/mv "$@"'
     )
-    assert "I/O error" in exhibit.deploy(code=1)
+    assert "I/O error" in exhibit.deploy(*SAVE_EDITS, code=1)
     exhibit.has_run("1 1 1")
 
     exhibit.control("hold", "show")  # and then the controller is lost
@@ -948,6 +951,10 @@ def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
     try:
         exhibit.has_run("1")
         (exhibit.folder / "build/version").write_text("2")
+        refusal = exhibit.deploy(code=1)
+        assert "the folder's first deploy" in refusal and "add keep" not in refusal
+        assert copy.poll() is None
+        exhibit.create({"preflight.yml": "warnings: {app_edits_saved: warn}"})
         output = exhibit.deploy("-v")
         exhibit.has_run("1 2")
     finally:

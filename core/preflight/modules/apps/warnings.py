@@ -18,10 +18,20 @@ _MAX_NAMED = 10
 
 
 def saving_warning(
-    verb: str, names: Sequence[str], root: str, *, replaces: bool, can_keep: bool
+    verb: str, names: Sequence[str], root: str, *, replaces: bool, can_keep: bool, is_first: bool
 ) -> NamedWarning:
-    """``can_keep`` says whether the task has the param or input ``keep``."""
+    """``can_keep`` says whether the task has the param or input ``keep``.
+
+    If the deploy ``is_first``, the files may as well be an older build that was copied by hand.
+    """
     loss = ", in place of older copies" if replaces else ""
+    if is_first:
+        fix = "list under keep" if can_keep else "copy into the source"
+        return Warn.APP_EDITS_SAVED.saying(
+            f"this is the folder's first deploy, and files that differ from the build {verb} to "
+            f"{root}{loss}: {_some(names)}; that is right for an older version of the app, but "
+            f"first {fix} any that hold the machine's own settings or data"
+        )
     fix = "copy into the source those that should stay"
     if can_keep:
         patterns = [f"/{glob.escape(name)}" for name in names[:_MAX_NAMED]]

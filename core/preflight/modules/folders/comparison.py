@@ -280,8 +280,13 @@ async def plan_saving(now: Comparison, plan: SyncPlan, ctx: TaskContext) -> Back
         is_stopped = ctx.dry_run or ctx.run.warning_gate.policy.is_error(Warn.APP_EDITS_SAVED)
         verb = "would move" if is_stopped else "move"
         can_keep = ctx.builtin_inputs is None or "keep" in ctx.builtin_inputs
+        is_first = now.installed is not None and now.installed.is_empty
         replaces = bool(saved.older_copies)
-        ctx.warn(saving_warning(verb, edits, saved.root, replaces=replaces, can_keep=can_keep))
+        ctx.warn(
+            saving_warning(
+                verb, edits, saved.root, replaces=replaces, can_keep=can_keep, is_first=is_first
+            )
+        )
     return saved
 
 
