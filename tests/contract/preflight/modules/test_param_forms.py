@@ -82,6 +82,7 @@ class Project:
         config = {
             "inventory": {"hosts": [{"name": "any", "address": "127.0.0.1"}]},
             "secrets": {"identity": "key.txt", "entries": entries},
+            "warnings": {"readable_secret": "warn"},  # every sample value is also a secret
         }
         (folder / "preflight.yml").write_text(json.dumps(config))
         (folder / "values.json").write_text(json.dumps(self.values))
