@@ -9,6 +9,8 @@ the results of an earlier batch, or in the *next checks*, which have travelled w
 - All, if the task was skipped, or needed nothing but a batchable check.
 - After a change: the checks that travelled with it, and the results outside its
   :attr:`CheckResult.footprint`. In practice, those are new files, new folders and registry values.
+- After a handler that a dry run only reports: the results that do not depend on which changes the
+  dry run has left unapplied.
 - None after anything else, such as a wait, a user's ``read_only`` command or a failure. A barrier
   discards them before it starts.
 
@@ -29,7 +31,7 @@ other terms of this file:
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import chain, islice
 
@@ -79,7 +81,10 @@ class CheckPrefetcher:
         self._plan = plan
         self._prefetched: dict[int, list[CheckResult]] = {}  # by task, one for each item
         self._postponed: set[int] = set()  # tasks that the last batch could not check at all
+        # The tasks whose results may no longer hold once a dry run leaves another change unapplied.
+        self._depend_on_unapplied: set[int] = set()
         self._resolved = resolved or {}
+        self._is_apply = not (context.dry_run or context.only_checks)
         # The keys of the tasks that register a result, and have not ended yet.
         self._awaited_results = {spec.key for spec in plan.tasks if spec.register}
         self._due_commands: set[int] = set()  # as earlier checks found them; only a forecast
@@ -104,10 +109,13 @@ class CheckPrefetcher:
         ``ok``, and after a task with ``barrier``, even if it was skipped. A change or a failure in
         an apply discards them too, with one exception: if the task only created a file or folder,
         or set registry values, the checks that found other such work stay valid.
+
+        A handler that a dry run only reports has not run. It does add to the unapplied changes, so
+        the checks that depend on those are repeated.
         """
-        spec, context = self._plan.tasks[index], self._context
+        spec = self._plan.tasks[index]
         self._awaited_results.discard(spec.key)
-        is_apply = not (context.dry_run or context.only_checks)
+        is_apply = self._is_apply
         # A failed or cancelled task may have changed anything.
         if is_apply and status not in ("ok", "changed", "skipped"):
             self.invalidate()
@@ -115,6 +123,9 @@ class CheckPrefetcher:
             if status != "changed":  # somebody else may have made the change, and others with it
                 self._footprints.clear()
             self.invalidate(index)
+        elif task_run.has_started and self._is_reported_handler(spec):
+            for position in self._depend_on_unapplied:
+                self._prefetched.pop(position, None)
         elif task_run.has_started and (
             not self._is_batchable(spec) or (spec.on_change and is_apply)
         ):
@@ -213,6 +224,8 @@ class CheckPrefetcher:
             self._used += 1
         elif index in self._postponed:
             outcomes = [await check_alone(prepared) for prepared in batch]
+        elif self._has_results_after(index) and self._is_reported_handler(self._plan.tasks[index]):
+            outcomes = await check_batch(batch) if len(batch) > 1 else None
         else:
             outcomes = await self._check_with_upcoming(index, batch)
         if outcomes and len(results := _results(outcomes)) == len(batch):
@@ -227,10 +240,9 @@ class CheckPrefetcher:
         Without an answer, the step begins a new batch, unless later tasks already have results that
         a new batch would discard.
         """
-        is_passed = any(position > index for position in self._prefetched)
         if fetched:
             self._used += 1
-        elif not is_passed:
+        elif not self._has_results_after(index):
             fetched = await self._check_with_upcoming(index, [only_fetching(prepared)]) or []
         if answers := _results(fetched):
             return await check_with_answer(prepared, *answers)
@@ -246,6 +258,7 @@ class CheckPrefetcher:
         """
         self._prefetched.clear()
         self._postponed.clear()
+        self._depend_on_unapplied.clear()
         self._used = 0
         upcoming, ctx = self._batched_with(index, batch), batch[0].ctx
         self._batch_size = min(self._max_batch_size, self._batch_size * 4 + _MIN_BATCH)
@@ -256,7 +269,8 @@ class CheckPrefetcher:
         noisy: set[int] = set()
         checks = list(batch)
         for position, ahead in upcoming.items():
-            checks += (check.quiet(partial(_note, noisy, position)) for check in ahead)
+            on_message = partial(_note, noisy, position)
+            checks += (self._watched(position, check.quiet(on_message)) for check in ahead)
         if len(checks) == 1 and known is None:
             return None
         if (outcomes := await check_batch(checks, known)) is None:
@@ -278,6 +292,18 @@ class CheckPrefetcher:
                 self._prefetched[position] = results
             follows_command = self._is_due(position, results)
         return outcomes[: len(batch)]
+
+    def _watched(self, position: int, check: PreparedCheck) -> PreparedCheck:
+        """Return a check that notes whether its result depends on the unapplied changes.
+
+        Most checks only ask whether there are any. Once there are some, that answer stays the same.
+        """
+        note = partial(self._depend_on_unapplied.add, position)
+        if not check.ctx.unapplied:
+            note()
+            return check
+        unapplied = _WatchedChanges(check.ctx.unapplied, note)
+        return replace(check, ctx=replace(check.ctx, unapplied=unapplied))
 
     def _batched_with(
         self, index: int, own: Sequence[PreparedCheck]
@@ -313,7 +339,7 @@ class CheckPrefetcher:
             spec = self._plan.tasks[position]
             if spec.barrier:  # even one that this target skips
                 return
-            # If an on_change task does run, it discards all answers.
+            # If a handler is triggered, ``task_ended`` decides which answers outlast it.
             if spec.key in self._plan.skipped_by_tag or spec.on_change:
                 continue
 
@@ -365,10 +391,45 @@ class CheckPrefetcher:
     def _has_its_results(self, spec: TaskSpec) -> bool:
         return self._awaited_results.isdisjoint(spec.reads)
 
+    def _has_results_after(self, index: int) -> bool:
+        return any(position > index for position in self._prefetched)
+
+    def _is_reported_handler(self, spec: TaskSpec) -> bool:
+        """Return whether a dry run reports this handler without running or waiting for anything.
+
+        That holds if its check is batchable. A command without a guard does even less than one that
+        tests a path, so it is judged as one. A dry run never retries, and a timeout is no wait.
+        """
+        if self._is_apply or not spec.on_change:
+            return False
+        params = dict(spec.params)
+        if guard_path_param := self._context.module_inputs(spec.module).guard_path_param:
+            params[guard_path_param] = "/"
+        return self._is_batchable(replace(spec, params=params, retries=0, timeout=None))
+
     def _is_batchable(self, spec: TaskSpec) -> bool:
         lacks_results = spec.check_ahead is not True and not self._has_its_results(spec)
         must_wait = spec.barrier or spec.throttle or lacks_results
         return spec.timeout is None and not must_wait and can_batch(spec, self._context)
+
+
+class _WatchedChanges(Collection[Touch]):
+    """The unapplied changes of a dry run. Calls ``on_read`` if a check asks which they are."""
+
+    def __init__(self, changes: Collection[Touch], on_read: Callable[[], None]) -> None:
+        self._changes = changes
+        self._on_read = on_read
+
+    def __len__(self) -> int:
+        return len(self._changes)
+
+    def __iter__(self) -> Iterator[Touch]:
+        self._on_read()
+        return iter(self._changes)
+
+    def __contains__(self, change: object) -> bool:
+        self._on_read()
+        return change in self._changes
 
 
 def _results(outcomes: Iterable[Outcome]) -> list[CheckResult]:

@@ -472,3 +472,83 @@ def test_mark_of_an_own_guard_voids_no_stored_digest(exempt):
     plain = TaskSpec(key="a", name="a", module="shell", params={})
     marked = structs.replace(plain, check_ahead=True)
     assert significant_fields(marked, exempt) == significant_fields(plain, exempt)
+
+
+def with_handlers(folder: Path, count: int, handler: dict[str, object]) -> list[dict[str, object]]:
+    """Return tasks for ``count`` outdated files, each followed by its handler."""
+    tasks: list[dict[str, object]] = []
+    for number in range(count):
+        (folder / str(number)).write_text("old")
+        tasks += [
+            file_task(folder / str(number), "new"),
+            handler | {"on_change": [str(len(tasks))]},
+        ]
+    return tasks
+
+
+@pytest.mark.parametrize(
+    ("handler", "own_scripts"),
+    [
+        ({"shell": {"cmd": "false"}}, 0),
+        ({"shell": {"cmd": "false"}, "for_each": [1, 2], "timeout": 600}, 0),
+        ({"shell": {"cmd": "false", "creates": "/no/such/path"}}, 1),
+        ({"shell": {"cmd": "false", "creates": "/no/such/{{ item }}"}, "for_each": [1, 2]}, 1),
+    ],
+)
+async def test_dry_run_keeps_results_past_a_handler_that_it_only_reports(
+    tmp_path, monkeypatch, handler, own_scripts
+):
+    """The first batch is sent twice, because it could not know that changes are pending."""
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    target, tasks = CountedTarget(), with_handlers(tmp_path, 12, handler)
+    finished = await run_tasks(target, tmp_path, *tasks, dry_run=True)
+    assert [event.status for event in finished] == ["changed"] * 24
+    assert sum(f"{tmp_path}/11" in script for script in target.scripts) == 2
+    assert target.exec_count - 1 == 2 + 12 * own_scripts
+
+
+async def status_after_handler(folder: Path, handler: dict[str, object], *, dry_run: bool) -> str:
+    """Return the status of a file that is put right after its prefetch, as the handler ends."""
+    last = folder / "last"
+    last.write_text("old")
+    tasks = with_handlers(folder, 2, {"shell": {"cmd": "true"}})
+    tasks[-1] = handler | {"on_change": ["2"]}
+
+    def repair(event) -> None:
+        if isinstance(event, TaskFinished) and event.task == "3":
+            last.write_text("new")
+
+    tasks.append(file_task(last, "new"))
+    finished = await run_tasks(CountedTarget(), folder, *tasks, dry_run=dry_run, sink=repair)
+    assert finished[3].status in ("ok", "changed")
+    return finished[-1].status
+
+
+@pytest.mark.parametrize(
+    "handler",
+    [
+        {"shell": {"cmd": "true"}, "read_only": True},
+        {"shell": {"cmd": "true", "unless": ["false"]}},
+        {"shell": {"cmd": "true"}, "barrier": True},
+        {"wait": {"condition": "file_exists", "target": "/"}},
+    ],
+    ids=["read_only", "unless", "barrier", "wait"],
+)
+async def test_handler_that_runs_or_waits_in_a_dry_run_discards_the_results(tmp_path, handler):
+    assert await status_after_handler(tmp_path, handler, dry_run=True) == "ok"
+
+
+@pytest.mark.parametrize(("dry_run", "status"), [(True, "changed"), (False, "ok")])
+async def test_only_a_dry_run_keeps_results_past_a_command(tmp_path, monkeypatch, dry_run, status):
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    handler = {"shell": {"cmd": "true"}}
+    assert await status_after_handler(tmp_path, handler, dry_run=dry_run) == status
+
+
+@pytest.mark.parametrize("count", [1, 3])
+async def test_check_after_a_handler_knows_of_the_changes_before_it(tmp_path, count):
+    """The copy equals its source now, but the dry run would change that source."""
+    tasks = with_handlers(tmp_path, count, {"shell": {"cmd": "true"}})
+    (tmp_path / "copy").write_text("old")
+    copy = {"file": {"remote_src": f"{tmp_path}/{count - 1}", "dest": f"{tmp_path}/copy"}}
+    assert (await run(tmp_path, *tasks, copy, dry_run=True))[0][-1] == "ignored"
