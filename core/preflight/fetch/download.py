@@ -11,6 +11,7 @@ import msgspec
 
 from preflight.engine.queries import connect, mask_credentials
 from preflight.errors import PreflightError, Reason, TargetError
+from preflight.fetch import packs
 from preflight.fetch.destination import Destination
 from preflight.fetch.listing import RemoteFile, list_files
 from preflight.interfaces.target import Become, Target
@@ -53,12 +54,13 @@ class Fetch:
         """Copy all files. Errors end up in the result of their target."""
         self._destination.create()
         last_seen = LastSeenRecorder(project)
-        slots = asyncio.Semaphore(connections_that_fit(concurrency))
+        slot_count = connections_that_fit(concurrency)
+        slots = asyncio.Semaphore(slot_count)
 
         async def visit(host: Host, result: Fetched) -> None:
             try:
                 async with slots, connect(host, last_seen, asyncio.timeout(None)) as target:
-                    await self._copy_all(target, result)
+                    await self._copy_all(target, result, min(slot_count, len(self._hosts)))
             except PreflightError as exc:
                 result.errors.append(exc.message)
             result.errors = [mask_credentials(error, host) for error in result.errors]
@@ -72,7 +74,7 @@ class Fetch:
         finally:
             last_seen.save()
 
-    async def _copy_all(self, target: Target, result: Fetched) -> None:
+    async def _copy_all(self, target: Target, result: Fetched, target_count: int) -> None:
         # On Windows, an administrator's remote session is elevated already.
         become = Become() if self._become and target.info.family != "windows" else None
         files: dict[str, RemoteFile] = {}  # paths may overlap
@@ -97,16 +99,32 @@ class Fetch:
             if path not in files
         ]
         result.listed_bytes = sum(file.size for file in files.values())
-        for file in files.values():
+        for group in packs.split(files.values(), target_count):
+            await self._copy_group(target, group, become, result)
+
+    async def _copy_group(
+        self, target: Target, group: Sequence[RemoteFile], become: Become | None, result: Fetched
+    ) -> None:
+        packed = await packs.read(target, group, become)
+        for file in group:
             local = self._destination.path(result.target, file.names)
             try:
-                await self._copy(target, file, become, result)
+                if file.path in packed:
+                    await self._save(file, packed.pop(file.path), result)
+                else:
+                    await self._copy(target, file, become, result)
             except TargetError as exc:
                 result.errors.append(exc.message)
             except OSError as exc:
                 result.errors.append(f"can't save {local}: {exc.strerror or exc}")
             else:
                 result.files.append(str(local))
+
+    async def _save(self, file: RemoteFile, content: bytes, result: Fetched) -> None:
+        await asyncio.sleep(0)  # a slow disk must not hold up a cancel, or the other targets
+        with self._destination.open(result.target, file) as stream:
+            stream.write(content)
+        result.received_bytes += len(content)
 
     async def _copy(
         self, target: Target, file: RemoteFile, become: Become | None, result: Fetched
