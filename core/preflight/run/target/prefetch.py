@@ -81,6 +81,7 @@ class CheckPrefetcher:
         self._plan = plan
         self._prefetched: dict[int, list[CheckResult]] = {}  # by task, one for each item
         self._postponed: set[int] = set()  # tasks that the last batch could not check at all
+        self._noisy: set[int] = set()  # tasks whose checks warned or printed in the last batch
         # The tasks whose results may no longer hold once a dry run leaves another change unapplied.
         self._depend_on_unapplied: set[int] = set()
         self._resolved = resolved or {}
@@ -224,7 +225,7 @@ class CheckPrefetcher:
             self._used += 1
         elif index in self._postponed:
             outcomes = [await check_alone(prepared) for prepared in batch]
-        elif self._has_results_after(index) and self._is_reported_handler(self._plan.tasks[index]):
+        elif self._needs_no_new_batch(index):
             outcomes = await check_batch(batch) if len(batch) > 1 else None
         else:
             outcomes = await self._check_with_upcoming(index, batch)
@@ -266,7 +267,7 @@ class CheckPrefetcher:
         sent = self._next_checks if self._is_batchable(self._plan.tasks[index]) else None
         known = sent.answer_to if sent and sent.fetch else None
         # A result may become stale, so a check that warns or prints is repeated in its turn.
-        noisy: set[int] = set()
+        self._noisy = noisy = set[int]()
         checks = list(batch)
         for position, ahead in upcoming.items():
             on_message = partial(_note, noisy, position)
@@ -390,6 +391,12 @@ class CheckPrefetcher:
 
     def _has_its_results(self, spec: TaskSpec) -> bool:
         return self._awaited_results.isdisjoint(spec.reads)
+
+    def _needs_no_new_batch(self, index: int) -> bool:
+        """Return whether a dry run checks a task by itself, as the last batch has gone past it."""
+        if index in self._noisy and not self._is_apply:
+            return True
+        return self._has_results_after(index) and self._is_reported_handler(self._plan.tasks[index])
 
     def _has_results_after(self, index: int) -> bool:
         return any(position > index for position in self._prefetched)

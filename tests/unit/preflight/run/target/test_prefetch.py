@@ -552,3 +552,14 @@ async def test_check_after_a_handler_knows_of_the_changes_before_it(tmp_path, co
     (tmp_path / "copy").write_text("old")
     copy = {"file": {"remote_src": f"{tmp_path}/{count - 1}", "dest": f"{tmp_path}/copy"}}
     assert (await run(tmp_path, *tasks, copy, dry_run=True))[0][-1] == "ignored"
+
+
+async def test_dry_run_repeats_only_the_check_that_warns(tmp_path, monkeypatch):
+    monkeypatch.setattr(check_batching, "_TIMEOUT_S", None)
+    target, edits, events = CountedTarget(), [], []
+    for name in "abcd":
+        (file := tmp_path / name).write_text("volume=1\nvolume=2\n")
+        edits.append({"file_line": {"path": str(file), "line": "volume=3", "like": "volume=*"}})
+    await run_tasks(target, tmp_path, *edits, dry_run=True, sink=events.append)
+    assert [event.task for event in events if isinstance(event, Diagnostic)] == list("0123")
+    assert sum(f"{tmp_path}/d" in script for script in target.scripts) == 2
