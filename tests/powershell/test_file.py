@@ -1,6 +1,7 @@
 """The ``file`` and ``file_line`` modules on Windows."""
 
 import subprocess
+from unittest import mock
 
 import pytest
 
@@ -8,6 +9,8 @@ from preflight.errors import ModuleError
 from preflight.events.warning_gate import WarningGate
 from preflight.interfaces.module import RunEnvironment
 from preflight.interfaces.transfers import Transfers
+from preflight.modules import BUILTINS
+from preflight.run.task.check_batching import PreparedCheck, check_batch
 from preflight.sources.sync_memory import SyncMemory
 from preflight.warnings.policy import WarningPolicy
 from tests.support.folders import write_tree
@@ -129,3 +132,21 @@ async def test_diff_shows_content_only_if_ordinary_users_can_read_it(bench, mach
         assert ("hunter2" in str(result.redacted)) == shown
     requested = await bench.check("file", dest=path, content="x", show_diff=True)
     assert "hunter2" in str(requested.redacted)
+
+
+async def test_batch_of_lines_inspects_and_downloads_a_large_file_once(bench, machine):
+    path = r"C:\hosts"
+    machine.write(path, b"".join(b"host%d\r\n" % number for number in range(10_000)))
+    module, target, ctx = BUILTINS["file_line"].module, bench.target, bench.ctx
+    batch = [
+        PreparedCheck(module=module, args={"path": path, "line": line}, ctx=ctx)
+        for line in ("host1", "new", "host2")
+    ]
+    with (
+        mock.patch.object(target, "call", wraps=target.call) as call,
+        mock.patch.object(target, "get_file", wraps=target.get_file) as get_file,
+    ):
+        results = await check_batch(batch)
+    assert [result.needs_change for result in results] == [False, True, False]
+    assert len(call.call_args_list[0].args[1]["calls"]) == 1
+    assert get_file.call_count == 1

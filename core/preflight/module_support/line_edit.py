@@ -141,7 +141,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         content = bom + edited.encode(encoding, "surrogateescape")
         if len(content) > MAX_BYTES:
             raise ValueError(TOO_LARGE)
-        return Edited(content, warnings)
+        # A loop keeps the results of its items, which must not each hold a copy of the file.
+        return Edited(data if content == data else content, warnings)
 
     def _encoding_warnings(self, text: str, edited: str) -> Iterator[NamedWarning]:
         written = self.line + self.block + (self.replace or "")
@@ -177,6 +178,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         return edited
 
     def _edit_lines_once(self, text: str, warnings: list[NamedWarning]) -> str:
+        if self._only_appends(text):
+            return self._append(text)
         lines: list[str] = _LINE.findall(text)
         if self.marker:
             self._set_block(lines)
@@ -185,6 +188,26 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         else:
             self._set_line(lines, warnings)
         return "".join(lines)
+
+    def _only_appends(self, text: str) -> bool:
+        """Return whether the edit adds ``line`` at the end, unless the text has it anywhere."""
+        selects = self.like or self.regex or self.after or self.before or self.marker
+        may_be_sshd_config = "Match" in text
+        return bool(self.line.strip()) and not (selects or self.absent or may_be_sshd_config)
+
+    def _append(self, text: str) -> str:
+        """Do what ``_set_line`` would, without the cost of splitting a long list into lines."""
+        end = 0
+        while (found := text.find(self.line.strip(), end)) >= 0:
+            start = text.rfind("\n", 0, found) + 1
+            end = text.find("\n", found) + 1 or len(text)
+            if self._equals(text[start:end]):
+                return text
+        # The first line decides the line ending, and the rest may lack its last one.
+        first, newline, rest = text.partition("\n")
+        pieces = [piece for piece in (first + newline, rest) if piece]
+        self._insert(pieces, [self.line], len(pieces))
+        return "".join(pieces)
 
     def _replacement(self) -> str:
         pattern, text = compile_regex(self.regex), self.replace or ""
@@ -359,14 +382,16 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     def _choose(self, lines: list[str], section: range, found: list[int]) -> list[int]:
         """Return the lines that become ``line``, given the matches of the pattern."""
         active = [index for index in found if _is_active(lines[index])]
-        equal = [index for index in section if self._equals(lines[index])]
+        wanted = self.line.strip()
+        equal = [i for i in section if wanted in lines[i] and self._equals(lines[i])]
         if not found:
             if self.regex and self._matching([self.line]):
                 return []  # the regex excludes the equal lines, by their indentation
             if equal:
                 return self._pick(equal)
             # A commented-out default, such as "#Port 22", is the next best line to replace.
-            commented = [index for index in section if not _is_active(lines[index])]
+            word = _longest_word(self.like)
+            commented = [i for i in section if word in lines[i] and not _is_active(lines[i])]
             defaults = [i for i in commented if matches(self.like, _COMMENT.sub("", lines[i]))]
             return self._pick(defaults)
         if self.match == "all":
@@ -394,7 +419,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     def _matching(self, lines: Sequence[str]) -> set[str]:
         """Return the lines that match ``like`` or ``regex``, within one time limit for all."""
         if not self.regex:
-            return {line for line in set(lines) if matches(self.like, line)} if self.like else set()
+            if not self.like:
+                return set()
+            word = _longest_word(self.like)
+            return {line for line in lines if word in line and matches(self.like, line)}
         search = compile_regex(self.regex).search
         deadline = time.process_time() + _time_limit(sum(map(len, lines)))
         return {
@@ -412,7 +440,11 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         )
         if self.after or (self.before and self.block) or text[:1].isspace() or has_heading:
             return range(0)
-        blocks = [(i, found[1]) for i, found in enumerate(map(_SSHD_MATCH.match, lines)) if found]
+        blocks = [
+            (index, found[1])
+            for index, line in enumerate(lines)
+            if "Match" in line and (found := _SSHD_MATCH.match(line))
+        ]
         if not blocks:
             return range(0)
         last, criterion = blocks[-1]
@@ -579,6 +611,11 @@ def matches(pattern: str, line: str) -> bool:
             return False
         index += len(part)
     return text.endswith(tail) and len(text) - len(tail) >= index
+
+
+def _longest_word(pattern: str) -> str:
+    """Return text that is in every line which matches. Testing for it rules out most lines fast."""
+    return max(pattern.replace("*", " ").split(), key=len, default="")
 
 
 def _default_position(lines: list[str], conditional: range) -> int:

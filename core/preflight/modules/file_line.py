@@ -88,7 +88,9 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Annotated, Literal, cast
+from itertools import compress, count
+from operator import ne
+from typing import TYPE_CHECKING, Annotated, Literal, cast
 
 import msgspec
 from msgspec import Meta
@@ -125,7 +127,6 @@ from preflight.module_support.params import (
     as_text,
     bind,
     invalid,
-    quote_path,
     refuse_windows_path,
 )
 from preflight.module_support.paths.inspection import (
@@ -136,11 +137,9 @@ from preflight.module_support.paths.inspection import (
     expect_writable,
     parse_path,
     path_script,
-    read_path,
     unless_prepared,
 )
 from preflight.module_support.paths.permissions import Permissions
-from preflight.module_support.script_output import expect
 from preflight.module_support.trial import Machine, Trial
 from preflight.redaction import has_secret, redact_content, without_context
 from preflight.transfers.content import (
@@ -152,6 +151,9 @@ from preflight.transfers.content import (
 )
 from preflight.transfers.validator import check_validator, expect_valid
 from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.module_support.paths.large_files import LargeFile
 
 _Pattern = Annotated[
     str, Meta(pattern=r"^[^\r\n\x00]*[^\s\x00][^\r\n\x00]*$", description="one non-empty line")
@@ -304,11 +306,8 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
 
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
         refuse_windows_path("path", params.path)
-        file = await read_path(params.path, ctx, private_folder=bool(ctx.used_secrets))
-        if file.kind == "file" and file.content is None and not file.unreadable:
-            result = await ctx.exec(f"wc -c <{quote_path(params.path)}", short=True)
-            expect(result, f"cannot inspect {params.path}")
-            file = msgspec.structs.replace(file, size=int(result.text.split()[-1]))
+        script = _inspection(params.path, ctx, private_folder=bool(ctx.used_secrets))
+        file = parse_path(params.path, await ctx.exec(script, short=True))
         return await text_file(params.path, file, params, ctx)
 
     def diff(self, params: FileLineParams, state: TextFile) -> Diff:
@@ -394,17 +393,31 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         await expect_valid(params.validate, file.real_path, content, ctx)
         await Permissions().take_over(file, ctx)
         hand_over = Permissions().hand_over_script(file)
-        verify = "" if is_windows(ctx) else hand_over + path_script(path, ctx, sha256=ANY)
+        verify = "" if is_windows(ctx) else hand_over + _inspection(path, ctx)
         result, _ = await put_content(path, content, None, ctx, then=verify)
         if hand_over and result is None:
             result = await ctx.exec(verify, short=True)
         message = f"{'created' if file.content is None else 'changed'} {path}"
-        if (
-            not isinstance(result, ExecResult)
-            or (after := parse_path(path, result)).content is None
-        ):
+        if content.size > MAX_SHOWN_BYTES:
+            _large_file(file, ctx).keep(state.edited.content)  # to verify it without a download
+        if not isinstance(result, ExecResult):
+            return Applied(message=message)
+        after = parse_path(path, result)
+        if after.content is None and after.size is None:
             return Applied(message=message)
         return Applied(state=await text_file(path, after, params, ctx), message=message)
+
+
+def _inspection(path: str, ctx: TaskContext, *, private_folder: bool = False) -> str:
+    return path_script(
+        path, ctx, sha256=ANY, private_folder=private_folder, max_hashed_bytes=MAX_BYTES
+    )
+
+
+def _large_file(file: PathState, ctx: TaskContext) -> LargeFile:
+    from preflight.module_support.paths.large_files import LargeFile  # few runs need it
+
+    return LargeFile.of(file, ctx)
 
 
 async def text_file(
@@ -412,7 +425,7 @@ async def text_file(
 ) -> TextFile:
     """Fetch the content that was too large for the inspection, unless it exceeds the limit."""
     if file.content is None and file.size and file.size <= MAX_BYTES:
-        content = await ctx.get_file(file.real_path, limit_bytes=MAX_BYTES)
+        content = await _large_file(file, ctx).read(file, ctx, limit_bytes=MAX_BYTES)
         file = msgspec.structs.replace(file, content=content)
     new_path = _moved_to(file)
     is_skipped = bool(new_path) and any(
@@ -444,15 +457,17 @@ def _excerpts(old: bytes, new: bytes) -> tuple[bytes, bytes]:
     last = _shared_lines(before[first:][::-1], after[first:][::-1])
     first, last = max(0, first - _CONTEXT_LINES), max(0, last - _CONTEXT_LINES)
     old, new = (b"".join(lines[first : len(lines) - last]) for lines in (before, after))
+    if max(len(old), len(new)) <= MAX_SHOWN_BYTES:
+        return old, new
     removed, added = Counter(before) - Counter(after), Counter(after) - Counter(before)
-    if max(len(old), len(new)) > MAX_SHOWN_BYTES and (removed or added):
+    if removed or added:
         return b"".join(removed.elements()), b"".join(added.elements())
     return old, new
 
 
 def _shared_lines(first: list[bytes], second: list[bytes]) -> int:
-    pairs = enumerate(zip(first, second, strict=False))
-    return next((index for index, (a, b) in pairs if a != b), min(len(first), len(second)))
+    differing = compress(count(), map(ne, first, second))
+    return next(differing, min(len(first), len(second)))
 
 
 def _claims(args: Args) -> Iterator[Claim]:

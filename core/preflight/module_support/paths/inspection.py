@@ -137,6 +137,15 @@ if [ "$kind" = file ] && [ -r "$p" ] && [ "$hash" != "$expected" ] &&
   cat <"$p" || exit 1
 fi
 """
+# The report is empty if it has been printed with the content of a small file.
+_LARGE_FILE = r"""
+if [ "$kind" = file ] && [ -r "$p" ] && [ -n "$report" ]; then
+  size=${stat_size:-$(wc -c <"$p")}
+  add "size=${size##* }"
+  [ -z "$sum" ] || [ "$size" -gt "$max_hashed_bytes" ] || hash=$($sum <"$p")
+  add "sha256=${hash%% *}"
+fi
+"""
 # Sets $signature, which changes with the file $p. With timestamps in whole seconds, a file that has
 # just been written could change again unnoticed, so it has none.
 SIGNATURE = r"""
@@ -255,13 +264,16 @@ def path_script(
     new_folder_mode: bool = False,
     isolated: bool = False,
     after_hash: str = "",
+    max_hashed_bytes: int = 0,
 ) -> str:
     """Return the script that inspects ``path``, and its content if ``sha256`` is expected.
 
     Without ``stat``, the mode and owner are read only if the content differs, which saves a process
     on the target. ``guard`` runs first, and may exit with ``GUARDED`` or ``NO_NAME``; set
     ``isolated`` if it reads the working directory. ``known`` is a remembered signature and digest.
-    ``after_hash`` can read ``$kind`` and ``$hash``, and ``add`` to the report.
+    ``after_hash`` can read ``$kind`` and ``$hash``, and ``add`` to the report. With ``ANY`` and
+    ``max_hashed_bytes``, a file that is too large to be shown is reported with its size, and up to
+    that size with its hash.
     """
     variables = assign(expected=sha256, max_bytes=MAX_SHOWN_BYTES, stat=stat)
     header = SHARES_SHELL if path.startswith("/") and not isolated else ""
@@ -281,6 +293,8 @@ def path_script(
         lines.append('[ $kind != missing ] || add "umask=$(umask)"')
     if sha256:
         lines += [_HASH + after_hash, _STAT, _CONTENT]
+        if max_hashed_bytes:
+            lines.append(f"max_hashed_bytes={max_hashed_bytes}{_LARGE_FILE}")
     else:
         lines += filter(None, [after_hash, _STAT if stat else ""])
     if free_space:
@@ -311,7 +325,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
     values = fields(head.decode(errors="replace"))
     mode, uid, gid, owner, group = padded(values.get("stat", "").split(":"), 5)
     check_access = "assume_access" not in values
-    free_kib = values.get("free_kib", "")
+    size, free_kib = values.get("size", ""), values.get("free_kib", "")
     inherited_bits = S_ISGID if "in_setgid_folder" in values else 0
 
     def ancestor(key: str) -> str:
@@ -336,6 +350,7 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         sha256=values.get("sha256", ""),
         signature=values.get("signature", ""),
         url_digest=values.get("url_digest", ""),
+        size=int(size) if size.isdigit() else None,
         content=content if has_content else None,
         staging_folders=tuple(values.get("staging_folders", "").split("/")),
         free_bytes=int(free_kib) * 1024 if free_kib.isdigit() else None,
@@ -353,9 +368,9 @@ def parse_path(path: str, result: ExecResult) -> PathState:
     )
 
 
-async def read_path(path: str, ctx: TaskContext, *, private_folder: bool = False) -> PathState:
+async def read_path(path: str, ctx: TaskContext) -> PathState:
     """Inspect a path, including the content of a small file."""
-    script = path_script(path, ctx, sha256=ANY, private_folder=private_folder)
+    script = path_script(path, ctx, sha256=ANY)
     return parse_path(path, await ctx.exec(script, short=True))
 
 

@@ -275,7 +275,9 @@ async def _call_batch(ctx: TaskContext, queries: Sequence[Query]) -> Sequence[An
     if not (calls := [query for query in queries if isinstance(query, Call)]):
         return [None] * len(queries)
     script = Script(name="batch", text=_batch_text(), uses=tuple(call.script for call in calls))
-    requests = [{"name": call.script.name, "params": dict(call.params)} for call in calls]
+    wanted = [{"name": call.script.name, "params": dict(call.params)} for call in calls]
+    # Equal calls run once, like equal scripts. The items of a loop may all inspect one large file.
+    requests = [each for index, each in enumerate(wanted) if each not in wanted[:index]]
     try:
         reply = await ctx.call(script, {"calls": requests})
     except TargetError as exc:
@@ -285,7 +287,8 @@ async def _call_batch(ctx: TaskContext, queries: Sequence[Query]) -> Sequence[An
     results = cast("list[Answer | str | None]", reply["results"])
     _log.debug("batch of %d calls, %d failed", len(results), results.count(None))
     # Line the answers up with the queries. A query that was no call has no answer.
-    answers = (None if isinstance(result, str) else result for result in results)
+    in_order = (results[requests.index(each)] for each in wanted)
+    answers = (None if isinstance(result, str) else result for result in in_order)
     return [next(answers) if isinstance(query, Call) else None for query in queries]
 
 

@@ -265,3 +265,25 @@ def test_removal_honours_before_and_match(text, edit, expected):
 def test_removal_that_cannot_honour_its_params_is_refused(edit, error):
     with pytest.raises(ValueError, match=error):
         LineEdit(like="x=*", absent=True, **edit).apply(b"x=1\nx=2\n")
+
+
+def test_appending_without_splitting_gives_the_same_result(monkeypatch):
+    rng = random.Random(0)
+    parts = ["a", "a", "ab", "a b", " ", "\t", "\x0c", "#", "\n", "\n", "\r\n", "\nMatch User a\n"]
+    cases = [
+        (
+            LineEdit(line=rng.choice(["a", " a", "a b", "b "]), match=rng.choice([None, "all"])),
+            "".join(rng.choices(parts, k=rng.randrange(9))).encode(),
+        )
+        for _ in range(2000)
+    ]
+    results = [edit.apply(text) for edit, text in cases]
+    monkeypatch.setattr(LineEdit, "_only_appends", lambda _self, _text: False)
+    assert results == [edit.apply(text) for edit, text in cases]
+
+
+def test_plain_line_is_found_or_appended_without_splitting_the_file(monkeypatch):
+    monkeypatch.delattr("preflight.module_support.line_edit._LINE")
+    text = b"a\nb\n"
+    assert LineEdit(line="b").apply(text).content is text
+    assert LineEdit(line="c").apply(text).content == b"a\nb\nc\n"
