@@ -19,6 +19,7 @@ _INVISIBLE = re.compile(
     r"[\x00-\x08\x0b-\x1f\x7f-\x9f\xad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]"
     r"|\t+$|[ \u00a0]+$"
 )
+_CONTEXT = 3  # unchanged lines on each side of a change
 _NO_NEWLINE = "\n"  # marks a last line that lacks the newline which the other side has
 _DIGEST = re.compile(r"(sha256 [0-9a-f]{12})[0-9a-f]{20,}")
 
@@ -82,9 +83,23 @@ def _hunks(change: Change) -> list[str]:
                 hunks.append(line)
         return hunks
     before, after = _lines(change.before, change.after), _lines(change.after, change.before)
+    if appended := _appended(before, after):
+        first = len(before) - _CONTEXT + 1
+        header = f"@@ -{first},{_CONTEXT} +{first},{_CONTEXT + len(appended)} @@"
+        return [header, *(f" {line}" for line in before[-_CONTEXT:]), *appended]
     is_whole_text = None in (change.before, change.after) or max(len(before), len(after)) == 1
     # Skip the two file headers, and the hunk header too if the hunk is the whole text.
-    return list(unified_diff(before, after, n=3, lineterm=""))[3 if is_whole_text else 2 :]
+    return list(unified_diff(before, after, n=_CONTEXT, lineterm=""))[3 if is_whole_text else 2 :]
+
+
+def _appended(before: list[str], after: list[str]) -> list[str]:
+    """Return the added lines with their signs, if a longer text has only grown at its end.
+
+    difflib finds the same, but too slowly for a loop that appends thousands of lines to a file.
+    """
+    if len(before) < _CONTEXT or after[: len(before)] != before:
+        return []
+    return [f"+{line}" for line in after[len(before) :]]
 
 
 def edited_lines(change: Change) -> list[str]:
@@ -92,6 +107,8 @@ def edited_lines(change: Change) -> list[str]:
     if change.lines:
         return [line for line in _hunks(change) if not line.startswith("@")]
     before, after = _lines(change.before, change.after), _lines(change.after, change.before)
+    if appended := _appended(before, after):
+        return appended
     return [line for line in unified_diff(before, after, n=0) if not line.startswith("@")][2:]
 
 

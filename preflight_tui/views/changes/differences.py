@@ -200,7 +200,7 @@ class Differences:
                 for place, task in enumerate(event.tasks, -len(event.tasks)):
                     self._places[task.key] = min(place, self._places.get(task.key, 0))
         elif isinstance(event, ItemFinished) and event.status == "changed":
-            self._items.setdefault((event.target, event.task), []).extend(event.changes)
+            _extend(self._items.setdefault((event.target, event.task), []), event.changes)
             if not event.changes:
                 label = event.label or f"item at index {event.index}"
                 self._labels.setdefault((event.target, event.task), []).append(label)
@@ -408,8 +408,10 @@ class Differences:
             changes = [_with_contents(change) for change in changes]
         message = event.message or event.error
         outlook = event.outlook or Outlook()
-        identity = event.task, changes or message, outlook, errors, labels
-        key = sha256(msgspec.json.encode(identity)).digest()
+        identity = sha256(msgspec.json.encode((event.task, outlook, errors, labels)))
+        for part in changes or [message]:  # one at a time, since each may hold a file twice
+            identity.update(msgspec.json.encode(part))
+        key = identity.digest()
         group = self._groups.get(key)
         if group is None:
             group = self._groups[key] = Difference(
@@ -446,6 +448,15 @@ def by_task(groups: Iterable[Difference]) -> list[list[Difference]]:
     for group in groups:
         tasks.setdefault(group.task, []).append(group)
     return [sorted(variants, key=_rank) for variants in tasks.values()]
+
+
+def _extend(changes: list[Change], more: Iterable[Change]) -> None:
+    """Add the changes of an item. Successive edits of a file share the text between them."""
+    for change in more:
+        if changes and change.before and change.before == changes[-1].after:
+            changes.append(msgspec.structs.replace(change, before=changes[-1].after))
+        else:
+            changes.append(change)
 
 
 def _with_contents(change: Change) -> Change:

@@ -52,11 +52,12 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
     scheduler: ItemScheduler
     reporter: ItemReporter
     waits: TaskWaits
-    tell_rollout: Callable[[Sequence[ItemResult]], Awaitable[bool]]
+    tell_rollout: Callable[[Sequence[ItemResult]], Awaitable[bool]] | None
     """Returns whether the rollout kept the task waiting, which outdates its check."""
     checks_after: Callable[[TaskContext], NextChecks | None] | None
     """Returns the checks of later tasks, which may travel with the last change."""
     checks: list[ItemResult] = []
+    """The results for ``tell_rollout``."""
     to_apply: set[int] = set()
     """The indexes of the items that the check has passed on to the apply."""
     changed: set[int] = set()
@@ -76,7 +77,7 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
         if self.to_apply:
             await self.review.authorize(self.ctx)
             await self._guard_plugin_config()
-        if await self.tell_rollout(self.checks):
+        if self.tell_rollout and await self.tell_rollout(self.checks):
             self.scheduler.outdate_checks()
             await self._guard_plugin_config()
         if to_apply := sorted(self.to_apply):
@@ -131,8 +132,10 @@ class Pipeline(msgspec.Struct, frozen=True, kw_only=True):
 
     def _checked(self, result: ItemResult) -> None:
         result = self.review.record_check(result)
-        if result.failure is None:
-            self.checks.append(result)
+        if self.tell_rollout and result.failure is None:
+            # The state and the forecast of each item may hold a whole file.
+            check = result.check and replace(result.check, state=None, forecast=None)
+            self.checks.append(replace(result, check=check))
         # A provisional result may change with an earlier item, so the apply checks it again.
         may_change = result.provisional or (result.needs_change and result.failure is None)
         if may_change and not self.ctx.dry_run:

@@ -436,7 +436,7 @@ class TaskRun:
             scheduler=scheduler,
             reporter=reporter,
             waits=self.report.waits,
-            tell_rollout=self._tell_rollout,
+            tell_rollout=self._tell_rollout if self._context.on_checked else None,
             checks_after=self._checks and self._checks.after_change,
             to_apply=self._to_apply,
         )

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import random
+
 import pytest
 
 from preflight.events import Change
+from preflight_tui.views.changes import diff
 from preflight_tui.views.changes.diff import diff_lines
 
 
@@ -83,3 +86,24 @@ def test_digests_that_begin_alike_stay_whole() -> None:
     old, new = f"sha256 {'a' * 64}", f"sha256 {'a' * 63}b"
     change = Change(path="f", before=old, after=new, before_kind="digest", after_kind="digest")
     assert _shown(change) == [f"-{old}", f"+{new}"]
+
+
+def test_appended_lines_are_shown_as_difflib_would_show_them(monkeypatch):
+    rng = random.Random(0)
+    changes = []
+    for _ in range(200):
+        words = [str(number) for number in range(rng.choice([2, 20, 500]))] + ["", "@a"]
+        before = "\n".join(rng.choices(words, k=rng.choice([1, 2, 3, 4, 30, 250])))
+        before += rng.choice(["\n", "\n", ""])
+        added = "\n".join(rng.choices(words, k=rng.randint(1, 5))) + rng.choice(["\n", ""])
+        changes.append(Change(path="list", before=before, after=before + added))
+    shown = diff_lines(changes), [diff.edited_lines(change) for change in changes]
+    monkeypatch.setattr(diff, "_appended", lambda _before, _after: [])
+    assert shown == (diff_lines(changes), [diff.edited_lines(change) for change in changes])
+
+
+def test_appended_line_needs_no_comparison_of_the_whole_file(monkeypatch):
+    monkeypatch.delattr(diff, "unified_diff")
+    change = Change(path="list", before="a\nb\nc\nd\n", after="a\nb\nc\nd\ne\n")
+    assert _texts(change)[1:-1] == ["@@ -2,3 +2,4 @@", " b", " c", " d", "+e"]
+    assert diff.edited_lines(change) == ["+e"]

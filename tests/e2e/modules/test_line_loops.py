@@ -1,0 +1,76 @@
+"""The cost of a loop of ``file_line`` items on one file, in counts instead of times."""
+
+import gc
+
+import pytest
+
+from preflight.events import ItemFinished
+from preflight.modules.file_line import TextFile
+from preflight.run.task.check_batching import MAX_BATCH
+from tests.support.builtin_run import run_tasks
+from tests.support.modules import CountedTarget
+
+LARGE = "".join(f"host{number}\n" for number in range(10_000))
+
+
+class Downloads(CountedTarget):
+    def __init__(self):
+        super().__init__()
+        self.count = 0
+
+    async def get_file(self, *args, **options):
+        self.count += 1
+        return await super().get_file(*args, **options)
+
+
+@pytest.fixture
+def hosts(tmp_path):
+    path = tmp_path / "hosts"
+    path.write_text(LARGE)
+    return path
+
+
+def loop(path, lines):
+    return {"for_each": lines, "file_line": {"path": str(path), "line": "{{ item }}"}}
+
+
+async def test_unchanged_loop_downloads_a_large_file_once(hosts):
+    target, single = Downloads(), Downloads()
+    await run_tasks(single, hosts.parent, loop(hosts, ["host0"]))
+    (result,) = await run_tasks(target, hosts.parent, loop(hosts, LARGE.split()[: 3 * MAX_BATCH]))
+    assert (result.status, target.count) == ("ok", 1)
+    assert target.exec_count == single.exec_count + 2  # one for each further batch
+
+
+async def test_loop_does_not_download_what_it_has_written(hosts):
+    target = Downloads()
+    (result,) = await run_tasks(target, hosts.parent, loop(hosts, ["a", "b", "c"]))
+    assert (result.status, target.count, target.put_count) == ("changed", 1, 3)
+    assert hosts.read_text() == LARGE + "a\nb\nc\n"
+
+
+@pytest.mark.parametrize("can_hash", [True, False])
+async def test_edit_by_someone_else_between_two_items_is_kept(hosts, monkeypatch, can_hash):
+    if not can_hash:
+        monkeypatch.setattr("preflight.module_support.paths.inspection.SUM", "sum=")
+
+    def edit_in_place(event):
+        if isinstance(event, ItemFinished) and event.index == 0:
+            hosts.write_text(hosts.read_text().replace("host0\n", "other\n"))  # the same size
+
+    await run_tasks(Downloads(), hosts.parent, loop(hosts, ["a", "b"]), sink=edit_in_place)
+    assert hosts.read_text() == LARGE.replace("host0\n", "other\n") + "a\nb\n"
+
+
+async def test_check_keeps_no_version_of_the_file_for_each_item(tmp_path):
+    lines = [f"line{number}" for number in range(5 * MAX_BATCH)]
+    kept = []
+
+    def count_files(event):
+        if isinstance(event, ItemFinished) and event.index == len(lines) - 1:
+            gc.collect()
+            kept.append(sum(type(each) is TextFile for each in gc.get_objects()))
+
+    task = loop(tmp_path / "new", lines)
+    await run_tasks(Downloads(), tmp_path, task, dry_run=True, sink=count_files)
+    assert kept[0] < 3 * MAX_BATCH
