@@ -59,12 +59,16 @@ from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.transfers.links import REPLACE_LINK
 from preflight.warnings import NamedWarning
 
+# Reading a link's owner and group takes four processes, so that is done only ``with_owner``.
 _INSPECT = r"""
 if [ -L "$link" ]; then
   echo link
-  for flags in -ldn -ld; do
-    ls $flags "$link" | { read -r _ _ user group _; printf '%s\n' "$user" "$group"; }
-  done
+  if [ -n "$with_owner" ]; then
+    for flags in -ldn -ld; do
+      ls $flags "$link" | { read -r _ _ user group _; printf '%s\n' "$user" "$group"; }
+    done
+  else printf '\n\n\n\n'
+  fi
   readlink "$link" || exit 1
 elif [ -d "$link" ]; then echo directory
 elif [ ! -e "$link" ]; then echo missing
@@ -152,6 +156,7 @@ class PosixSymlink(PosixModule[SymlinkParams, LinkState]):
 
     def inspect_script(self, params: SymlinkParams, ctx: TaskContext) -> str:
         variables = f"link={quote_path(params.path)} to={quote_path(params.destination)}"
+        variables += f" with_owner={'yes' if params.permissions else ''}"
         guard = f"{variables}{_INSPECT}\n{params.permissions.guard_script(ctx)}"
         return path_script(_sibling(params), ctx, stat=False, guard=guard)
 

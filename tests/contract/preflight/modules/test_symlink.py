@@ -1,10 +1,11 @@
 import os
+import shutil
 
 import pytest
 
 from preflight.errors import ModuleError
 from preflight.transfers.links import REPLACE_LINK
-from tests.support.stub_programs import write_program
+from tests.support.stub_programs import first_on_path, write_program
 
 
 async def test_creates_redirects_and_removes_a_link(bench, tmp_path):
@@ -47,3 +48,15 @@ async def test_link_is_switched_if_mv_refuses_dangling_links(bench, tmp_path):
     (tmp_path / "current").symlink_to(".")
     assert (await bench.ctx.exec(script)).exit_code == 0
     assert os.readlink(tmp_path / "current") == "bin"
+
+
+async def test_owner_is_read_only_if_the_task_sets_it(bench, tmp_path, monkeypatch):
+    log, link = tmp_path / "calls", {"path": str(tmp_path / "link"), "to": "new"}
+    write_program(tmp_path / "bin/ls", f'echo >>"{log}"; exec {shutil.which("ls")} "$@"')
+    first_on_path(tmp_path / "bin", monkeypatch)
+    (tmp_path / "link").symlink_to("old")
+    await bench.converge("symlink", **link)
+    assert not log.exists()
+    for own in ({"owner": os.getuid()}, {"group": os.getgid()}):
+        assert not (await bench.check("symlink", **link, **own)).needs_change
+    assert log.exists()
