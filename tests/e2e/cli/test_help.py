@@ -194,6 +194,10 @@ def test_terminal_has_the_hits_of_a_pipe_on_one_screen(query: str, answer: str) 
     assert titles == headings(in_a_pipe(query))
 
 
+def test_batch_finds_what_batches_save() -> None:
+    assert "takes 6 messages and 68 kB" in in_a_pipe("batch")
+
+
 def test_pipe_gets_each_hit_whole() -> None:
     output = in_a_pipe("change wifi")
     for section in search("change wifi")[:4]:

@@ -38,7 +38,7 @@ _BLOCK_WEIGHT = 0.5
 _DEFINITION_FACTOR = 2.0
 """For a section whose table defines the whole query as a key, like "run once" as ``run_once``."""
 _GUIDE_FACTOR = 1.15
-"""A query usually asks how to do something, which the guides explain."""
+"""A query usually asks how to do something, which the guides and the plugin pages explain."""
 _SPECIAL_CASE_FACTOR = 0.85
 _SPECIAL_CASES = ("windows", "desktop", "plugin", "ansible", "warning")
 """A section with such a word in its titles repeats a general subject for a special case. It
@@ -118,7 +118,7 @@ def _factor(section: Section, query: str) -> float:
     location = f"{section.path} {section.title}".lower()
     if any(case in location and case not in query.lower() for case in _SPECIAL_CASES):
         return _SPECIAL_CASE_FACTOR
-    if section.path.startswith("guides/"):
+    if section.path.startswith(("guides/", "plugins/")):
         return _GUIDE_FACTOR
     return 1.0
 
