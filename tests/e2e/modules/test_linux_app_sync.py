@@ -28,4 +28,6 @@ def test_separate_sync_comes_before_the_app_is_set_up(exhibit, has_launcher):
     exhibit.has_run("1")
     assert "warning" not in apply("22", keep=["/unsaved"])
     exhibit.has_run("1 22")
-    assert "there is no app 'shwo'; this machine has: show" in apply("333", app="shwo")
+    assert "there is no app 'shwo'; this machine has: show" in apply(
+        "333", app="shwo", keep=["/unsaved"]
+    )

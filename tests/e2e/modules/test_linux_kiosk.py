@@ -111,13 +111,21 @@ def test_own_app_cannot_share_the_name_of_the_kiosks(tmp_path, kind, name, is_re
 
 
 @pytest.mark.tier("full")
-@pytest.mark.parametrize("kind", ["site_folder", "media_folder", "url"])
+@pytest.mark.parametrize("kind", ["site_folder", "media_folder"])
 def test_bundle_has_the_folder(tmp_path, kind):
     write_project(tmp_path, {kind: "site/dist"})
     outcome = preflight(tmp_path, "stage", "play.yml")
     assert (outcome.code, "warning" in outcome.err) == (0, False), outcome.err
     with ZipFile(tmp_path / outcome.out.strip()) as bundle:
-        assert any(name.endswith("dist/a.png") for name in bundle.namelist()) == (kind != "url")
+        assert any(name.endswith("dist/a.png") for name in bundle.namelist())
+
+
+@pytest.mark.tier("full")
+def test_bundle_is_refused_if_the_url_names_a_folder_of_the_project(tmp_path):
+    write_project(tmp_path, {"url": "site/dist"})
+    outcome = preflight(tmp_path, "stage", "play.yml")
+    assert (outcome.code, "[kiosk_url_is_file]" in outcome.err) == (2, True)
+    assert not [*tmp_path.rglob("*.zip")]
 
 
 @pytest.mark.parametrize("starter", [None, "profile", "display manager"])

@@ -100,6 +100,7 @@ async def test_in_wine_the_launcher_keeps_one_copy_through_crashes_and_swaps(tmp
         saves = {"größe.sav": b"9"}
         write_tree(show.dest, saves)
         async with wine.target() as target, module_bench(target, tmp_path) as bench:
+            bench.change_context(ignored_warnings=["app_edits_saved"])
 
             async def control(*args):
                 return (await bench.apply("shell", cmd="preflight-app", args=args)).message
@@ -170,6 +171,7 @@ async def test_in_wine_a_build_without_the_command_is_refused(tmp_path):
         source = write_archive(tmp_path / "build.zip", {"top/Größe.exe": b"2"})
         task = {"src": source, "dest": "C:/Show", "delete": True, "app": "show"}
         async with wine.target() as target, module_bench(target, tmp_path) as bench:
+            bench.change_context(ignored_warnings=["app_edits_saved"])  # old.exe is copied by hand
             with pytest.raises(ModuleError, match="the new build has no größe"):
                 await bench.apply("archive", **task)
             assert read_tree(show.dest) == {"old.exe": b"1"}
