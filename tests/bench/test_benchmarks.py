@@ -29,6 +29,7 @@ SMALL_RUNS = {
     "hostvars": ". 4",
     "kiosk": "--only-edit",
     "kiosk_fleet": "--names 2 --runs 1",
+    "many_folders": "--folders 20",
     "masking": "3",
     "output_keys": "--targets 4 --lines 100",
     "page_keeper": "labwc",

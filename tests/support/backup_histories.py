@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 from preflight.errors import PreflightError, TargetUnreachable
 from preflight.modules.folders import saving
-from preflight.transfers import posix
+from preflight.transfers import posix_commit
 from preflight.transfers.windows.folders import WindowsFolders
 from tests.support.folders import read_tree, write_tree
 
@@ -25,10 +25,10 @@ def set_clock(monkeypatch, now):
 
 def cut_the_line(monkeypatch, share):
     """End the change of the folder after this share of its steps."""
-    commands, run = posix._commit_commands, WindowsFolders._run
+    commands, run = posix_commit.commit_commands, WindowsFolders._run
 
-    def first_commands(dest, steps):
-        lines = list(commands(dest, steps))
+    def first_commands(dest, steps, survey):
+        lines = list(commands(dest, steps, survey))
         return [*lines[: int(share * len(lines))], "false"]
 
     async def run_first_steps(self, root, steps, saves=None):
@@ -37,7 +37,7 @@ def cut_the_line(monkeypatch, share):
         await run(self, root, steps[: int(share * len(steps))], saves)
         raise TargetUnreachable("the line is cut")
 
-    monkeypatch.setattr(posix, "_commit_commands", first_commands)
+    monkeypatch.setattr(posix_commit, "commit_commands", first_commands)
     monkeypatch.setattr(WindowsFolders, "_run", run_first_steps)
 
 

@@ -39,3 +39,13 @@ def random_tree(random, names, count):
         )
         entries.setdefault(folder + random.choice(names), content)
     return entries
+
+
+def wide_tree(random, names, top):
+    """Return twenty random trees side by side in ``top``, and one that is thirty folders deep."""
+    folders = [*(f"{top}/{number}" for number in range(20)), f"{top}/{'deep/' * 28}deep"]
+    return {
+        f"{folder}/{name}": content
+        for folder in folders
+        for name, content in ({"index": b"1"} | random_tree(random, names, 4)).items()
+    }

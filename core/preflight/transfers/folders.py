@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import zlib
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, Protocol, TypeVar
 
 import msgspec
@@ -18,6 +18,9 @@ T = TypeVar("T")
 
 MAX_LISTING_BYTES = 64 * 1024 * 1024
 TOO_MANY_FILES = "it has too many files; sync its subfolders separately"
+
+MANY_FOLDERS = 16
+"""An update of this many folders on a POSIX target lets them share their processes."""
 
 _BATCH_ITEMS = 2000
 _BATCH_CHARS = 200_000
@@ -46,6 +49,8 @@ class Commit(msgspec.Struct, kw_only=True):
     appears, as does the mode of a new folder.
     ``saves`` maps files that later steps remove or replace to the new folder in which they end up.
     ``renames`` maps names in ``moves`` to files in ``removals``, which stand in for staged files.
+    ``whole_folders`` maps new folders to staged ones that hold nothing but their ``moves``, so that
+    renaming the staged folder may replace those steps.
     """
 
     saves: dict[str, str] = {}
@@ -53,6 +58,7 @@ class Commit(msgspec.Struct, kw_only=True):
     directories: list[str] = []
     moves: dict[str, str] = {}
     renames: dict[str, str] = {}
+    whole_folders: dict[str, str] = {}
     access: dict[str, Access] = {}
     removals: list[str] = []
     keep_staging: bool = False  # for further steps, or a later update
@@ -110,14 +116,16 @@ class Folders(Protocol):
         ...
 
 
-def batches(items: Sequence[T]) -> Iterator[list[T]]:
+def batches(
+    items: Iterable[T], max_items: int = _BATCH_ITEMS, max_chars: int = _BATCH_CHARS
+) -> Iterator[list[T]]:
     """Split items into groups that fit in one request, which needs no temporary file."""
     batch: list[T] = []
     chars = 0
     for item in items:
         batch.append(item)
         chars += len(str(item))
-        if len(batch) == _BATCH_ITEMS or chars > _BATCH_CHARS:
+        if len(batch) == max_items or chars > max_chars:
             yield batch
             batch, chars = [], 0
     if batch:

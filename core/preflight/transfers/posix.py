@@ -6,13 +6,14 @@ Each operation is one ``sh`` script. A transfer uses them in this order:
    may differ. From that, ``plan.py`` works out a :class:`Commit`.
 2. ``open_staging`` creates a private folder in the destination. The transport fills it, or ``copy``
    does for sources on the target, and ``read_back`` verifies it; see ``staging.py``.
-3. ``commit`` runs the commands of :func:`_commit_commands`, up to the first that fails: it removes
+3. ``commit`` runs the commands of ``posix_commit.py``, up to the first that fails: it removes
    what is in the way, creates folders, gives the staged files their permissions, renames them into
    place, corrects the permissions of other files, and deletes. ``commit_file`` renames one file.
 
 Another account may be able to write to the destination, and so to replace a folder by a link at any
 time. A script that writes therefore calls ``enter`` for a folder, which verifies where it has
-arrived, and then uses only names without a slash. Names travel quoted or NUL-terminated on stdin.
+arrived, and then uses only names without a slash, unless no other account can change the folders on
+the way. Names travel quoted or NUL-terminated on stdin.
 
 The scripts run with GNU, BusyBox and BSD tools, whose ``stat`` differs most.
 """
@@ -23,9 +24,7 @@ import hashlib
 import posixpath
 import re
 import stat
-from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from itertools import groupby
+from collections.abc import Collection, Mapping, Sequence
 from shlex import quote
 
 from preflight.errors import ModuleError
@@ -38,17 +37,14 @@ from preflight.module_support.paths.inspection import GUARDED_PARENTS, SIGNATURE
 from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import NEED, expect, fields
 from preflight.scripting.posix import (
-    ACL,
     COMMIT,
     FAST_SUM,
     FLUSH,
     FOLLOW,
     MOUNTS_IN,
     SUM,
-    TRY_CHMOD,
     access_warnings,
     expect_no_lockout,
-    mode_for_other_group,
     without_errno,
 )
 from preflight.sources.digest_cache import TIMESTAMP_RESOLUTION_S
@@ -58,14 +54,12 @@ from preflight.transfers.excludes import Excludes, Glob
 from preflight.transfers.folders import (
     MAX_LISTING_BYTES,
     TOO_MANY_FILES,
-    Access,
     Commit,
     batches,
     unpack_listing,
 )
 from preflight.transfers.tree import (
     STAGING_NAME,
-    TEMPORARY_NAME,
     Entry,
     Kind,
     Tree,
@@ -165,63 +159,6 @@ _EACH_DIGEST = "xargs -0 $sum || exit\n"
 # Prints the digest of a list of digests. Any failure makes that wrong, so none has to be reported.
 _JOINT_DIGEST = "xargs -0 $sum | tr -d '\\\\' | grep -o '^[0-9a-f]\\{64\\}' | $sum\n"
 
-_STEPS = rf"""{ACL}{TRY_CHMOD}
-temporary=./{TEMPORARY_NAME}
-# On a disk that refuses chmod, mkdir -m creates the folder and then fails.
-make_folder() {{ mkdir -p -m "$1" "$2" 2>/dev/null || (umask 077; mkdir -p "$2"); }}
-remove() {{ if [ -d "$1" ] && [ ! -L "$1" ]; then rmdir "$1"; else rm -f "$1"; fi; }}
-# A folder stays if a program has written to it since the listing.
-remove_unless_filled() {{
-  remove "$1" 2>/dev/null || [ -n "$(ls -A "$1/" 2>/dev/null)" ] || remove "$1"
-}}
-unlock() {{ [ -L "$1" ] || chmod u+w "$1" 2>/dev/null || :; }}
-# Takes the command, the mode and the names. Skips a name that has become a link since the listing.
-set_mode() {{
-  chmod=$1 mode=$2; shift 2
-  for name; do
-    [ -L "$name" ] || continue
-    for name; do [ -L "$name" ] || $chmod $mode "$name" || return; done
-    return
-  done
-  $chmod $mode "$@"
-}}
-move() {{ [ ! -d "$2" ] || die "$PWD/$2 has become a directory"; mv -f "$1" "$2"; }}
-move_here() {{
-  for part; do [ ! -d "./${{part##*/}}" ] || die "$PWD/${{part##*/}} has become a directory"; done
-  mv -f "$@" .
-}}
-# Between file systems, mv copies, so it must not write to the final name.
-move_across() {{
-  move "$1" $temporary && (flush $temporary; move $temporary "$2") || {{ rm -f $temporary; false; }}
-}}
-# Link files into a private folder. They also stay here, in case a later step fails.
-save() {{ (
-  umask 077; to=$1; shift
-  mkdir -p "$to" && (enter "$to") || exit
-  {{ ln "$@" "$to" || cp -pP "$@" "$to"; }} 2>/dev/null && exit
-  # The player may have removed some since the listing, as it does in a cache.
-  for name; do
-    [ ! "$name" -ef "$to/$name" ] || continue
-    cp -pP "$name" "$to" || {{ [ ! -e "$name" ] && [ ! -L "$name" ]; }} || exit
-  done
-) }}
-# Create a file here, to see which group it gets, and whether it gets an ACL or a label.
-probe() {{
-  [ ! -e $temporary ] && [ ! -L $temporary ] || rm -f $temporary || exit
-  listing=$(umask 077; set -C; true >$temporary && exec ls -ln $temporary) || exit
-  set -- $listing
-  mark=${{1#??????????}} gid=$4
-  [ -n "$mark" ] || ! has_acl $temporary || mark=+
-}}
-# Give staged files what they would have inherited in this folder.
-inherit() {{
-  probe
-  [ "$gid" = "$staged_gid" ] || chgrp "$gid" "$@" 2>/dev/null
-  [ -z "$mark$staged_mark" ] || for part; do copy_acl $temporary "$part" 2>/dev/null; done
-  rm -f $temporary
-}}
-"""
-
 
 class PosixFolders:
     """Implements :class:`Folders` with ``sh``, for GNU, BusyBox and BSD tools."""
@@ -320,16 +257,22 @@ class PosixFolders:
     async def copy(self, staging: str, parts: Sequence[Part]) -> None:
         """Copy without truncating, so a script that outlives its connection damages nothing."""
         lines = [f"cat {quote(part.source)} 1<>{quote(part.name)} || exit" for part in parts]
-        groups = sorted({parent_of(part.name) for part in parts} - {""})
+        groups = sorted({quote(parent_of(part.name)) for part in parts if "/" in part.name})
         lines[:0] = [f"mkdir -p {' '.join(batch)} || exit" for batch in batches(groups)]
         await self._run("\n".join([f"enter {quote(staging)}", *lines]), "cannot copy the files")
 
     async def commit(self, dest: Tree, steps: Commit) -> None:
-        """Run all steps in one script."""
-        script = "".join(f"{line} || exit\n" for line in _commit_commands(dest, steps))
-        # The tools report relative names, so the error has to name their folder.
-        script = f"folder=\n(trap 'printf %s \"$folder\"' EXIT{_STEPS}{script}flush -f . || :)"
+        """Run all steps in one script, after a survey if they change many folders."""
+        from preflight.transfers import posix_commit  # a check does not need it
+
         self._has_gzip = dest.has_gzip
+        survey = posix_commit.Survey()
+        if script := posix_commit.survey_script(dest, steps):
+            survey = posix_commit.parse_survey((await self._exec(script)).text)
+        commands = posix_commit.commit_commands(dest, steps, survey)
+        script = posix_commit.STEPS + "".join(f"{line} || exit\n" for line in commands)
+        # The tools report relative names, so the error has to name their folder.
+        script = f"folder=\n(trap 'printf %s \"$folder\"' EXIT{script}flush -f . || :)"
         result = await self._exec(script)
         expect(result, f"cannot update {result.text or dest.root}", prefer=("./",))
 
@@ -502,173 +445,3 @@ def _prune(globs: Sequence[Glob], *other_folders: str) -> str:
         rf"! -name . ! -path '{staging}*' {any_of(folders_only=False)} -prune {_NAME_ONLY} -o "
         rf"\( {entered} -o -path '{staging}*' -prune -o {folders} -o ! -name . \)"
     )
-
-
-def _commit_commands(dest: Tree, steps: Commit) -> Iterator[str]:
-    """Yield the shell commands that carry out ``steps``, in the order in which they must run.
-
-    The commands call the shell functions in ``_STEPS``. Each works on plain names in the current
-    folder, so ``enter`` comes first whenever the folder differs from that of the previous command.
-    """
-    staging = posixpath.join(dest.root, STAGING_NAME)
-    current = ""
-
-    def enter(name: str) -> Iterator[str]:
-        nonlocal current
-        folder = posixpath.dirname(posixpath.join(dest.root, name))
-        if folder != current:
-            current = folder
-            yield f'folder={quote(folder)}; enter "$folder"'
-
-    def in_folder(command: str, name: str) -> Iterator[str]:
-        yield from enter(name)
-        yield f"{command} {quote_path(posixpath.basename(name))}"
-
-    yield f'staging={quote(staging)}; enter "$staging"'
-    # 1. Find out which group and ACL the staged files have, and try setting their owner.
-    folders: defaultdict[str, list[str]] = defaultdict(list)
-    for name in steps.moves:
-        if name in steps.access:
-            folders[parent_of(name)].append(name)
-    if folders:
-        yield "probe; staged_mark=$mark staged_gid=$gid; rm -f $temporary"
-        name = next(iter(folders.values()))[0]
-        if owner := steps.access[name].owner:  # if this is not allowed, fail before any change
-            yield f"chown -h {owner} {quote(steps.moves[name])}"
-    # 2. Back up the files that are about to be replaced or deleted.
-    for place, group in groupby(steps.saves, lambda name: f"{steps.saves[name]}/{parent_of(name)}"):
-        names, into = list(group), quote(posixpath.normpath(place))
-        yield from enter(names[0])
-        paths = [quote_path(posixpath.basename(name)) for name in names]
-        for start in range(0, len(paths), _MAX_ARGUMENTS):
-            yield f"save {into} {' '.join(paths[start : start + _MAX_ARGUMENTS])}"
-    # 3. Make read-only folders removable, remove what is in the way, and create the new folders.
-    for name in (*steps.obstacles, *steps.removals):
-        entry = dest.entries.get(name)
-        if entry and entry.kind == "directory" and not entry.mode & stat.S_IWUSR:
-            yield from in_folder("unlock", name)
-    for name in steps.obstacles:
-        yield from in_folder("remove", name)
-    for name in steps.directories:
-        mode = steps.access.get(name, Access()).mode
-        yield from in_folder("mkdir -p" if mode is None else f"make_folder {mode:04o}", name)
-    # 4. Give the staged files their permissions, and only then move them into place.
-    for names in folders.values():
-        yield from enter(names[0])
-        for start in range(0, len(names), _MAX_ARGUMENTS):
-            yield from _staged_access_commands(names[start : start + _MAX_ARGUMENTS], steps)
-    for names in _moved_together(dest, steps):
-        name = names[0]
-        paths = " ".join(_staged_path(each, steps) for each in names)
-        if old := steps.renames.get(name):  # the old file takes the place of an upload
-            yield from enter(old)
-            yield f"move {quote_path(posixpath.basename(old))} {paths}"
-        if len(names) > 1:
-            yield from enter(name)
-            yield f"move_here {paths}"
-        else:
-            move = "move" if _device(parent_of(name), dest) == dest.device else "move_across"
-            yield from in_folder(f"{move} {paths}", name)
-    # 5. Set the permissions of the folders, and of the files that keep their content.
-    for access, names in _in_place_together(steps):
-        yield from enter(names[0])
-        paths = " ".join(quote_path(posixpath.basename(name)) for name in names)
-        yield from _access_commands_in_place(access, paths)
-    # 6. Delete.
-    for name in steps.removals:
-        yield from in_folder("remove_unless_filled", name)
-    if not steps.keep_staging:
-        yield from in_folder("rm -rf", STAGING_NAME)
-
-
-def _moved_together(dest: Tree, steps: Commit) -> list[list[str]]:
-    """Return the names for each ``mv``. One can rename a whole group; see ``small_files.py``.
-
-    A group's new files go separately from its replacements, which have to wait for all new files.
-    """
-    together: defaultdict[tuple[str, bool], list[str]] = defaultdict(list)
-    for name, part in steps.moves.items():
-        group, _, staged_name = part.rpartition("/")
-        is_rename = _device(parent_of(name), dest) == dest.device
-        can_join = group and is_rename and staged_name == posixpath.basename(name)
-        key = f"{group}/{parent_of(name)}/" if can_join else name
-        together[key, name in dest.entries].append(name)
-    return list(together.values())
-
-
-def _staged_path(name: str, steps: Commit) -> str:
-    return f'"$staging"/{quote(steps.moves[name])}'
-
-
-def _staged_access_commands(names: Sequence[str], steps: Commit) -> Iterator[str]:
-    """Give the staged files of the current folder the permissions that ``file`` would."""
-    files = {_staged_path(name, steps): steps.access[name] for name in names}
-    yield f"inherit {' '.join(files)}"
-    replaced = {
-        quote_path(posixpath.basename(name)): part
-        for name, (part, access) in zip(names, files.items(), strict=True)
-        if access.keeps_acl
-    }
-    if replaced:  # few folders have any ACL or label, so one test saves a process for each file
-        copies = "".join(f"copy_acl {old} {part} || exit\n" for old, part in replaced.items())
-        yield f'if [ -n "$mark$staged_mark" ] || has_acl {" ".join(replaced)}; then\n{copies}fi'
-    # Files that get the same permissions share their commands.
-    parts_by_access: defaultdict[Access, list[str]] = defaultdict(list)
-    for part, access in files.items():
-        parts_by_access[access].append(part)
-    for access, parts in parts_by_access.items():
-        yield from _access_commands(access, " ".join(parts))
-
-
-def _access_commands(access: Access, parts: str) -> Iterator[str]:
-    """Set the owner and then the mode, because chown clears setuid and setgid."""
-    keep_owner = f"chown {access.old_owner} {parts} 2>/dev/null"
-    keep_group = f"chgrp {access.old_owner.partition(':')[2]} {parts} 2>/dev/null"
-    if access.old_owner:
-        yield f"{keep_owner} || {keep_group} || :"
-    if access.owner:
-        yield f"chown -h {access.owner} {parts}"
-    if access.mode is None:
-        return
-    chmod = _chmod(access)
-    yield f"{chmod} {access.mode:04o} {parts}"
-    reduced_mode, sets_group = mode_for_other_group(access.mode), ":" in access.owner
-    if access.keeps_acl and not sets_group and reduced_mode != access.mode:
-        yield f"{keep_group} || {chmod} {reduced_mode:04o} {parts}"
-    if access.special_bits:
-        yield f"! {keep_owner} || {chmod} {access.special_bits | access.mode:04o} {parts}"
-
-
-def _in_place_together(steps: Commit) -> Iterator[tuple[Access, list[str]]]:
-    """Group the entries that are not moved, if they share a folder and get the same permissions.
-
-    The folders keep their order, because new permissions may close a folder to this account.
-    """
-    in_place = (name for name in steps.access if name not in steps.moves)
-    # The destination itself has the empty name, and is no sibling of its own entries.
-    for _, siblings in groupby(in_place, lambda name: (parent_of(name), bool(name))):
-        names_by_access: defaultdict[Access, list[str]] = defaultdict(list)
-        for name in siblings:
-            names_by_access[steps.access[name]].append(name)
-        for access, names in names_by_access.items():
-            for start in range(0, len(names), _MAX_ARGUMENTS):
-                yield access, names[start : start + _MAX_ARGUMENTS]
-
-
-def _access_commands_in_place(access: Access, paths: str) -> Iterator[str]:
-    """Set the owner and mode of entries in the destination, without following a link."""
-    if access.owner:
-        yield f"chown -h {access.owner} {paths}"
-    elif access.old_owner:
-        yield f"chown -h {access.old_owner} {paths} 2>/dev/null || :"
-    if access.mode is not None:
-        yield f"set_mode {_chmod(access)} {access.mode:04o} {paths}"
-
-
-def _chmod(access: Access) -> str:
-    return "try_chmod" if access.is_mode_optional else "chmod"
-
-
-def _device(folder: str, dest: Tree) -> str:
-    folder = dest.nearest(folder)
-    return dest.entries[folder].device if folder else dest.device

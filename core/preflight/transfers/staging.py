@@ -51,7 +51,7 @@ from preflight.transfers.posix import PosixFolders
 from preflight.transfers.reconnecting import reconnecting
 from preflight.transfers.small_files import in_stream_order, parts_to_gzip, places_in_groups
 from preflight.transfers.staged_names import StagedNames, is_trace, top_of
-from preflight.transfers.tree import STAGING_NAME, Entry, Tree, parent_of
+from preflight.transfers.tree import STAGING_NAME, Entry, Tree, folders_above
 
 if TYPE_CHECKING:
     from preflight.transfers.delta.sender import Sender
@@ -387,9 +387,8 @@ class Staging:
         """List the folder, after removing the files of other versions of the source."""
         staged = await self._folders.open_staging(self._folder)
         # Small files are staged in subfolders (small_files.py), which open_staging does not list.
-        groups = {parent_of(place) for place in self._places.values()}
-        begun = {n for n in groups & staged.entries.keys() if staged.entries[n].kind == "directory"}
-        if begun:
+        groups = {folder for place in self._places.values() for folder in folders_above(place)}
+        if any(staged.entries[name].kind == "directory" for name in groups & staged.entries.keys()):
             staged = await self._folders.scan(staged.root)
         sizes = {part.name: part.size for part in self._files}
         kept = self._kept(staged)
@@ -398,7 +397,7 @@ class Staging:
             if entry.kind == "file":
                 can_resume = name in sizes and entry.size <= sizes[name]
             else:
-                can_resume = name in begun
+                can_resume = entry.kind == "directory" and name in groups
             if not can_resume and name not in kept:
                 stale.append(name)
         if not stale:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import Literal
 
 import msgspec
@@ -112,6 +112,11 @@ class Tree(msgspec.Struct, kw_only=True):
             name = parent_of(name)
         return name
 
+    def device_of(self, name: str) -> str:
+        """Return the device that an entry is on, or would be on if it were created."""
+        name = self.nearest(name)
+        return self.entries[name].device if name else self.device
+
     def heir_of(self, name: str) -> str:
         """Return the heir of a new entry, which has none in a folder of someone else."""
         folder = self.heir and self.nearest(parent_of(name))
@@ -165,6 +170,12 @@ def kept_names(names: Iterable[str], dest: Tree, keep: Sequence[str]) -> set[str
 def parent_of(name: str) -> str:
     """Return the folder of a relative name, which is empty for the root."""
     return name.rpartition("/")[0]
+
+
+def folders_above(name: str) -> Iterator[str]:
+    """Yield the folders that hold a relative name, from the closest one up, without the root."""
+    while name := parent_of(name):
+        yield name
 
 
 def without_dots(name: str) -> str:

@@ -41,6 +41,7 @@ from preflight.modules.folders.saving import BackupCleanup
 from preflight.system.listing import first_few
 from preflight.transfers.links import create_links
 from preflight.transfers.reconnecting import reconnecting
+from preflight.transfers.small_files import whole_folders
 from preflight.transfers.staged_names import is_trace, new_trace
 from preflight.transfers.staging import folders_of, for_later, with_sent
 from preflight.transfers.tree import STAGING_NAME, Tree
@@ -187,6 +188,7 @@ async def _commit(found: Comparison, staged: Tree, ctx: TaskContext) -> None:
     staying = for_later(staged, plan.staged_names, found.goal.postponed, moves.values())
     traces = set(filter(is_trace, staged.entries))
     steps = replace(plan.steps, moves=moves, keep_staging=bool(plan.links or staying or traces))
+    steps.whole_folders = whole_folders(steps, staged, found.dest)
     # Another checkout has an upload here. A new trace tells its run that the folder has changed.
     if plan.staged_names.of_others(staying):
         if plan.changes_content:

@@ -9,7 +9,7 @@ from random import Random
 import pytest
 
 from preflight.errors import ModuleError
-from tests.support.folders import describe_tree, random_tree, read_tree, write_tree
+from tests.support.folders import describe_tree, random_tree, read_tree, wide_tree, write_tree
 
 INPUTS = int(os.environ.get("PREFLIGHT_TEST_INPUTS", "15"))
 # No capitals, as patterns deliberately ignore case.
@@ -35,14 +35,18 @@ def for_rsync(pattern):
 
 
 @pytest.mark.tier("full")
-@pytest.mark.tier("ci", "0", "1", "2", "9")
+@pytest.mark.tier("ci", "0-small", "1-small", "2-small", "9-small", "0-wide", "1-wide")
 @pytest.mark.skipif(not shutil.which("rsync"), reason="needs rsync")
+@pytest.mark.parametrize("shape", ["small", "wide"])
 @pytest.mark.parametrize("seed", range(INPUTS))
-async def test_content_is_what_rsync_leaves(bench, tmp_path, seed):
+async def test_content_is_what_rsync_leaves(bench, tmp_path, seed, shape):
     random = Random(seed)
     names = random.sample(NAMES, 5)
     src = write_tree(tmp_path / "src", {"film": b"1"} | random_tree(random, names, 12))
     old = {".": None} | random_tree(random, names, 12)
+    if shape == "wide":
+        write_tree(src, wide_tree(random, names, "new") | wide_tree(random, names[:2], "both"))
+        old |= wide_tree(random, names, "old") | wide_tree(random, names[2:], "both")
     dest, expected = write_tree(tmp_path / "dest", old), write_tree(tmp_path / "expected", old)
     exclude = [random_pattern(random).replace("***/", "***") for _ in range(random.randrange(4))]
     delete = random.random() < 0.7

@@ -490,7 +490,7 @@ async def test_warns_of_a_program_that_stays_as_it_is(bench, task, program, obst
     elif obstacle == "setuid":
         program.chmod(0o4640)
     else:
-        monkeypatch.setattr("preflight.transfers.posix._chmod", lambda _: "true")
+        monkeypatch.setattr("preflight.transfers.posix_commit._chmod", lambda _: "true")
     await bench.apply("sync", **task)
     assert program.stat().st_mode & 0o777 == 0o640
     assert (": run; run chmod +x" in str(bench.lines)) == (obstacle != "other task")
