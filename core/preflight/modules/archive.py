@@ -11,8 +11,7 @@
 ```
 
 Each run compares the folder `dest` with the archive, and restores the files that are missing or
-changed. Files that are not in the archive stay, unless you set `delete`. The task verifies all
-files before it moves any of them into place.
+changed. Files that are not in the archive stay, unless you set `delete`.
 
 The comparison is slow if `dest` holds many files that are not from the archive. To avoid the delay,
 give each archive its own folder, or set `creates` to skip the comparison.
@@ -34,8 +33,7 @@ links in `exclude`.
   for it. To change the mode of an existing file, add a `file` task with a `mode`.
 - Hard links become copies. Owners and modification times are not copied.
 - A zip file from macOS may contain a folder `__MACOSX`, and a tar file from macOS may contain files
-  whose names start with `._`. The task unpacks them like any other file, and a player may then
-  mistake `._intro.mp4` for a video. To leave these files out, set `exclude: [__MACOSX, "._*"]`.
+  whose names start with `._`. To leave these files out, set `exclude: [__MACOSX, "._*"]`.
 - Some names, such as `.git`, are [always excluded](../transfers.md#exclude-files-with-patterns).
 
 ## Fix the encoding of file names in an archive

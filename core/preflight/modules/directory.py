@@ -11,13 +11,11 @@
 
 The task creates missing parent folders, such as `/srv/media` in the example. These parents normally
 belong to the account that runs the task. There is one exception: if the nearest existing folder
-belongs to the task's `owner`, the new parents get the task's `owner` and `group`. For example, if
-`/srv` belonged to `kiosk`, then `/srv/media` would belong to `kiosk` too.
+belongs to the task's `owner`, the new parents get the task's `owner` and `group`.
 
 If a task with root privileges creates a file or folder in an account's home folder, that account
-becomes the owner, so that the account's programs can use the new file or folder. A dry run shows
-who will be the owner, provided that the account already exists. For a file that the account must
-not edit, set `owner: root`.
+becomes the owner, so that the account's programs can use the new file or folder. For a file that
+the account must not edit, set `owner: root`.
 
 The account does not become the owner in these cases:
 

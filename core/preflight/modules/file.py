@@ -14,18 +14,9 @@ of these params, an existing file keeps its content, and a missing file is creat
 
 ## Upload a file from the controller
 
-A `src` file of less than 4 MiB, such as an image, is uploaded in one short exchange, and is
-compressed if that makes it smaller. A larger file takes a few more round trips, so that an
-interrupted upload can [resume](../transfers.md#resume-an-interrupted-upload). In both cases, the
-old file stays in place until the new file is complete.
-
-See what happens [if the source file changes during an
-apply](../transfers.md#if-the-source-changes-during-an-apply).
-
-If Git ignores the `src` file, a colleague may already have applied a newer version of it. Like
-`sync`, the task then
-[warns you, or does not copy your older
-version](../transfers.md#protect-git-ignored-videos-when-several-people-apply).
+The old file stays in place until the new file is complete. [Copy folders and large
+files](../transfers.md) explains how uploads resume, what happens if the source changes during an
+apply, and how a colleague's newer version of a Git-ignored file is protected.
 
 ## Set a file's permissions and owner
 
@@ -58,14 +49,12 @@ it at its commas.
 | `"u=rwX,g=rX,o="` | 0640 | 0750 | `X` is `x` for directories and executable files only |
 
 A relative mode such as `+x` changes only the permissions that it mentions, and keeps the file's
-other permissions. The file can therefore have different modes on two targets, and be up to date on
-both. For a new file, the task applies the relative mode to 0644, or to 0755 if the source is
-executable. For a new directory, it applies the relative mode to the mode that `mkdir` gives under
-the target's umask, usually 0755. A dry run shows the resulting mode in octal.
+other permissions. For a new file, the task applies the relative mode to 0644, or to 0755 if the
+source is executable. For a new directory, it applies the mode to the one that `mkdir` gives under
+the target's umask, usually 0755.
 
 A mode without `u`, `g`, `o` or `a` applies to everybody, except that `w` applies only to the owner.
-`chmod` and Ansible give the same result under the usual umask, 022. Unlike them, preflight follows
-this rule whatever the target's umask is.
+Unlike `chmod`, preflight follows this rule whatever the target's umask is.
 
 As in Ansible, `g=rx` clears a directory's setgid bit, so write `g=rxs` if you want that bit.
 Copying permissions, as in `g=u`, is not supported. A mode that is not idempotent is not supported

@@ -5,8 +5,7 @@
   firewall_rule: {name: SSH, ports: 22, remote_addresses: 192.0.2.0/24}
 ```
 
-An inbound `allow` rule without ports, addresses or a program allows all incoming traffic. The task
-refuses such a rule, unless you write `ports: any`.
+To allow all incoming traffic, you must write `ports: any`.
 
 ## Firewall rules on Linux
 

@@ -22,7 +22,7 @@ a small screen: Firefox's error page reaches 7% at 800x480. With Firefox, or on 
 screen, use `min_content: 10%`.
 
 A page with only a logo or one line of text also stays below these percentages, so test such a page
-with `like` instead. When the task fails, it reports the percentage that it measured.
+with `like` instead.
 
 Video players show a black screen between clips, so the task passes as soon as one captured frame is
 good.
@@ -70,17 +70,8 @@ automatically, the task
 [leaves the screen
 dark](../../guides/opening-hours.md#tell-a-closed-kiosk-from-a-screen-that-is-off-by-mistake).
 
-If a frame is larger than 0.4 MB, the target sends it as a JPEG at full resolution, provided that
-the target can create a JPEG and that the JPEG is smaller. A passing check usually takes one frame,
-or four with `motion`.
-
-In `preflight watch`, a task without `like`, `min_content` or `motion` first captures a small frame,
-with a quarter of the screen's width and height. This works on labwc, sway and cage. The task passes
-if at least 5% of the small frame is clearly content. Otherwise the task captures the frame again at
-full size, and this second capture does not count towards `frames`.
-
-The console shows the latest frame, and a
-[rollout](../../guides/waves.md#follow-a-rollout-in-the-console) records a thumbnail.
+A passing check usually transfers one frame, or four with `motion`. To save bandwidth, a frame above
+0.4 MB is sent as a JPEG, and `preflight watch` first tries a small frame on labwc, sway and cage.
 """
 
 from __future__ import annotations

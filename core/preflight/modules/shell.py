@@ -21,9 +21,8 @@ Unlike in Ansible, a `script` stops at the first command that fails, because it 
 `command || true` where a failure is fine. On many systems, `sh` is not Bash, so for `[[ … ]]`, `&>`
 or `pipefail`, [begin the script with `#!/bin/bash`](#run-a-bash-python-or-node-script-shebang).
 
-Take care with `cd FOLDER && command`. A failure before `&&` does not stop the script, so if `cd`
-fails, the following lines run in the wrong folder. Put `cd FOLDER` on a line of its own, where its
-failure does stop the script.
+Put `cd FOLDER` on a line of its own. If `cd` fails in `cd FOLDER && command`, the following lines
+run in the wrong folder.
 
 The shell treats whatever `{{ … }}` inserts as code. To use a value as a literal string, apply the
 filter `quote`, which adds the quotation marks for you, or pass the value in `env`:
@@ -80,10 +79,6 @@ error.
 
 In the quoted line, a value that looks like a credential is hidden, as in `password=******`,
 `Bearer ******` or `curl -u ******`. The command's output keeps that value unless it is a secret.
-
-The line is quoted as a terminal would show it, without colours or other control sequences. Of a
-line that was redrawn with carriage returns, such as a progress bar, only the last state counts. A
-registered result has `stdout` and `stderr` unchanged.
 
 ## Run a command again after it has failed
 

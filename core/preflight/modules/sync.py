@@ -16,9 +16,7 @@
 ## Permissions of synced files
 
 Each file gets the [permissions](file.md#set-a-files-permissions-and-owner) that the module `file`
-would give it. Without `mode`, every account can read a new file, so the task fails if [a source
-file is private](../warnings.md#private_source). A source that Git tracks never counts as private,
-whatever its mode. A new file inherits its folder's default ACL and setgid group.
+would give it. A new file inherits its folder's default ACL and setgid group.
 
 If you run `chmod +x` on a source file, the next apply makes its copy executable too. The copy keeps
 its mode in these three cases:
@@ -26,9 +24,6 @@ its mode in these three cases:
 - The task has a `mode`.
 - Another task of the playbook changes that file, and might therefore set its mode.
 - The source's disk shows every file as executable, as a FAT-formatted USB drive does.
-
-A replaced file keeps its [ACL](../posix-targets.md#how-files-are-replaced-on-linux-and-unix),
-unless you set `mode`.
 
 If other accounts cannot read a file, the diff hides its checksum, because a checksum can give away
 a short secret.

@@ -16,9 +16,8 @@ r"""Sets and removes keys and values in the Windows registry.
 Values that you leave out stay as they are. Keys that Windows itself needs, such as
 `HKLM:\SOFTWARE\Microsoft`, are never removed as a whole.
 
-A diff hides the data of a value whose name suggests a password, such as `DefaultPassword`. In a
-project with secrets, the diff also hides the old data of every string value, because an earlier run
-may have written a secret there. The data of a `dword` or `qword` is never hidden.
+A diff hides the data of a value whose name suggests a password, such as `DefaultPassword`. The old
+data of [other strings](../secrets.md#when-a-diff-is-hidden-to-protect-secrets) may be hidden too.
 
 ## Registry values to which Windows denies access
 
@@ -35,8 +34,7 @@ follows a review, or is a rollout that finds nothing else to change.
 
 If the account in `user` is logged out, the task loads that account's registry file (its hive) and
 unloads it afterwards, even in a dry run. If the user logs in while the file is loaded, Windows
-gives the user a temporary profile. The file is loaded only while this task runs, so preflight
-cannot batch the task's check with other checks, and each such check costs a network round trip.
+gives the user a temporary profile.
 
 If a run is killed, the file may stay loaded. To unload the file, run the playbook again or restart
 the target.
