@@ -44,6 +44,7 @@ tasks:
           setting: 7bc4a2f9-d8fc-4469-b07b-33eb785aaca0
           ac_value: "{{ sleep_timeout_ac * 60 }}"
           dc_value: "{{ sleep_timeout_dc * 60 }}"
+        # The GUIDs and numbers for USB and Wi-Fi come from other people's scripts, not from Microsoft.
         # USB selective suspend. Here and below, a value of none leaves the setting alone.
         - subgroup: 2a737441-1930-4402-8d77-b2bebba308a3
           setting: 48e6b7a6-50f5-4782-a5d4-53bb8f07e226

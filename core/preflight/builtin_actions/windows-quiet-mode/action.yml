@@ -94,6 +94,7 @@ tasks:
       if_denied: warn
 
   # Windows plays the file that each event names. The name of the sound scheme alone has no effect.
+  # The newer events' names and the files come from other people's scripts, not from Microsoft.
   - name: Set the system sounds
     when: "{{ disable_system_sounds is not none }}"
     for_each:
