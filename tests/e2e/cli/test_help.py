@@ -94,6 +94,10 @@ BEST_SECTIONS = {
     "permission denied": 'Fix a "permission denied" error',
     "rotate screen portrait": "Rotate the screen to portrait",
     "variable": "Variable precedence",
+    "write a plugin": "Write a plugin (a custom module)",
+    "use output of previous task": "Use the output of a command in a later task: register",
+    "run on only one machine": "Limit a run to some targets or groups",
+    "task timeout": "Set a task's timeout, or retry the task until it succeeds",
     "when": "Run a task only when a condition is true",
 }
 """Common queries, and the section that each must show first."""
