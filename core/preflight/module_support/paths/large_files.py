@@ -19,7 +19,7 @@ class LargeFile:
     """The content that a loop has last read from one path, or written to it."""
 
     def __init__(self) -> None:
-        self._content = b""
+        self._content: bytes = b""
         self._sha256 = ""
         self._downloading = asyncio.Lock()  # the checks of a batch all ask at once
 
@@ -37,4 +37,5 @@ class LargeFile:
 
     def keep(self, content: bytes) -> None:
         if content != self._content:  # equal downloads share their memory
-            self._content, self._sha256 = content, hashlib.sha256(content).hexdigest()
+            self._content = content
+            self._sha256 = hashlib.sha256(content).hexdigest()
