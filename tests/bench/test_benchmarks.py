@@ -32,6 +32,7 @@ SMALL_RUNS = {
     "kiosk": "--only-edit",
     "kiosk_fleet": "--names 2 --runs 1",
     "many_folders": "--folders 20",
+    "line_loops": "--unchanged 3 --checked 20 --applied 10",
     "masking": "3",
     "output_keys": "--targets 4 --lines 100",
     "page_keeper": "labwc",
