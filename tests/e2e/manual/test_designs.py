@@ -1,4 +1,4 @@
-"""Run the tables of docs/plugins/designs.md: each command prints what its row says."""
+"""Run the tables of docs/internals/designs.md: each command prints what its row says."""
 
 import os
 import re
@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.pages import ROOT, files
 
-PAGE = "docs/plugins/designs.md"
+PAGE = "docs/internals/designs.md"
 EXIT_CODES = {
     "a plugin's name must match its file name": 1,
     "variables are never sent to the plugin": 1,

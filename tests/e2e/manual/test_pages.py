@@ -212,7 +212,7 @@ def sandbox(tmp_path_factory: pytest.TempPathFactory) -> Sandbox:
 
 
 def _is_excluded(page: str, command: str) -> bool:
-    if page == "docs/plugins/designs.md":  # see test_designs.py
+    if page == "docs/internals/designs.md":  # see test_designs.py
         return command not in INTERACTIVE
     if page == "docs/guides/common-tasks.md":  # see test_common_tasks.py
         return True
