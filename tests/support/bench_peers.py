@@ -112,17 +112,21 @@ class Peer:
     workloads: tuple[str, ...] = ("folders",)
 
 
+def find_program(name: str) -> str | None:
+    """Look for a program in the folder ``PREFLIGHT_BENCH_BIN``, and then on ``PATH``."""
+    folders = [os.environ.get("PREFLIGHT_BENCH_BIN", ""), os.environ.get("PATH", "")]
+    return shutil.which(name, path=os.pathsep.join(filter(None, folders)))
+
+
 def peers() -> list[Peer]:
-    """Return the tools found on ``PATH`` or in the folder ``PREFLIGHT_BENCH_BIN``."""
-    more = os.environ.get("PREFLIGHT_BENCH_BIN", "")
-    path = os.pathsep.join(filter(None, [more, os.environ.get("PATH", "")]))
+    """Return the tools that are installed."""
     tools = [Peer("preflight-tui", _ours, {}, WORKLOADS), Peer("plain asyncssh", _floor, {})]
-    if go := shutil.which("preflight-go", path=path):  # it has no modes, line edits or links
+    if go := find_program("preflight-go"):  # it has no modes, line edits or links
         workloads = tuple(name for name in WORKLOADS if name != "varied")
         tools.append(Peer("Preflight 1.0", lambda job: _go(go, job), {}, workloads))
-    if pyinfra := shutil.which("pyinfra", path=path):
+    if pyinfra := find_program("pyinfra"):
         tools.append(Peer("pyinfra", lambda job: _pyinfra(pyinfra, job), {}, WORKLOADS))
-    ansible = shutil.which("ansible-playbook", path=path)
+    ansible = find_program("ansible-playbook")
     if ansible:
         tools.append(Peer("ansible", lambda job: _ansible(ansible, job), _tuned()))
         strategies = sorted(Path(ansible).parent.parent.glob("lib/*/site-packages/ansible_mitogen"))
@@ -216,7 +220,8 @@ def _tasks(job: Job) -> list[dict[str, object]]:
     ]
 
 
-def _write_project(job: Job, **options: object) -> None:
+def write_project(job: Job, unnamed: list[dict[str, object]], **options: object) -> None:
+    """Write the inventory, and a playbook of these tasks. ``options`` go to each host."""
     defaults: dict[str, object] = {
         "address": "127.0.0.1",
         "port": job.port,
@@ -225,19 +230,19 @@ def _write_project(job: Job, **options: object) -> None:
         "known_hosts_file": str(job.folder / "known_hosts"),
     }
     hosts = [{**defaults, **options, "name": name} for name in _names(job)]
-    tasks = [{"name": f"Task {number}", **task} for number, task in enumerate(_tasks(job))]
+    tasks = [{"name": f"Task {number}", **task} for number, task in enumerate(unnamed)]
     (job.folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
     (job.folder / "site.yml").write_text(json.dumps({"name": "Bench", "tasks": tasks}))
 
 
 def _ours(job: Job) -> list[str]:
-    _write_project(job, ssh_config=False)
+    write_project(job, _tasks(job), ssh_config=False)
     parallel = ["--concurrency", "50"]  # like the peers
     return [sys.executable, "-m", "preflight_tui", "--no-ui", "apply", "site.yml", *parallel]
 
 
 def _go(program: str, job: Job) -> list[str]:
-    _write_project(job)
+    write_project(job, _tasks(job))
     return [program, "apply", "site.yml", "--output", "text"]
 
 
@@ -246,7 +251,7 @@ def _floor(job: Job) -> list[str]:
     return [sys.executable, "-c", _FLOOR, *arguments, *job.paths]
 
 
-def _pyinfra(program: str, job: Job) -> list[str]:
+def write_pyinfra_inventory(job: Job) -> None:
     data = {
         "ssh_hostname": "127.0.0.1",
         "ssh_port": job.port,
@@ -257,6 +262,10 @@ def _pyinfra(program: str, job: Job) -> list[str]:
     }
     hosts = [(name, data) for name in _names(job)]
     (job.folder / "inventory.py").write_text(f"targets = {hosts!r}\n")
+
+
+def _pyinfra(program: str, job: Job) -> list[str]:
+    write_pyinfra_inventory(job)
     (job.folder / "conf.j2").write_text("name = {{ host.name }}\n" + _TEXT)
     _write_pictures(job)
     values = f"text, paths, base = {(_TEXT, job.paths, str(job.root))!r}"
