@@ -33,6 +33,7 @@ from preflight.templating.inventory import (
     Answers,
     Inventory,
     KeyPath,
+    Memory,
     Question,
     written,
 )
@@ -121,6 +122,7 @@ class ProjectInventory:
         hosts: Mapping[str, _HostData],
         secrets: Collection[str],
     ) -> None:
+        self.memory = Memory()
         self._groups = cache(list_groups)
         self._members = cache(self._members_of)
         self._names = names
@@ -252,6 +254,7 @@ class BundledInventory:
     """The stored ``answers``, and what follows from them. Any other question is an error."""
 
     def __init__(self, answers: Answers, overrides: Sequence[str]) -> None:
+        self.memory = Memory()
         self._answers = dict(answers)
         self._overrides = overrides
         self._complete = {

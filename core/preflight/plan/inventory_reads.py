@@ -31,9 +31,9 @@ from preflight.templating.inventory import (
     OTHER_HOSTS,
     Answer,
     Answers,
-    Inventory,
     KeyPath,
     Question,
+    Recorder,
 )
 from preflight.templating.results import Result
 from preflight.templating.scope import Scope, TargetNames, has_template
@@ -61,21 +61,6 @@ def may_read_inventory(texts: Iterable[Text], variables: object) -> bool:
     return False
 
 
-class _Recorder:
-    """An inventory that remembers the answers that it passes on."""
-
-    def __init__(self, inventory: Inventory) -> None:
-        self._inventory = inventory
-        self.answers: dict[Question, Answer] = {}
-
-    def answer(self, question: Question) -> Answer:
-        answer = self.answers[question] = self._inventory.answer(question)
-        return answer
-
-    def candidates(self, path: KeyPath) -> Iterable[str]:
-        return ()
-
-
 class InventoryReads:
     """Collects what tasks read on one target. ``os`` is as in :class:`OfflineRenderer`.
 
@@ -95,7 +80,7 @@ class InventoryReads:
         self._answers: dict[Question, Answer] = {}
         self._searched: set[tuple[str, Text]] = set()
         if self._inventory is not None:
-            self._recorder = _Recorder(self._inventory)
+            self._recorder = Recorder(self._inventory)
             target = copy(cast("TargetNames", target))
             target.inventory = self._recorder
         self._renderer = OfflineRenderer(variables, target, os=os)
@@ -114,8 +99,19 @@ class InventoryReads:
         return sorted(needed, key=lambda pair: repr(_as_data(pair[0])))
 
     def values(self) -> list[list[object]]:
-        """Return the answers for a digest. Messages are left out, since their wording changes."""
-        return [[*_as_data(asked), answer.kind, answer.value] for asked, answer in self.answers()]
+        """Return the answers for a digest. Messages are left out, since their wording changes.
+
+        Targets with the same answers get the same list, which must not be changed.
+        """
+        if self._inventory is None or not self._answers:
+            return []
+        earlier = self._inventory.memory.recent((InventoryReads, len(self._answers)))
+        for answers, values in cast("tuple[tuple[object, list[list[object]]]]", tuple(earlier)):
+            if answers == self._answers:
+                return values
+        values = [[*_as_data(asked), answer.kind, answer.value] for asked, answer in self.answers()]
+        earlier.appendleft((dict(self._answers), values))
+        return values
 
     def add_conditions(self, task: TaskSpec) -> list[tuple[Scope, bool]]:
         """Add what decides whether a task runs.

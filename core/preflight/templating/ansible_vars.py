@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import cast
+from collections.abc import Callable, Iterator, Mapping
 
 from preflight.templating.ansible_names import (
     ALL_FACTS,
@@ -25,13 +24,19 @@ from preflight.templating.values import Missing
 class WithAnsibleNames(Mapping[str, object]):
     """The ``own`` variables, and behind them Ansible's names, which iteration leaves out."""
 
-    __slots__ = ("_like_ansible", "_own", "_scope")
+    __slots__ = ("_like_ansible", "_own", "_scope", "on_lookup")
     path = "vars"
 
     def __init__(self, own: Mapping[str, object], scope: Scope, *, like_ansible: bool) -> None:
         self._like_ansible = like_ansible
         self._own = own
         self._scope = scope
+        self.on_lookup: Callable[[str], None] | None = None
+        """Receives each name that a template looks up, before the lookup."""
+
+    @property
+    def inventory(self) -> Inventory | None:
+        return getattr(self._scope.target, "inventory", None)
 
     def __getitem__(self, key: str) -> object:
         if key in self._own:
@@ -45,6 +50,8 @@ class WithAnsibleNames(Mapping[str, object]):
         return with_path(self._scope.ansible_facts[key.removeprefix(PREFIX)], f"vars.{key}")
 
     def __contains__(self, key: object) -> bool:
+        if self.on_lookup and isinstance(key, str):
+            self.on_lookup(key)
         if key in self._own or key == ALL_FACTS:
             return True
         if not isinstance(key, str) or key not in NAMES:
@@ -78,8 +85,7 @@ class WithAnsibleNames(Mapping[str, object]):
         return _missing(self._scope.ansible_facts, fact, f"{self.path}.{key}", candidates)
 
     def _from_inventory(self, name: str) -> object:
-        target = self._scope.target
-        inventory = cast("Inventory | None", getattr(target, "inventory", None))
+        target, inventory = self._scope.target, self.inventory
         if inventory is not None:
             in_roles = self._scope.in_roles
             return InventoryMap(
@@ -107,13 +113,13 @@ class _Facts(LazyMap):
     def __getitem__(self, key: str) -> object:
         if key not in self:
             raise KeyError(key)
-        return with_path(self._data[key], f"{self.path}.{key}")
+        return with_path(self.data[key], f"{self.path}.{key}")
 
     def __contains__(self, key: object) -> bool:
-        return key in FACTS and _is_known(self._data, str(key))
+        return key in FACTS and _is_known(self.data, str(key))
 
     def __iter__(self) -> Iterator[str]:
-        return (key for key in self._data if _is_known(self._data, key))
+        return (key for key in self.data if _is_known(self.data, key))
 
     def __reversed__(self) -> Iterator[str]:
         return reversed(list(self))
@@ -124,7 +130,7 @@ class _Facts(LazyMap):
     def missing(self, key: str) -> Missing:
         """Return the undefined value for a fact that is not defined."""
         candidates = [] if has_own_hint([ALL_FACTS, key]) else list(self)
-        return _missing(self._data, key, f"{self.path}.{key}", candidates)
+        return _missing(self.data, key, f"{self.path}.{key}", candidates)
 
 
 WITH_OWN_ERRORS = (WithAnsibleNames, _Facts, InventoryMap)

@@ -9,7 +9,8 @@ result depends on. Digests hash those answers, and a bundle stores them.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import deque
+from collections.abc import Hashable, Iterable
 from typing import Literal, Protocol, TypeAlias
 
 import msgspec
@@ -61,14 +62,45 @@ class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
 Answers: TypeAlias = list[tuple[Question, Answer]]
 
 
+class Memory:
+    """The latest results that were worked out from one inventory, for other hosts to reuse."""
+
+    _KEPT = 8  # for each subject, so that results which differ by host do not fill the memory
+
+    def __init__(self) -> None:
+        self._results: dict[Hashable, deque[object]] = {}
+
+    def recent(self, subject: Hashable) -> deque[object]:
+        """Return the results for a subject. Add new ones at the left, and iterate over a copy."""
+        return self._results.setdefault(subject, deque(maxlen=self._KEPT))
+
+
 class Inventory(Protocol):
-    """What templates can know about the hosts of a project."""
+    """What templates can know about the hosts of a project. Its answers never change."""
+
+    memory: Memory
 
     def answer(self, question: Question) -> Answer: ...
 
     def candidates(self, path: KeyPath) -> Iterable[str]:
         """Return the keys of a map, as suggestions in an error. They do not count as read."""
         ...
+
+
+class Recorder:
+    """An inventory that remembers the answers that it passes on."""
+
+    def __init__(self, inventory: Inventory) -> None:
+        self._inventory = inventory
+        self.memory = inventory.memory
+        self.answers: dict[Question, Answer] = {}
+
+    def answer(self, question: Question) -> Answer:
+        answer = self.answers[question] = self._inventory.answer(question)
+        return answer
+
+    def candidates(self, path: KeyPath) -> Iterable[str]:
+        return ()
 
 
 def written(path: KeyPath) -> str:

@@ -44,7 +44,7 @@ class InventoryMap(Mapping[str, object]):
     Unless it ``is_defined``, as in a role, one of the two bare names gives way to a default.
     """
 
-    __slots__ = ("_like_ansible", "inventory", "is_defined", "key_path")
+    __slots__ = ("inventory", "is_defined", "key_path", "like_ansible")
 
     def __init__(
         self,
@@ -57,7 +57,7 @@ class InventoryMap(Mapping[str, object]):
         self.inventory = inventory
         self.key_path = path
         self.is_defined = is_defined
-        self._like_ansible = like_ansible
+        self.like_ansible = like_ansible
 
     def __getitem__(self, key: str) -> object:
         if not self._has(key):
@@ -136,11 +136,11 @@ class InventoryMap(Mapping[str, object]):
         return implied(answer.value) if answer.kind == "implied" else answer.value
 
     def _map_at(self, path: KeyPath) -> InventoryMap:
-        return InventoryMap(self.inventory, path, like_ansible=self._like_ansible)
+        return InventoryMap(self.inventory, path, like_ansible=self.like_ansible)
 
     def _is_like_ansible(self, path: KeyPath) -> bool:
         """The dialect matters only for a host's variable and for what is below it."""
-        return self._like_ansible and len(path) > 2
+        return self.like_ansible and len(path) > 2
 
     def _ask(self, question: Question) -> Answer:
         return _checked(self.inventory.answer(question))

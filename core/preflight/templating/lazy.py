@@ -70,19 +70,19 @@ class VarResolver:
 class LazyMap(Mapping[str, object]):
     """A mapping that knows its dotted path. With a ``resolver``, its values are templates."""
 
-    __slots__ = ("_cache", "_data", "_resolver", "path")
+    __slots__ = ("_cache", "_resolver", "data", "path")
 
     def __init__(
         self, data: Mapping[str, object], path: str, resolver: VarResolver | None = None
     ) -> None:
         self.path = path
-        self._data = data
+        self.data = data
         self._resolver = resolver
         self._cache: dict[str, object] = {}
 
     def __getitem__(self, key: str) -> object:
         if key not in self._cache:
-            raw = self._data[key]
+            raw = self.data[key]
             path = f"{self.path}.{key}"
             if self._resolver is not None:
                 self._cache[key] = self._resolver.resolve(raw, path)
@@ -91,16 +91,16 @@ class LazyMap(Mapping[str, object]):
         return self._cache[key]
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self._data)
+        return iter(self.data)
 
     def __reversed__(self) -> Iterator[str]:
-        return reversed(list(self._data))
+        return reversed(list(self.data))
 
     def __len__(self) -> int:
-        return len(self._data)
+        return len(self.data)
 
     def __contains__(self, key: object) -> bool:
-        return key in self._data
+        return key in self.data
 
     def __repr__(self) -> str:
         """Return JSON, which ``~`` and string filters use as the map's text."""

@@ -18,6 +18,7 @@ from preflight.templating.ansible_vars import WithAnsibleNames
 from preflight.templating.dialect import Dialect, Rewriter
 from preflight.templating.errors import wrap_errors
 from preflight.templating.filters import ON_DERIVED, USES_SECRET
+from preflight.templating.inventory import INVENTORY_WORD
 from preflight.templating.lazy import (
     ActionVars,
     LazyMap,
@@ -116,10 +117,10 @@ class Renderer:
 
     def _with_tags(self, text: str) -> object:
         dialect = ROLE_FILES if self._like_ansible else FILES
-        template, bare = _compile_file(text, self._loop_names, dialect)
+        evaluate, bare = _compile_file(text, self._loop_names, dialect)
         with wrap_errors("the template"):
             variables = {name: VALUES.getattr(self.names["vars"], name) for name in bare}
-            result = _run(template, {**self.names, **variables})
+            result = evaluate({**self.names, **variables})
         if not self._like_ansible:
             return result
         options = split_header(text)[0] if text.startswith(HEADER) else {}
@@ -283,12 +284,13 @@ def compile_text(
     uses_loop_vars = not names_in(tree).isdisjoint(loop_names)
     with wrap_errors(text):
         dialect = INLINE if tree.environment is INLINE else VALUES
+        share = _sharing(text, tree)
         rewriter = Rewriter(dialect)
         if condition:
             rewriter.mark_condition(tree)
         rewriter.visit(tree)
         finish = _unchecked if condition else _checked  # conditions accept unset env variables
-        evaluate = _compile_tree(tree, finish, dialect)
+        evaluate = share(_compile_tree(tree, finish, dialect))
     if dialect is INLINE and text.endswith("\n"):  # Jinja removes the newline after a final tag
         evaluate = partial(_keeping_final_newlines, evaluate, text)
     return Compiled(evaluate, uses_loop_vars)
@@ -305,8 +307,9 @@ def _compile_role_value(text: str) -> Evaluator:
     source = text.replace("\r\n", "\n").removesuffix("\n")
     tree = parse(source, condition=False, with_blocks=ROLE_INLINE)
     dialect = ROLE_INLINE if tree.environment is ROLE_INLINE else ROLE_VALUES
+    share = _sharing(text, tree)
     Rewriter(dialect).visit(tree.set_environment(dialect))
-    return _compile_tree(tree, _checked, dialect)
+    return share(_compile_tree(tree, _checked, dialect))
 
 
 @lru_cache(maxsize=32_768)
@@ -354,6 +357,15 @@ def _secret_function(find: FindSecret) -> Callable[[object], str | bytes]:
     return secret
 
 
+def _sharing(text: str, tree: nodes.Template) -> Callable[[Evaluator], Evaluator]:
+    """Return what makes hosts share a template's result. Call it before the tree is rewritten."""
+    if not INVENTORY_WORD.search(text):
+        return lambda evaluate: evaluate
+    from preflight.templating.sharing import shareable_names, shared  # few runs need it
+
+    return partial(shared, shareable_names(tree))
+
+
 def _compile_tree(tree: nodes.Template, finish: Finish, dialect: Dialect) -> Evaluator:
     """Compile a value. A template that is a single expression keeps that value's type."""
     expression = single_expression(tree)
@@ -376,11 +388,12 @@ def _compile_tree(tree: nodes.Template, finish: Finish, dialect: Dialect) -> Eva
 @lru_cache(maxsize=64)
 def _compile_file(
     text: str, loop_names: tuple[str, ...], dialect: Dialect
-) -> tuple[Template, frozenset[str]]:
+) -> tuple[Evaluator, frozenset[str]]:
     tree, bare = parse_file(text, loop_names, dialect)
     with wrap_errors("the template"):
+        share = _sharing(text, tree)
         Rewriter(dialect).visit(tree)
-        return dialect.from_string(tree), bare
+        return share(partial(_run, dialect.from_string(tree))), bare
 
 
 def _run(template: Template, names: Names) -> object:

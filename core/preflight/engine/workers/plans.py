@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from preflight.engine.workers.messages import Plan
 from preflight.parsing.nested import as_list
 from preflight.plan.planner import TargetPlan
-from preflight.templating.inventory import Answer, KeyPath, Question
+from preflight.templating.inventory import Answer, KeyPath, Memory, Question
 
 
 class PlanWriter:
@@ -56,6 +56,7 @@ class _RemoteInventory:
     """The ``Inventory`` of a worker, which asks each question once."""
 
     def __init__(self, ask: Callable[[Question], Answer]) -> None:
+        self.memory = Memory()
         self._ask = ask
         self._answers: dict[Question, Answer] = {}
 

@@ -1,0 +1,161 @@
+"""Hosts share the rendering of a template that reads the inventory, and nobody can tell."""
+
+from __future__ import annotations
+
+import json
+import random
+from collections import deque
+from pathlib import Path
+
+import pytest
+
+from preflight.engine.preparation import prepare
+from preflight.errors import PreflightError
+from preflight.plan.inventory import ProjectInventory
+from preflight.plan.inventory_reads import InventoryReads
+from preflight.plan.planner import TargetPlan
+from preflight.request import Request
+from preflight.templating.derived import DerivedSecrets
+from preflight.templating.inventory import Memory
+from preflight.templating.results import Result
+from preflight.templating.scope import Scope
+from preflight.templating.template import render, render_text
+
+LISTING = "{% for h in groups.all %}{{ h }} {{ hostvars[h].port }}\n{% endfor %}"
+VALUES = [
+    *(1, 1.0, True, "1", None, "a", [1], [True], {"a": 1, "b": 2}, {"b": 2, "a": 1}),
+    *("{{ target.name }}", {"a": "{{ target.name }}"}, [{"a": "{{ facts.hostname }}"}]),
+    *("secret:db", {"a": "secret:db"}, "{{ env.HOME }}", "{{ found.rc }}", "{{ typo }}"),
+    *("{{ hostvars[inventory_hostname] }}", "{{ hostvars[inventory_hostname].port }}"),
+    *("{{ groups.all | map('extract', hostvars, 'port') | list }}", "{{ facts.os }}"),
+]
+READS = [
+    *("x", "vars.x", "vars['y']", "x.a", "vars.y.a", "x.port", "x | upper", "vars.x | b64encode"),
+    *("vars.y if vars.flag else 0", "vars.x is defined", "vars.get('x')", "vars['x' ~ '']"),
+    *("'x' in vars", "target.name", "inventory_hostname", "vars.group_names", "facts.hostname"),
+    *("ansible_hostname", "ansible_facts.hostname", "env.HOME", "found.rc", "vars.found.rc"),
+    *("secret('db') | upper", "'x' | _uses_secret", "item", "hostvars[inventory_hostname].port"),
+    *("99 | random(seed=inventory_hostname)", "groups.all | shuffle(seed=flag)", "ansible_managed"),
+]
+
+
+def write_project(folder: Path, host_vars: list[dict[str, object]], template: str) -> None:
+    hosts = [
+        {"name": f"h{number}", "transport": "local", "vars": {"port": 80, **variables}}
+        for number, variables in enumerate(host_vars)
+    ]
+    dest = f"{folder}/{{{{ target.name }}}}.conf"
+    (folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
+    (folder / "a.j2").write_text(template)
+    (folder / "site.yml").write_text(
+        json.dumps({"tasks": [{"file": {"dest": dest, "content_template": "a.j2"}}]})
+    )
+
+
+def plans_of(folder: Path, host_vars: list[dict[str, object]]) -> list[TargetPlan]:
+    write_project(folder, host_vars, "")
+    return list(prepare(Request(playbook=folder / "site.yml")).plans)
+
+
+def observe(plan: TargetPlan, template: str) -> list[object]:
+    """Return all that follows from rendering a template as a file, in a role and as a value."""
+    name = plan.host.name
+    seen: list[object] = []
+    for renderer, in_roles in ((render_text, False), (render_text, True), (render, False)):
+        decrypted: dict[str, None] = {}
+        masked: list[str] = []
+        secrets = DerivedSecrets(lambda _: "correct-horse", masked.append)
+        scope = Scope(
+            vars=plan.vars,
+            target=plan.names(),
+            facts={"hostname": f"pc-{name}", "os": {"name": name}},
+            ansible_facts={"hostname": f"pc-{name}"},
+            env={"HOME": f"/home/{name}"},
+            item={"item": name[-1] < "5"},
+            results={"found": Result("found", {"rc": name})},
+            secret=secrets.find,
+            on_derived=secrets.mask_derived,
+            in_roles=in_roles,
+        )
+        try:
+            result = renderer(template, scope.tracking_secrets(decrypted))
+        except PreflightError as exc:
+            result = exc.message
+        seen.append((repr(result), decrypted, masked))
+    reads = InventoryReads(plan.vars, plan.names())
+    reads.add_task(plan.tasks[0], {"a.j2": template})
+    return [*seen, repr(reads.values()), repr(reads.answers()), len(reads.failures)]
+
+
+@pytest.mark.tier("full")
+@pytest.mark.parametrize("seed", range(4))
+def test_each_host_gets_what_it_would_get_alone(tmp_path, monkeypatch, seed):
+    rng = random.Random(seed)
+    values = VALUES[seed * 6 : seed * 6 + 6]  # neighbours are easy to mistake for each other
+    host_vars = [
+        {"x": x, "y": rng.choice(VALUES), "flag": rng.random() < 0.5} for x in [*values, values[0]]
+    ]
+    plans = plans_of(tmp_path, [*host_vars, {"flag": True}])
+    templates = [
+        f"{{{{ hostvars.h0.port }}}} {{{{ ({read}) | default('none') }}}}{more}"
+        for read in READS[:2] + READS[2 + seed :: 4]
+        for more in [rng.choice(["", "", f" {{{{ {rng.choice(READS)} }}}}"])]
+    ]
+    together = [observe(plan, template) for template in templates for plan in plans]
+
+    monkeypatch.setattr(Memory, "recent", lambda *_: deque())
+    fresh = prepare(Request(playbook=tmp_path / "site.yml")).plans
+    alone = [observe(plan, template) for template in templates for plan in fresh]
+
+    assert together == alone
+
+
+@pytest.fixture
+def questions(monkeypatch) -> list[object]:
+    asked: list[object] = []
+    answer = ProjectInventory.answer
+
+    def counting(inventory, question):
+        asked.append(question)
+        return answer(inventory, question)
+
+    monkeypatch.setattr(ProjectInventory, "answer", counting)
+    return asked
+
+
+@pytest.mark.parametrize(
+    "template",
+    [
+        LISTING,
+        "# {{ ansible_managed }} {{ vars.domain }} {{ app.name }} {{ no | d(1) }}\n" + LISTING,
+        "{{ ports }}",
+    ],
+)
+def test_only_the_first_host_asks_the_inventory(tmp_path, questions, template):
+    ports = "{{ groups.all | map('extract', hostvars, 'port') | list }}"
+    variables = {"domain": "lan", "app": {"name": "cues"}, "ports": ports}
+    first, *others = plans_of(tmp_path, [variables] * 3)
+    expected = observe(first, template)
+    questions.clear()
+
+    assert [observe(plan, template) for plan in others] == [expected] * 2
+    assert questions == []
+
+
+def test_hosts_with_the_same_answers_share_the_values_of_a_digest(tmp_path):
+    values = []
+    for plan in plans_of(tmp_path, [{}, {}]):
+        reads = InventoryReads(plan.vars, plan.names())
+        reads.add_task(plan.tasks[0], {"a.j2": LISTING})
+        values.append(reads.values())
+
+    assert values[0] is values[1]
+
+
+def test_another_inventory_shares_nothing(tmp_path):
+    texts = []
+    for port in (1, 2):
+        [plan] = plans_of(tmp_path, [{"port": port}])
+        texts.append(render_text(LISTING, Scope(vars=plan.vars, target=plan.names())))
+
+    assert texts == ["h0 1\n", "h0 2\n"]
