@@ -20,13 +20,14 @@ alike have equal keys.
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Literal, NamedTuple
 
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 
 from preflight.grouping.own_names import OwnNames, Pattern
 from preflight_tui.views.changes.diff import change_kind, edited_lines
@@ -141,7 +142,7 @@ class Comparer:
     def __init__(self, differences: Differences) -> None:
         self.differences = differences
         # Both hold on to their groups, since an id is only unique while its object lives.
-        self._facts: dict[int, tuple[Difference, list[Fact]]] = {}
+        self._facts: dict[tuple[int, bool], tuple[Difference, list[Fact]]] = {}
         self._latest: dict[Hashable, tuple[Hashable, Sequence[Difference], Comparison]] = {}
 
     def compare(self, groups: Sequence[Difference]) -> Comparison:
@@ -157,13 +158,26 @@ class Comparer:
             self._latest[subject] = tuple(version), groups, self._compare(groups)
         return self._latest[subject][2]
 
-    def _compare(self, groups: Sequence[Difference]) -> Comparison:
+    def _facts_by_machine(
+        self, groups: Sequence[Difference], *, by_line: bool
+    ) -> dict[str, list[Fact]]:
         facts: dict[str, list[Fact]] = {}
         for group in groups:
-            if id(group) not in self._facts:
-                self._facts[id(group)] = group, list(_facts(group, self.differences.is_apply))
+            key = id(group), by_line
+            if key not in self._facts:
+                self._facts[key] = group, list(_facts(group, self.differences.is_apply, by_line))
             for machine in group.targets:
-                facts.setdefault(machine, []).extend(self._facts[id(group)][1])
+                facts.setdefault(machine, []).extend(self._facts[key][1])
+        return facts
+
+    def _compare(self, groups: Sequence[Difference]) -> Comparison:
+        # A file that lists all machines has as many lines as there are machines, so the lines are
+        # compared only if whole files are not alike.
+        facts = self._facts_by_machine(groups, by_line=False)
+        keys = _keys(facts, self.differences.own_names)
+        if len(set(map(tuple, keys.values()))) == 1:
+            return _comparison(_variants([sorted(facts)], groups)[0], [], facts)
+        facts = self._facts_by_machine(groups, by_line=True)
         keys = _keys(facts, self.differences.own_names)
 
         # Machines with equal keys form one variant.
@@ -186,13 +200,20 @@ class Comparer:
         others = [norm.with_departures(each, first) for each in others]
         if most_differ:
             others = [norm.with_own_values(each, first) for each in others]
-        return Comparison(
-            usual,
-            sorted(others, key=lambda each: _urgency(each, norm)),
-            is_exact=all(facts[machine] == facts[first] for machine in usual.machines),
-            has_many_places=any(len({(f.step, f.path) for f in own}) > 1 for own in facts.values()),
-            has_hidden=any(fact.text == _HIDDEN for fact in facts[first]),
-        )
+        return _comparison(usual, sorted(others, key=lambda each: _urgency(each, norm)), facts)
+
+
+def _comparison(
+    usual: Variant, others: Sequence[Variant], facts: Mapping[str, Sequence[Fact]]
+) -> Comparison:
+    first = usual.machines[0]
+    return Comparison(
+        usual,
+        others,
+        is_exact=all(facts[machine] == facts[first] for machine in usual.machines),
+        has_many_places=any(len({(f.step, f.path) for f in own}) > 1 for own in facts.values()),
+        has_hidden=any(fact.text == _HIDDEN for fact in facts[first]),
+    )
 
 
 class _Norm:
@@ -300,14 +321,20 @@ def _wording(fact: Fact) -> str:
     return fact.path if fact.kind in ("file", "deletion") else fact.text
 
 
-def _facts(group: Difference, is_apply: bool) -> Iterator[Fact]:
-    """Reduce one step's change to facts: its files and lines, its deletions, and then its notes."""
+def _facts(group: Difference, is_apply: bool, by_line: bool) -> Iterator[Fact]:
+    """Reduce one step's change to facts: its files and lines, its deletions, and then its notes.
+
+    Without ``by_line``, one digest stands for all lines of a file.
+    """
     step, outlook = group.task, group.outlook
     for change in group.changes:
         is_deletion = change.after is None
         yield Fact("deletion" if is_deletion else "file", step, change.path, change_kind(change))
         if change.after_kind == "hidden":
             yield Fact("note", step, change.path, _HIDDEN)
+        elif not (is_deletion or by_line):
+            content = ascii(astuple(replace(change, path="")))
+            yield Fact("edit", step, change.path, hashlib.sha256(content.encode()).hexdigest())
         elif not is_deletion:
             for line in edited_lines(change):
                 kind = change.before_kind if line.startswith("-") else change.after_kind
