@@ -6,6 +6,9 @@ Run ``python -m tests.bench.hostvars OLD [HOSTS]``, where OLD is a version or a 
 - A task that lists every host on one machine adds at most 1 s to a check.
 - If each host reads one value of one other host, a check of twice as many hosts takes little more
   than twice the time and memory.
+- If each host lists all hosts, a check with a saved review, ``validate`` and ``status`` each take
+  at most twice the CPU time of the same text without a template. With ``shared`` in place of OLD,
+  only this goal is measured.
 """
 
 from __future__ import annotations
@@ -60,8 +63,37 @@ def cpu_s(*jobs: tuple[Path, Path, tuple[str, ...]]) -> list[float]:
     return [median(times) for times in zip(*rounds[1:], strict=True)]
 
 
+def is_listing_shared(size: int) -> bool:
+    """Give every host the list of all hosts, through ``hostvars`` and as fixed text."""
+    commands = {
+        "check": ("check", "site.yml", "--processes=1", "--save", "review.json"),
+        "validate": ("validate", "site.yml"),
+        "status": ("status", "all"),
+    }
+    fixed = "".join(f"s{n} http://s{n}:{7000 + n}\n" for n in range(size))
+    costs: list[dict[str, Cost]] = []
+    with tempfile.TemporaryDirectory() as name:
+        for label, text in (("fixed", fixed), ("listed", TEMPLATES["listing"])):
+            project = write_project(Path(name, label), size)
+            (project / "all.j2").write_text(text)
+            file = {"dest": f"{project}/{{{{ target.name }}}}.conf", "content_template": "all.j2"}
+            (project / "site.yml").write_text(json.dumps({"tasks": [{"file": file}]}))
+            costs.append({key: cost(ROOT, project, *args) for key, args in commands.items()})
+    control, listed = costs
+    for key in commands:
+        print(
+            f"{key}, {size} hosts each list all hosts: {listed[key].cpu:.2f} s, "
+            f"{listed[key].peak:.0f} MiB; as fixed text: {control[key].cpu:.2f} s, "
+            f"{control[key].peak:.0f} MiB"
+        )
+    return all(listed[key].cpu <= 2 * control[key].cpu for key in commands)
+
+
 def main() -> int:
     size = int(sys.argv[2]) if sys.argv[2:] else 2000
+    is_shared = is_listing_shared(size)
+    if sys.argv[1] == "shared":
+        return 0 if is_shared else GOAL_MISSED
     with tempfile.TemporaryDirectory() as name:
         folder, old = Path(name), Path(sys.argv[1]).resolve()
         if sys.argv[1] in COMMITS:
@@ -85,7 +117,8 @@ def main() -> int:
         for hosts, used in ((size // 2, small), (size, large)):
             print(f"{hosts} hosts each read one value: {used.cpu:.2f} s, {used.peak:.0f} MiB")
     is_linear = large.cpu <= 2.2 * small.cpu and large.peak <= 2.2 * small.peak
-    return 0 if now <= 1.05 * before and listing - without <= 1 and is_linear else GOAL_MISSED
+    is_cheap = now <= 1.05 * before and listing - without <= 1
+    return 0 if is_cheap and is_linear and is_shared else GOAL_MISSED
 
 
 if __name__ == "__main__":
