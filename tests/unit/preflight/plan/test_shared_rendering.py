@@ -26,7 +26,7 @@ VALUES = [
     *(1, 1.0, True, "1", None, "a", [1], [True], {"a": 1, "b": 2}, {"b": 2, "a": 1}),
     *("{{ target.name }}", {"a": "{{ target.name }}"}, [{"a": "{{ facts.hostname }}"}]),
     *("secret:db", {"a": "secret:db"}, "{{ env.HOME }}", "{{ found.rc }}", "{{ typo }}"),
-    *("{{ hostvars[inventory_hostname] }}", "{{ hostvars[inventory_hostname].port }}"),
+    *("{{ hostvars[inventory_hostname].screen }}", "{{ hostvars[inventory_hostname].port }}"),
     *("{{ groups.all | map('extract', hostvars, 'port') | list }}", "{{ facts.os }}"),
 ]
 READS = [
@@ -93,7 +93,8 @@ def test_each_host_gets_what_it_would_get_alone(tmp_path, monkeypatch, seed):
     rng = random.Random(seed)
     values = VALUES[seed * 6 : seed * 6 + 6]  # neighbours are easy to mistake for each other
     host_vars = [
-        {"x": x, "y": rng.choice(VALUES), "flag": rng.random() < 0.5} for x in [*values, values[0]]
+        {"x": x, "y": rng.choice(VALUES), "flag": rng.random() < 0.5, "screen": {"port": number}}
+        for number, x in enumerate([*values, values[0]])
     ]
     plans = plans_of(tmp_path, [*host_vars, {"flag": True}])
     templates = [
