@@ -16,6 +16,7 @@ SMALL_RUNS = {
     "changes": "--days 8 --machines 3 --targets 2 --rounds 1",
     "delta": "--scale 0.02",
     "downtime": "",
+    "everyday": "--scale 0.001",
     "extensions": "--items 3 --tasks 3 --rounds 1",
     "fetch": "--files 20 --rounds 1",
     "first_apply": "--targets 2 --rounds 1",
