@@ -12,8 +12,8 @@ removes the remaining apps, and then fails and reports the app that it could not
 
 ## Remove apps on Windows 10 LTSB 2016 and Server 2016
 
-These versions of Windows can remove an installed app only for the account that runs the task. For another
-account, use `scope: current_user` with `become`.
+These versions of Windows can remove an installed app only for the account that runs the task. For
+another account, use `scope: current_user` with `become`.
 """
 
 from __future__ import annotations
