@@ -31,6 +31,7 @@ EXCLUDED = {
     r"preflight wake.*": "broadcasts to the network; see test_wake.py",
     r"preflight screenshot.*": "needs a display; see ssh/test_screenshot.py",
     r"preflight watch --every .*": "runs forever; see test_watch.py",
+    r"preflight changes (-t lobby|--since 63d0) .*": "names runs that the page has made up",
     r"preflight(-tui)? attach": "needs a run in progress",
     r"preflight doctor .* --modules": "creates accounts and services; see ssh/test_doctor.py",
     r"(uv lock --script|pip) .*": "needs a package registry",
@@ -75,6 +76,7 @@ SUBSTITUTIONS = {
     "site.yml --waves 1,rest": "site.yml --soak 0 --waves 1,rest",
     "FILE": "dist/bundles/*.zip",
     "/runs/ID": "/runs/*",
+    "replay RUN": "replay last",
     "new NAME": "new mine",
     "action info NAME": "action info preflight/linux-browser",
     "TARGET": "lobby",
@@ -177,6 +179,7 @@ SETUP = {
     "docs/guides/watch.md": """
         echo 'watch: {alerts: {tickets: {command: [tee, ticket.json]}}}' >>preflight.yml &&
         rm players.yml && preflight apply site.yml""",
+    "docs/guides/changes.md": "preflight apply site.yml",
     "docs/guides/go-back.md": """
         git init -q && git config user.name Me && git config user.email me@localhost &&
         git add . && git commit -qm Good && sed -i s/Welcome/Wlecome/ site.yml &&
