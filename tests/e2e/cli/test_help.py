@@ -97,6 +97,8 @@ BEST_SECTIONS = {
     "write a plugin": "Write a plugin (a custom module)",
     "use output of previous task": "Use the output of a command in a later task: register",
     "run on only one machine": "Limit a run to some targets or groups",
+    "plugin needs sudo": "Use root privileges in a plugin (become, sudo)",
+    "plugin print debug output": "Set a breakpoint, print logs or see the traceback of a plugin",
     "task timeout": "Set a task's timeout, or retry the task until it succeeds",
     "when": "Run a task only when a condition is true",
 }

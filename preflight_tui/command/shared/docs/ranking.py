@@ -38,7 +38,9 @@ _BLOCK_WEIGHT = 0.5
 _DEFINITION_FACTOR = 2.0
 """For a section whose table defines the whole query as a key, like "run once" as ``run_once``."""
 _GUIDE_FACTOR = 1.15
-"""A query usually asks how to do something, which the guides and the plugin pages explain."""
+"""A query usually asks how to do something, which the guides explain."""
+_PLUGIN_FACTOR = 1.6
+"""For the plugin pages, if the query has "plugin". That word is too common to score by itself."""
 _SPECIAL_CASE_FACTOR = 0.85
 _SPECIAL_CASES = ("windows", "desktop", "plugin", "ansible", "warning")
 """A section with such a word in its titles repeats a general subject for a special case. It
@@ -115,10 +117,12 @@ def _factor(section: Section, query: str) -> float:
     words = _WORD.findall(query.lower())
     if len(words) > 1 and section.rows_defining("_".join(words)):
         return _DEFINITION_FACTOR
+    if section.path.startswith("plugins/") and "plugin" in query.lower():
+        return _PLUGIN_FACTOR
     location = f"{section.path} {section.title}".lower()
     if any(case in location and case not in query.lower() for case in _SPECIAL_CASES):
         return _SPECIAL_CASE_FACTOR
-    if section.path.startswith(("guides/", "plugins/")):
+    if section.path.startswith("guides/"):
         return _GUIDE_FACTOR
     return 1.0
 
