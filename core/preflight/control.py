@@ -17,7 +17,6 @@ import msgspec
 
 from preflight.events import By, CancelFinished, CancelRequested, Event
 from preflight.events.bus import Bus
-from preflight.system.cancellation import run_shielded, wait_unless
 
 Outcome = Literal["answered", "killed", "nothing_running", "finished_first", "lost"]
 RolloutCommand = Literal["pause", "continue", "accept", "halt"]
@@ -95,15 +94,6 @@ class Scope:
         """False if cancelled work may still be running on the target."""
         self._control = control
         self._task: asyncio.Task[object] | None = None
-
-    @property
-    def is_sure(self) -> bool:
-        """The name of :attr:`is_confirmed` in earlier releases."""
-        return self.is_confirmed
-
-    @is_sure.setter
-    def is_sure(self, value: bool) -> None:
-        self.is_confirmed = value
 
     async def __aenter__(self) -> Scope:
         request = self._control.request_for(self.path)
@@ -255,11 +245,6 @@ class RunControl:
             request.note(outcome)
             self._finish_if_done(path)
 
-    # Names that earlier releases used.
-    join = add_remote
-    part = remove_remote
-    told = report_outcome
-
     def close(self) -> None:
         """Finish the outstanding cancels at the end of the run, and stop emitting events."""
         for path, request in tuple(self._unfinished.items()):
@@ -332,11 +317,3 @@ def _with_ancestors(path: str) -> list[str]:
 def _split_path(path: str) -> tuple[str, str]:
     target, _, task = path.partition("/")
     return target, task
-
-
-# Names that earlier releases exported.
-Elsewhere = RemoteControl
-finish = run_shielded
-kill_wanted = current_kill_event
-killed_by = bind_kill_event
-unless = wait_unless

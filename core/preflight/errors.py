@@ -244,6 +244,3 @@ class ProxyCommandError(TargetOfflineError):
 
 class PluginError(PreflightError):
     """A plugin or the communication with it failed."""
-
-
-in_order = sort_problems  # the name in earlier releases

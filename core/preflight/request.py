@@ -251,8 +251,3 @@ def _decode_path(kind: type, value: object) -> object:
     if kind is Path and isinstance(value, str):
         return Path(value)
     raise NotImplementedError(kind)
-
-
-# Names that earlier releases exported.
-keep = save_request
-kept_request = load_request

@@ -23,15 +23,13 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from preflight import __version__
-
 if TYPE_CHECKING:
     from preflight.engine.lifecycle import Engine
     from preflight.engine.preparation import Prepared, prepare
     from preflight.engine.run_config import ModuleSet
     from preflight.records.run_folders import new_run_id
 
-__all__ = ["Engine", "ModuleSet", "Prepared", "new_run_id", "prepare", "version"]
+__all__ = ["Engine", "ModuleSet", "Prepared", "new_run_id", "prepare"]
 
 # Imported on first use, so that commands such as `validate` do not load the runner.
 _LAZY_EXPORTS = {
@@ -41,10 +39,6 @@ _LAZY_EXPORTS = {
     "new_run_id": "preflight.records.run_folders",
     "prepare": "preflight.engine.preparation",
 }
-
-
-def version() -> str:
-    return __version__
 
 
 def __getattr__(name: str) -> object:

@@ -26,7 +26,6 @@ from typing import TYPE_CHECKING, TypeVar
 
 import msgspec
 
-from preflight.advice import Advice
 from preflight.engine.project_warnings import confirmed, project_warnings
 from preflight.engine.queries import search_plugins
 from preflight.errors import ConfigError, Problem
@@ -69,7 +68,6 @@ from preflight.run.state.files import StatePaths
 from preflight.run.state.other_playbooks import OtherPlaybooks
 from preflight.secrets.prompts import Ask, no_prompt, secret_overrides
 from preflight.secrets.vault import Vault, pop_identity_variable
-from preflight.system.listing import first_few
 from preflight.templating.template import UnknownKey
 from preflight.validation.action_inputs import BadInputs, bad_inputs, mistake_warnings
 from preflight.validation.ansible_become import lost_become
@@ -100,7 +98,7 @@ from preflight.validation.variables import (
     items_in_conditional_names,
     undefined_in_conditions,
 )
-from preflight.warnings import NamedWarning, Warn, WarningPolicy
+from preflight.warnings import NamedWarning, WarningPolicy
 
 if TYPE_CHECKING:
     from preflight.plan.retry import Retry
@@ -243,15 +241,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         hosts = [*(plan.host for plan in self.plans), *self.unselected_hosts]
         return sorted(self._to_resume([host.name for host in hosts]))
 
-    def dropped_waves(self) -> list[NamedWarning]:
-        """Warn that an apply without waves would follow a rollout that stopped (public API)."""
-        targets = [plan.host.name for plan in self.plans]
-        if not (self.has_fleet and len(targets) > 1 and (halted := self._to_resume(targets))):
-            return []
-        names = first_few(sorted(halted), 8)
-        text = f"the last rollout stopped at {names}: {Advice.WITHOUT_WAVES}, so use waves"
-        return [Warn.ROLLOUT_STOPPED.saying(text)]
-
     @property
     def has_fleet(self) -> bool:
         """Whether this is an ordinary check or apply of several targets, which could have waves."""
@@ -349,10 +338,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return confirmed(
             warnings, self.request, self.project, self.playbook, self.plans, self.templates
         )
-
-    # Names that earlier releases used.
-    remarks = warnings
-    state_places = state_paths
 
 
 def _explain_shadowed_builtins(problems: list[Problem], plugins: Collection[str]) -> None:

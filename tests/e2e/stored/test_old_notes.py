@@ -60,15 +60,10 @@ def test_records_are_listed_and_replayed(site, stored):
     assert "halted  in wave 1: b is unhealthy" in site.run("replay", "halted", code=1)
 
 
-def test_public_api_warns_of_dropped_waves(site, stored, monkeypatch):
-    def warnings(*targets):
-        return prepare(Request(playbook=Path("site.yml"), targets=targets)).dropped_waves()
-
+def test_records_say_where_the_rollout_stopped(site, stored, monkeypatch):
     monkeypatch.chdir(site.folder)
     restore(site, stored, "records")
-    (warning,) = warnings()
-    assert "the last rollout stopped at b: without --waves" in str(warning)
-    assert warnings("b") == warnings("a,c") == []
+    assert prepare(Request(playbook=Path("site.yml"))).halted_at() == ["b"]
 
 
 def test_failed_run_is_retried_from_the_task_that_failed(site, stored):

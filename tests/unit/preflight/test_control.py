@@ -8,7 +8,6 @@ from contextlib import suppress
 import pytest
 
 from preflight.control import RunControl, Stopped, bind_kill_event, current_kill_event
-from preflight.engine import Prepared
 from preflight.events import CancelFinished, CancelRequested, Event
 from preflight.events.bus import Bus
 from preflight.system.cancellation import run_shielded, wait_unless
@@ -454,15 +453,3 @@ def test_close_finishes_all_cancels_and_stops_events() -> None:
     harness.control.remove_remote(worker_b)
     assert harness.finished == [("box", "nothing_running")]
     assert harness.requested == [("box", False)]
-
-
-def test_names_of_earlier_releases_still_work() -> None:
-    control = Harness().control
-    assert control.join == control.add_remote
-    assert control.part == control.remove_remote
-    assert control.told == control.report_outcome
-    scope = control.scope("kiosk")
-    scope.is_sure = False
-    assert (scope.is_sure, scope.is_confirmed) == (False, False)
-    assert Prepared.state_places is Prepared.state_paths
-    assert Prepared.remarks is Prepared.warnings
