@@ -93,11 +93,9 @@ def join_with(text: Callable[[object], str]) -> Callable[..., str]:
         items: Iterable[object],
         d: object = "",
         attribute: _Key = None,
-        *,
-        separator: object = None,  # the name of d in earlier releases
     ) -> str:
         texts = map(text, _map_attribute(context.environment, items, attribute))
-        return joined("join", texts, text(d if separator is None else separator))
+        return joined("join", texts, text(d))
 
     return join
 
@@ -122,25 +120,18 @@ def _map_attribute(dialect: Environment, items: Iterable[object], path: _Key) ->
     return (reduce(dialect.getitem, keys, item) for item in items)
 
 
-def _round(
-    value: float,
-    precision: int = 0,
-    method: str = "common",
-    *,
-    digits: int | None = None,  # the name of precision in earlier releases
-) -> float:
+def _round(value: float, precision: int = 0, method: str = "common") -> float:
     if isinstance(value, Missing):
         value.fail()
-    digits = precision if digits is None else digits
-    if abs(digits) > _MAX_DIGITS or method not in ("common", "ceil", "floor"):
+    if abs(precision) > _MAX_DIGITS or method not in ("common", "ceil", "floor"):
         expected = f"at most {_MAX_DIGITS} digits and 'common', 'ceil' or 'floor'"
         raise TemplateError(f"round expects {expected}")
     if not isinstance(cast("object", value), int | float):
         raise TemplateError("round expects a number: add | float")
     if method == "common":
-        return round(value, digits)
+        return round(value, precision)
     rounder = math.ceil if method == "ceil" else math.floor
-    return rounder(value * 10**digits) / 10**digits
+    return rounder(value * 10**precision) / 10**precision
 
 
 def _urlencode(value: str | Mapping[str, object]) -> str:
