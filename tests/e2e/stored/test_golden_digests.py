@@ -66,6 +66,9 @@ def comparable(event, expected):
             key: {field: value for field, value in task.items() if field != "read_only"}
             for key, task in found["tasks"].items()
         }
+        for task in found["tasks"].values():
+            if "partial" in task:  # its incomplete_paths make the positions unnecessary
+                task["partial"] = task["partial"] | {"finished_items": []}
     if "changes" in found:
         found["changes"] = [
             {key: value for key, value in change.items() if key not in NEW_FIELDS_OF_CHANGES}

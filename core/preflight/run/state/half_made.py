@@ -95,7 +95,6 @@ class HalfMadePaths:
         paths = progress.half_made.get(task, Backlog())
         return PartialApply(
             creates=self.guard_paths[task],
-            finished_items=list(paths.done_indexes),
             owner=owner,
             incomplete_paths=paths.remaining(),
         )

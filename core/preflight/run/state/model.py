@@ -22,7 +22,7 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     creates: str
-    finished_items: list[int]
+    finished_items: list[int] = []
     owner: str = ""
     incomplete_paths: list[str] | None = None
 

@@ -28,12 +28,9 @@ class Backlog(msgspec.Struct):
     added: dict[int, str] = {}
     """Those of them that this run has begun or skipped, and not done."""
     done: set[str] = set()
-    done_indexes: list[int] = []
-    """Stored only for the releases that go by position."""
 
     def finish(self, index: int) -> None:
         self.added.pop(index, None)
-        self.done_indexes.append(index)
         if index in self.current:
             self.done.add(self.current[index])
 
