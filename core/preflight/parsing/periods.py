@@ -85,14 +85,6 @@ class Calendar:
         night = {(0, end - _DAY_MINUTES) for _, end in self._starting_on(eve) if end > _DAY_MINUTES}
         return sorted(own | night)
 
-    def weekly_periods(self) -> list[str]:
-        """Return the usual week, in periods that neither have a date nor close."""
-        return [
-            f"{name} {_time(start)}-{_time(end % _DAY_MINUTES)}"
-            for day, name in enumerate(_DAYS)
-            for start, end in sorted(self._starting_on(day))
-        ]
-
     def _starting_on(self, day: Day) -> set[Span]:
         if isinstance(day, date) and day not in self.starting:
             day = day.weekday()

@@ -47,18 +47,6 @@ class Hours(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     def _calendar(self) -> Calendar:
         return calendar_of(tuple(self.open), tuple(self.closed))
 
-    @property
-    def is_weekly(self) -> bool:
-        """Whether the hours have no date, and no period that closes."""
-        periods = map(parse_period, self.open)
-        return not self.closed and all(period.span and not period.is_dated for period in periods)
-
-    def as_weekly(self) -> Hours:
-        """Return the usual week, in periods that every release can read."""
-        if self.is_weekly:
-            return self
-        return Hours(timezone=self.timezone, open=self._calendar().weekly_periods())
-
     def is_open(self, at: float) -> bool:
         """Return whether a Unix time lies in one of the periods."""
         from zoneinfo import ZoneInfo  # most commands never need it

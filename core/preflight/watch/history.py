@@ -205,7 +205,7 @@ def read_history(project: Path) -> DowntimeHistory:
 def write_history(project: Path, history: DowntimeHistory) -> OSError | None:
     packer = HoursPacker()
     machines = {
-        name: {"verdicts": machine.verdicts, **packer.pack(machine.hours)}
+        name: {"verdicts": machine.verdicts, "shared_hours": packer.pack(machine.hours)}
         for name, machine in history.machines.items()
     }
     stored = msgspec.structs.asdict(history) | {"machines": machines, "shared_lists": packer.lists}

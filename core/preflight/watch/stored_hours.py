@@ -3,8 +3,7 @@
 Many machines share one long list of dates, which is edited now and then. So the file has each
 distinct list once, in ``shared_lists``, and a machine's ``shared_hours`` refer to it by position.
 
-Up to 0.14.0, releases ignore both fields, and drop them when they write. For their sake, a
-machine's ``hours`` has the usual week, without any dates. If that says it all, it stands alone.
+Earlier releases also wrote a machine's ``hours`` or ``dated_hours`` in full. Both are still read.
 """
 
 from __future__ import annotations
@@ -41,35 +40,25 @@ class HoursPacker:
     def __init__(self) -> None:
         self._positions: dict[tuple[str, ...], int] = {}
         # Machines share their Hours, so each is taken apart once. Holding it keeps its ID unique.
-        self._seen: dict[int, tuple[Hours, Hours, SharedHours]] = {}
+        self._seen: dict[int, tuple[Hours, SharedHours]] = {}
 
     @property
     def lists(self) -> list[tuple[str, ...]]:
         return list(self._positions)
 
-    def pack(self, entries: HoursEntries) -> dict[str, HoursEntries | SharedEntries]:
-        """Return a machine's fields in the file."""
-        if all(hours.is_weekly for _, entry in entries for hours in entry):
-            return {"hours": entries}
-        weeks: HoursEntries = []
-        shared: SharedEntries = []
-        for since, entry in entries:
-            parts = [self._take_apart(hours) for hours in entry]
-            week = [usual for _, usual, _ in parts]
-            if not weeks or weeks[-1][1] != week:
-                weeks.append((since, week))
-            shared.append((since, [positions for _, _, positions in parts]))
-        return {"hours": weeks, "shared_hours": shared}
+    def pack(self, entries: HoursEntries) -> SharedEntries:
+        """Return a machine's ``shared_hours``."""
+        return [(since, [self._take_apart(each) for each in entry]) for since, entry in entries]
 
-    def _take_apart(self, hours: Hours) -> tuple[Hours, Hours, SharedHours]:
+    def _take_apart(self, hours: Hours) -> SharedHours:
         if id(hours) not in self._seen:
             weekly = tuple(period for period in hours.open if not is_dated(period))
             lists = (weekly, tuple(filter(is_dated, hours.open)), tuple(hours.closed))
             positions = (self._positions.setdefault(each, len(self._positions)) for each in lists)
             weekly_at, dated_at, closed_at = positions
             shared = SharedHours(hours.timezone, weekly_at, dated_at, closed_at)
-            self._seen[id(hours)] = hours, hours.as_weekly(), shared
-        return self._seen[id(hours)]
+            self._seen[id(hours)] = hours, shared
+        return self._seen[id(hours)][1]
 
 
 class HoursUnpacker:

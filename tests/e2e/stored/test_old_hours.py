@@ -1,4 +1,4 @@
-"""The real 0.13.0 to 0.15.0 agree on the hours that they accept, and share the history."""
+"""The hours that the real 0.13.0 to 0.15.0 accept, and their histories, keep their meaning."""
 
 import json
 import random
@@ -29,11 +29,6 @@ from preflight.parsing.written_hours import read_hours
 for hours in json.load(sys.stdin):
     with contextlib.suppress(ValueError):
         print(json.dumps([hours, timetable(read_hours(hours))]))
-"""
-REWRITE_HISTORY = """
-from pathlib import Path
-from preflight.watch.history import read_history, write_history
-write_history(Path(), read_history(Path()))
 """
 WRITE_HISTORY = """
 import json, sys
@@ -70,13 +65,7 @@ def test_generated_hours_keep_their_timetable(release, tmp_path, version):
         assert result == {"timetable": lines, "problem": ""}, hours
 
 
-@pytest.mark.parametrize(
-    ("version", "rewritten_hours_down"),
-    [("0.13.0", [1, 0, 8, 8, 2]), ("0.14.0", [1, 0, 8, 8, 2]), ("0.15.0", [1, 0, 0, 3, 2])],
-)
-def test_history_loses_only_its_dates_and_only_to_a_release_before_0_15(
-    release, tmp_path, version, rewritten_hours_down
-):
+def test_history_judges_each_day_by_the_hours_of_its_time(tmp_path):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")
     project, history = find_project(tmp_path), DowntimeHistory()
     monday = int(datetime(2027, 1, 4, tzinfo=UTC).timestamp())
@@ -93,15 +82,13 @@ def test_history_loses_only_its_dates_and_only_to_a_release_before_0_15(
     (tmp_path / ".preflight/watch").mkdir(parents=True, exist_ok=True)
     write_history(tmp_path, history)
     assert hours_down() == [1, 0, 0, 3, 2]
-    release(version).python(tmp_path, REWRITE_HISTORY)
-    assert hours_down() == rewritten_hours_down
     assert history.make_room_for(days[-1] - 1)
     assert [since for since, _ in history.machines["a"].hours] == days[:2]
 
 
 @pytest.mark.parametrize(
     ("version", "fields"),
-    [("0.14.0", ["dated_hours"]), ("0.15.0", ["shared_lists", "shared_hours"])],
+    [("0.14.0", ["hours", "dated_hours"]), ("0.15.0", ["shared_lists", "shared_hours"])],
 )
 def test_old_history_gives_the_report_that_it_gave_there(release, tmp_path, version, fields):
     (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, address: 127.0.0.1}]}")

@@ -54,7 +54,7 @@ def test_dates_are_stored_once_for_each_edit_until_they_are_forgotten(tmp_path):
     for day, dates in enumerate([first, first, edited, first, edited]):
         text = add_pass(day, dates)
     assert [text.count(day) for day in ("2027-12-24", "2027-12-31", "2027-01-01")] == [2, 1, 1]
-    assert len(json.loads(text)["machines"]["sign-0"]["hours"]) == 1
+    assert "hours" not in json.loads(text)["machines"]["sign-0"]
     assert len(read_history(tmp_path).machines["sign-0"].hours) == 4
     for day in (5, 500, 501):
         text = add_pass(day, first)
