@@ -33,7 +33,6 @@ def add_arguments(parser: ArgumentParser) -> None:
         "--modules",
         action="store_true",
         help="also test the modules on temporary resources",
-        keeps_abbreviations_in=("doctor",),
     )
     add(
         "--yes",

@@ -57,7 +57,6 @@ class Parser(ArgumentParser):
         group: Group | None = None,
         position: int = LAST,
         lifts_safeguard: bool = False,
-        keeps_abbreviations_in: tuple[str, ...] = (),
         **kwargs: Any,  # noqa: ANN401
     ) -> Action:
         """Add and record an argument. :class:`Flag` explains the keywords.
@@ -67,9 +66,7 @@ class Parser(ArgumentParser):
         action = super().add_argument(*args, **kwargs)
         self.arguments.append(action)
         for name in action.option_strings:
-            self.flags[name] = Flag(
-                action, group, position, lifts_safeguard, keeps_abbreviations_in
-            )
+            self.flags[name] = Flag(action, group, position, lifts_safeguard)
         return action
 
     @property

@@ -72,7 +72,7 @@ def spell_out(argv: Sequence[str], command: str, flags: Mapping[str, Flag]) -> l
         word, equals, value = argument.partition("=")
         flag = word
         if word not in flags:
-            flag = _expand(word, command, flags)
+            flag = _expand(word, flags)
             is_harmless = only_checks and flag != word
             if not is_harmless:
                 _refuse_dry_run(word, command)
@@ -95,13 +95,11 @@ def ansible_hint(word: str, command: str) -> str:
     return ""
 
 
-def _expand(word: str, command: str, flags: Mapping[str, Flag]) -> str:
+def _expand(word: str, flags: Mapping[str, Flag]) -> str:
     """Return the flag that ``word`` abbreviates, or ``word`` itself if there is none."""
     if not word.startswith("--") or word == "--":
         return word
     matches = [name for name in flags if name.startswith(word)]
-    preferred = [name for name in matches if command in flags[name].keeps_abbreviations_in]
-    matches = preferred or matches
     if not matches:
         return word
     if len(matches) > 1:

@@ -103,7 +103,6 @@ def add_arguments(parser: ArgumentParser) -> None:
         type=Path,
         metavar="DIR",
         help="build preflight.pyz from these wheels, without downloading",
-        keeps_abbreviations_in=("stage",),
     )
     parser.add_argument(
         "--plugin-python",

@@ -20,7 +20,6 @@ def add_arguments(parser: ArgumentParser) -> None:
         type=Path,
         default=Path("plugins"),
         help="output directory (default: plugins)",
-        keeps_abbreviations_in=("plugin new",),
     )
     add_output_flags(parser)
 

@@ -42,8 +42,6 @@ class Flag(NamedTuple):
     """Its place within the group, counted from 1."""
     lifts_safeguard: bool = False
     """Whether it disables a safeguard, and must therefore be written in full."""
-    keeps_abbreviations_in: tuple[str, ...] = ()
-    """The commands in which a prefix still means this flag, although a newer flag shares it."""
 
 
 def group_flags(flags: Sequence[Flag]) -> dict[str, list[Action]]:

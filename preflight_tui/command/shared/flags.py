@@ -103,7 +103,6 @@ def add_variable_flags(parser: ArgumentParser) -> None:
         help="set a variable (a.b=c for a nested one); repeatable",
         group=Group.COMMON,
         position=2,
-        keeps_abbreviations_in=("plan", "stage", "state diff", "validate"),
     )
     add_secret_variable_flag(parser)
 
@@ -195,7 +194,6 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         help="limit all uploads together, in bytes per second (500k, 2M) or bits (8Mbit)",
         group=Group.LIMITS,
         position=7,
-        keeps_abbreviations_in=("exec",),
     )
     add(
         "--checksum",
@@ -212,7 +210,6 @@ def add_run_flags(parser: ArgumentParser, *, outputs: tuple[str, ...] = RUN_OUTP
         "By default, an apply waits up to 10 minutes for another apply",
         group=Group.LIMITS,
         position=5,
-        keeps_abbreviations_in=("apply", "check", "demo", "exec", "health", "plugin run", "retry"),
     )
     add(
         "--run-id",
@@ -333,7 +330,6 @@ def add_bundle_flags(parser: ArgumentParser) -> None:
         help="run a staged bundle on this machine",
         group=Group.BUNDLES,
         position=1,
-        keeps_abbreviations_in=("apply", "check"),
     )
     parser.add_argument(
         "--signers",
@@ -458,7 +454,6 @@ def add_console_flags(parser: ArgumentParser) -> None:
         help="draw the console with ASCII characters only",
         group=Group.OUTPUT,
         position=7,
-        keeps_abbreviations_in=("apply",),
     )
     themes = ("dark", "light", "contrast", "ansi")
     add(

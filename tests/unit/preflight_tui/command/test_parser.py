@@ -153,15 +153,15 @@ def test_every_command_has_help_and_accepts_debug(
 @pytest.mark.parametrize(
     ("line", "attribute", "value"),
     [
-        ("apply --b x", "bundle", "x"),
-        ("check --b=x", "bundle", "x"),
-        ("stage site.yml --engine x", "engine_wheels", "x"),
-        ("plugin new demo --d x", "dir", "x"),
+        ("apply --bun x", "bundle", "x"),
+        ("check --bun=x", "bundle", "x"),
+        ("stage site.yml --engine-wh x", "engine_wheels", "x"),
+        ("plugin new demo --di x", "dir", "x"),
         ("plugin new demo --de", "debug", "True"),
         ("apply -- --b", "playbook", "--b"),
     ],
 )
-def test_newer_flags_leave_abbreviations_working(line: str, attribute: str, value: str) -> None:
+def test_a_unique_prefix_selects_its_flag(line: str, attribute: str, value: str) -> None:
     assert str(getattr(parse(line.split(), "preflight"), attribute)) == value
 
 
