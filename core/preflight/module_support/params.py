@@ -15,8 +15,7 @@ from msgspec import Meta
 from preflight.errors import ModuleError, Reason
 from preflight.interfaces.module import TaskContext
 from preflight.parsing.modes import EXPECTED_MODE, SYMBOLIC_MODE
-from preflight.parsing.nested import as_dict
-from preflight.parsing.source import json_pointer
+from preflight.parsing.nested import as_dict, json_pointer
 from preflight.parsing.text_file import MISTYPED, UNEXPANDED, decode, read_limited
 from preflight.project.playbook.model import resolve_source, users_folder
 from preflight.project.playbook.source_hints import missing_source_hint

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import TypeAlias, cast
+from urllib.parse import unquote
 
 KeyPath: TypeAlias = tuple[str | int, ...]
 """The keys and indexes that lead to a value."""
@@ -45,6 +46,20 @@ def texts_with_paths(path: KeyPath, value: object) -> Iterator[tuple[KeyPath, st
     else:
         for key, item in as_dict(value).items() or enumerate(as_list(value)):
             yield from texts_with_paths((*path, key), item)
+
+
+def json_pointer(path: Iterable[object]) -> str:
+    """Format a path as a JSON Pointer (RFC 6901)."""
+    steps = (str(step).replace("~", "~0").replace("/", "~1") for step in path)
+    return "".join(f"/{step}" for step in steps)
+
+
+def resolve_reference(root: object, ref: str) -> object:
+    """Follow a ``$ref`` such as ``#/$defs/port`` through maps. Return ``None`` if it dangles."""
+    node = root
+    for step in unquote(ref).split("/")[1:]:
+        node = as_dict(node).get(step.replace("~1", "/").replace("~0", "~"))
+    return node
 
 
 class TextJoiner:

@@ -23,7 +23,7 @@ from yaml.reader import ReaderError
 
 from preflight.errors import ConfigError, Problem
 from preflight.parsing.ansible_vault import VAULT_ADVICE
-from preflight.parsing.nested import KeyPath
+from preflight.parsing.nested import KeyPath, json_pointer
 from preflight.parsing.syntax import (
     MAX_DEPTH,
     TOO_DEEP,
@@ -157,12 +157,6 @@ class Source:
         return Problem(
             message, file=self.file, line=line, column=column, pointer=json_pointer(path)
         )
-
-
-def json_pointer(path: DocumentPath) -> str:
-    """Format a path as a JSON Pointer (RFC 6901)."""
-    steps = (str(step).replace("~", "~0").replace("/", "~1") for step in path)
-    return "".join(f"/{step}" for step in steps)
 
 
 def read_source(path: Path) -> Source:

@@ -20,8 +20,9 @@ from typing import TYPE_CHECKING, Protocol, cast
 import msgspec
 
 from preflight.events.masking.process_secrets import PROCESS_SECRETS
+from preflight.parsing.nested import json_pointer
 from preflight.parsing.suggest import did_you_mean
-from preflight.project.schema import SAFEGUARDS, is_lone_template
+from preflight.project.schema import SAFEGUARDS, is_lone_template, matching_branch_errors
 from preflight.templating.scope import REFERENCE
 from preflight.templating.template import has_template
 
@@ -218,7 +219,7 @@ def _explain(error: ValidationError, *, templates: bool) -> list[str]:
                 messages.append(_shortened(f"at {_pointer([*path, name])}: unknown{hint}"))
         return messages
     if error.validator == "anyOf":
-        branch = _matching_branch_errors(error)
+        branch = matching_branch_errors(error)
         if branch:
             return [message for child in branch for message in _explain(child, templates=templates)]
     if templates and error.validator not in _STRUCTURAL_KEYWORDS and has_template(instance):
@@ -253,19 +254,6 @@ def _remedy(error: ValidationError) -> str:
     )
 
 
-def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:
-    """Return the errors of the only ``anyOf`` branch that has the value's type, if any."""
-    branches: dict[object, list[ValidationError]] = {}
-    for child in error.context or ():
-        branches.setdefault(child.schema_path[0], []).append(child)
-    candidates = [
-        errors
-        for errors in branches.values()
-        if not any(child.validator == "type" and not child.path for child in errors)
-    ]
-    return candidates[0] if len(candidates) == 1 else []
-
-
 def _shortened(message: str) -> str:
     """Elide the middle of a long message, keeping the rule at its end."""
     message = PROCESS_SECRETS.mask(message)
@@ -289,5 +277,4 @@ def _references(value: object) -> Iterator[str]:
 
 def _pointer(path: Iterable[object]) -> str:
     """Return a JSON Pointer (RFC 6901), using ``/`` for the root."""
-    steps = [str(step).replace("~", "~0").replace("/", "~1") for step in path]
-    return "/" + "/".join(steps)
+    return json_pointer(path) or "/"

@@ -296,7 +296,7 @@ def _explain(
             )
         case "minItems" if instance == []:
             yield Violation(path, "is an empty list: add an entry, or remove the key")
-        case "anyOf" if inner := _matching_branch_errors(error):
+        case "anyOf" if inner := matching_branch_errors(error):
             for entry in inner:
                 yield from _explain(entry, extra_keys, templates)
         case "type" | "anyOf":
@@ -356,7 +356,7 @@ def _keys_of(schema: dict[str, object]) -> dict[str, object]:
     return cast("dict[str, object]", schema.get("properties", {}))
 
 
-def _matching_branch_errors(error: ValidationError) -> list[ValidationError]:
+def matching_branch_errors(error: ValidationError) -> list[ValidationError]:
     """Return the errors of the only ``anyOf`` branch that has the value's type, if any."""
     branches: dict[object, list[ValidationError]] = {}
     for suberror in error.context or ():

@@ -7,9 +7,7 @@ in both cases are kept: an editor may miss a mistake, but must not mark what a r
 
 from __future__ import annotations
 
-from urllib.parse import unquote
-
-from preflight.parsing.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict, as_list, resolve_reference
 from preflight.plugins.discovery import PluginSearch
 from preflight.plugins.schema import InvalidSchemaError, Schema
 from preflight_tui.command.plugin.common import discover_and_inspect, exit_code, print_failures
@@ -109,10 +107,7 @@ class _EditorParams:
         if ref not in self._names:
             name = self._names[ref] = f"params-{len(self._definitions)}"
             self._definitions[name] = {}  # takes the name first, since references can be nested
-            target: object = self._root
-            for step in unquote(ref).split("/")[1:]:
-                target = as_dict(target).get(step.replace("~1", "/").replace("~0", "~"))
-            self._definitions[name] = self.convert(target)
+            self._definitions[name] = self.convert(resolve_reference(self._root, ref))
         return {"$ref": f"#/definitions/{self._names[ref]}"}
 
 

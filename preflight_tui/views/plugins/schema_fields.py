@@ -6,11 +6,10 @@ import json
 from collections.abc import Iterator, Mapping
 from itertools import islice
 from typing import cast
-from urllib.parse import unquote
 
 import msgspec
 
-from preflight.parsing.nested import as_dict, as_list
+from preflight.parsing.nested import as_dict, as_list, resolve_reference
 
 _Schema = Mapping[str, object]
 
@@ -139,11 +138,8 @@ def _resolved(schema: object, root: _Schema) -> _Schema:
         ref = mapping.get("$ref")
         if not isinstance(ref, str) or not ref.startswith("#/"):
             break
-        node: object = root
-        for step in unquote(ref[2:]).split("/"):
-            node = as_dict(node).get(step.replace("~1", "/").replace("~0", "~"))
         siblings = {key: value for key, value in mapping.items() if key != "$ref"}
-        mapping = {**as_dict(node), **siblings}
+        mapping = {**as_dict(resolve_reference(root, ref)), **siblings}
     return mapping
 
 

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import cast
 
-from preflight.parsing.nested import as_list
+from preflight.parsing.nested import as_dict, as_list, resolve_reference
 from preflight.plugins.schema import Schema
 
 _MAX_DEPTH = 20
@@ -62,7 +62,7 @@ def _generate(root: Node, node: Node, depth: int) -> object:
         if values := as_list(node.get(name)):
             return values[0]
     if isinstance(ref := node.get("$ref"), str):
-        return generate(_resolve(root, ref))
+        return generate(as_dict(resolve_reference(root, ref)))
     for name in ("anyOf", "oneOf", "allOf"):
         if (branches := as_list(node.get(name))) and "properties" not in node:
             return generate({**node, name: [], **cast("Node", branches[0])})
@@ -83,12 +83,6 @@ def _generate(root: Node, node: Node, depth: int) -> object:
             return {name: generate(properties.get(name, {})) for name in names}
         case _:
             return _text(node)
-
-
-def _resolve(node: Node, ref: str) -> Node:
-    for step in ref.removeprefix("#").split("/")[1:]:
-        node = cast("Node", node[step.replace("~1", "/").replace("~0", "~")])
-    return node
 
 
 def _number(node: Node) -> object:

@@ -9,7 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from preflight.errors import ConfigError
-from preflight.parsing.source import json_pointer, parse_source, read_source
+from preflight.parsing.nested import json_pointer, resolve_reference
+from preflight.parsing.source import parse_source, read_source
 
 
 @pytest.mark.parametrize(
@@ -185,6 +186,13 @@ def test_keys_and_values_have_positions() -> None:
 
 def test_json_pointer_escaping() -> None:
     assert json_pointer(("a/b", 0, "c~d")) == "/a~1b/0/c~0d"
+
+
+def test_reference_is_unescaped_as_a_url_and_then_as_a_pointer() -> None:
+    root = {"a/b": {"c d": {"~1": 7}}}
+    assert resolve_reference(root, "#/a~1b/c%20d/~01") == 7
+    assert resolve_reference(root, "#") is root
+    assert resolve_reference(root, "#/a/b") is None
 
 
 def test_missing_file_is_reported(tmp_path: Path) -> None:
