@@ -17,11 +17,10 @@ from datetime import date, datetime, timedelta
 from typing import Literal, NamedTuple
 
 from preflight.kiosk.slide_names import Part, read_brackets
-from preflight.parsing.periods import Calendar
+from preflight.parsing.periods import WEEKDAYS, Calendar
 
 SlideState = Literal["cannot_show", "showing", "other_times", "later", "fallback", "expired"]
 
-_WEEK = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 _DAY_MINUTES = 1440
 _WHOLE_DAY = (1 << _DAY_MINUTES) - 1
 _LAST_DAY = date.max.toordinal()
@@ -138,7 +137,7 @@ def _read_rule(parts: Sequence[Part]) -> _SlideRule:
     weekdays, spans = set[int](), list[tuple[int, int]]()
     for kind, text in parts:
         if kind == "days":
-            days = [_WEEK.index(day[:3]) for day in text.split("-")]
+            days = [WEEKDAYS.index(day[:3]) for day in text.split("-")]
             count = (days[-1] - days[0]) % 7 + 1  # a range such as sat-mon wraps around
             weekdays.update((days[0] + step) % 7 for step in range(count))
         elif kind == "times":

@@ -12,6 +12,8 @@ from collections.abc import Callable, Iterator
 from datetime import date
 from itertools import groupby
 
+from preflight.parsing.written_hours import DAY_NAMES, on_24_hour_clock
+
 Part = tuple[str, str]
 """Its kind (from, until, days, times, seconds or otherwise), and its text.
 
@@ -33,14 +35,12 @@ _SPELLINGS: dict[str, str | Callable[[re.Match[str]], str]] = {
     r"([0-9]) ?([ap])\.?m\.?": r"\1\2m",
     "([0-9]) (s|secs?|seconds?|mins?|minutes?) ": r"\1\2 ",
 }
-_DAYS = ("mondays", "tuesdays", "wednesdays", "thursdays", "fridays", "saturdays", "sundays")
-_DAY_NAMES = {day[:end]: day[: max(end, 3)] for day in _DAYS for end in range(2, len(day) + 1)}
 _UNIT_SECONDS = {
     **dict.fromkeys(("s", "sec", "secs", "second", "seconds"), 1),
     **dict.fromkeys(("min", "mins", "minute", "minutes"), 60),
 }
 _TIME = "([0-9][0-9]?)[.:]([0-5][0-9])"
-_TWELVE_HOUR_TIME = "(0?[1-9]|1[0-2])(?:[.:]([0-5][0-9]))?([ap])m"
+_TWELVE_HOUR_TIME = r"^(0?[1-9]|1[0-2])(?:[.:]([0-5][0-9]))?([ap])m\Z"
 _EITHER_HALF_OF_DAY = "(0?[1-9]|1[0-2])[.:][0-9][0-9]"
 _DAY_AND_MONTH = r"(0?[1-9]|[12][0-9])\.(0[1-9]|1[0-2])"
 _DATE_ADVICE = (
@@ -114,17 +114,11 @@ def _read_word(word: str) -> Part | None:
     if duration := re.fullmatch(f"0*([1-9][0-9]*)({'|'.join(_UNIT_SECONDS)})", word):
         return "seconds", f"{int(duration[1]) * _UNIT_SECONDS[duration[2]]}s"
     ends = word.split("-", 1)
-    if all(end in _DAY_NAMES for end in ends):
-        return "days", "-".join(_DAY_NAMES[end] for end in ends)
-    period = "-".join(map(_on_24_hour_clock, ends))
+    if all(end in DAY_NAMES for end in ends):
+        return "days", "-".join(DAY_NAMES[end] for end in ends)
+    period = "-".join(re.sub(_TWELVE_HOUR_TIME, on_24_hour_clock, end) for end in ends)
     lacks_am_or_pm = period != word and any(re.fullmatch(_EITHER_HALF_OF_DAY, end) for end in ends)
     return ("times", period) if _is_period(period) and not lacks_am_or_pm else None
-
-
-def _on_24_hour_clock(text: str) -> str:
-    if not (time := re.fullmatch(_TWELVE_HOUR_TIME, text)):
-        return text
-    return f"{int(time[1]) % 12 + (12 if time[3] == 'p' else 0):02}:{time[2] or '00'}"
 
 
 def _cause(word: str, following: str) -> str:

@@ -8,11 +8,11 @@ from datetime import date
 from itertools import groupby
 
 from preflight.action_rules import Setting
+from preflight.parsing.periods import WEEKDAYS
 from preflight.system.patterns import lazy_pattern
 
 _SPAN = lazy_pattern(r"^([A-Za-z]+) (\d\d:\d\d) (\d\d:\d\d)$", re.MULTILINE)
 _DATED = lazy_pattern(r"^([\d-]{10}) (\d\d:\d\d \d\d:\d\d|closed)$", re.MULTILINE)
-_DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 
 
 def weekly_periods(timetable: str) -> str:
@@ -22,7 +22,7 @@ def weekly_periods(timetable: str) -> str:
         days.setdefault(f"{start}-{end}", set()).add(day.lower())
     periods: list[str] = []
     for times, open_days in days.items():
-        runs = [list(run) for is_open, run in groupby(_DAYS, open_days.__contains__) if is_open]
+        runs = [list(run) for is_open, run in groupby(WEEKDAYS, open_days.__contains__) if is_open]
         ranges = (run[0] if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
         periods.append(f"{','.join(ranges)} {times}")
     return "; ".join(periods) or ("only on its dates" if _DATED.search(timetable) else "")

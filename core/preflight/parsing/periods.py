@@ -14,8 +14,8 @@ from datetime import date, timedelta
 from functools import lru_cache
 from typing import NamedTuple
 
-_DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
-_DAY = "(?:" + "|".join(f"[{day[0].upper()}{day[0]}]{day[1:]}" for day in _DAYS) + ")"
+WEEKDAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
+_DAY = "(?:" + "|".join(f"[{day[0].upper()}{day[0]}]{day[1:]}" for day in WEEKDAYS) + ")"
 _DAY_RANGE = f"{_DAY}(?:-{_DAY})?"
 DATE = "[12][0-9]{3}-[0-9]{2}-[0-9]{2}"
 _DATE_RANGE = f"{DATE}(?: to {DATE})?"
@@ -110,12 +110,12 @@ def timetable(periods: Iterable[str]) -> list[str]:
     # The morning after a date may gain or lose the rest of a night.
     days_after = (day + timedelta(1) for day in calendar.dates)
     dates = {*calendar.dates, *(day for day in days_after if times(day) != times(day.weekday()))}
-    weekly = [f"{name.title()} {each}" for day, name in enumerate(_DAYS) for each in times(day)]
+    weekly = [f"{name.title()} {each}" for day, name in enumerate(WEEKDAYS) for each in times(day)]
     return weekly + [f"{day} {each}" for day in sorted(dates) for each in times(day) or ["closed"]]
 
 
 def _weekdays(text: str) -> list[int]:
-    first, last = _DAYS.index(text[:3]), _DAYS.index(text[-3:])
+    first, last = WEEKDAYS.index(text[:3]), WEEKDAYS.index(text[-3:])
     return [(first + step) % 7 for step in range((last - first) % 7 + 1)]
 
 

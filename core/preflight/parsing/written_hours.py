@@ -47,8 +47,10 @@ _ADVICE = {  # the first that matches a text which is not a period
     "the 24-hour clock, as in 'mon-fri 09:00-17:00; sat,sun 10am-2pm; 2027-12-24 9am-1pm'",
 }
 _DAYS = ("mondays", "tuesdays", "wednesdays", "thursdays", "fridays", "saturdays", "sundays")
-_SHORT_DAYS = {day[:length]: day[:3] for day in _DAYS for length in range(2, len(day) + 1)}
-_TWELVE_HOUR_TIME = lazy_pattern(r"(?<![\d:])(0?[1-9]|1[0-2])(:\d\d)?([ap])m")
+DAY_NAMES = {day[:end]: day[: max(end, 3)] for day in _DAYS for end in range(2, len(day) + 1)}
+"""Each way to write a weekday, from ``tu`` to ``tuesdays``, completed to at least three letters."""
+_SHORT_DAYS = {written: name[:3] for written, name in DAY_NAMES.items()}
+_TWELVE_HOUR_TIME = lazy_pattern(r"(?<![\d:])(0?[1-9]|1[0-2])(?::(\d\d))?([ap])m")
 _EITHER_HALF_OF_DAY = lazy_pattern(r"\b(0?[1-9]|1[0-2]):\d\d\b")
 _DOOR_SIGN = lazy_pattern(r"\b(0?\d|1[0-2]):\d\d ?- ?\d:")
 
@@ -138,13 +140,14 @@ def _standard(written: str) -> str:
         text = re.sub(spelling, standard, text)
     text = re.sub(r"([a-z]+)\.?", lambda word: _SHORT_DAYS.get(word[1], word[1]), text)
     text = re.sub(rf"^({DAYS_OR_DATES})[-:,] ?(?!{DATE})(?=\d|closed)", r"\1 ", text)
-    period, has_am_or_pm = _TWELVE_HOUR_TIME.subn(_on_24_hour_clock, text)
+    period, has_am_or_pm = _TWELVE_HOUR_TIME.subn(on_24_hour_clock, text)
     if re.match(PERIOD, period) and not (has_am_or_pm and _EITHER_HALF_OF_DAY.search(text)):
         return period
     fix = next(advice for sign, advice in _ADVICE.items() if re.search(sign, text))
     raise ValueError(f"{written!r} is not a period: {fix}")
 
 
-def _on_24_hour_clock(time: re.Match[str]) -> str:
+def on_24_hour_clock(time: re.Match[str]) -> str:
+    """Return ``HH:MM`` for a match whose groups are the hour, any minutes, and ``a`` or ``p``."""
     hour = int(time[1]) % 12 + (12 if time[3] == "p" else 0)
-    return f"{hour:02}{time[2] or ':00'}"
+    return f"{hour:02}:{time[2] or '00'}"

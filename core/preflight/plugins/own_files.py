@@ -15,6 +15,7 @@ from preflight.plugins.discovery import FILES_SUFFIX, LOCK_SUFFIX, PREFIX
 from preflight.plugins.exec_errors import SUFFIXES, is_python
 from preflight.sources.digests import IGNORED_FOLDERS, source_digest
 
+# A name that is added here voids each stored pin that lists such a file.
 _GENERATED = {"__pycache__", ".DS_Store", "Thumbs.db", *IGNORED_FOLDERS}
 _IMPORTERS = ("import_module", "__import__")
 
