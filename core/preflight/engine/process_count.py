@@ -65,8 +65,7 @@ def _shares_work(prepared: Prepared) -> bool:
 def _may_run(task: TaskSpec, plan: TargetPlan) -> bool:
     """Return false if the variables rule a task out, as with the archive of an app without one."""
     renderer = OfflineRenderer(plan.vars, plan.names())
-    scopes = renderer.item_scopes(task, renderer.for_each(task).value)
-    outcomes = (renderer.runs(task, scope) for scope in scopes)
+    outcomes = (renderer.runs(task, scope) for scope in renderer.each_item(task))
     return any(runs.value or not runs.is_known for runs in outcomes)
 
 

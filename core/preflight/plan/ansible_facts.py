@@ -53,12 +53,7 @@ def _template_names(task: TaskSpec, plan: TargetPlan) -> Iterator[str | None]:
         if written:
             yield str(written)
         return
-    renderer = OfflineRenderer(plan.vars, plan.names())
-    items = renderer.for_each(task)
-    if not items.is_exact:
-        yield None
-    for scope in renderer.item_scopes(task, items.value):
-        name = renderer.value(written, scope)
+    for name in OfflineRenderer(plan.vars, plan.names()).template_names(task):
         if not name.is_exact:
             yield None
         elif name.value:

@@ -200,8 +200,7 @@ class UsageScanner:
         return False
 
     def _item_scopes(self, task: TaskSpec) -> Iterator[Scope]:
-        items = self._renderer.for_each(task).value
-        return islice(self._renderer.item_scopes(task, items), _MAX_ITEMS)
+        return islice(self._renderer.each_item(task), _MAX_ITEMS)
 
     def _new_renderer(self, os: Mapping[str, object] | None = None) -> OfflineRenderer:
         def find(name: str) -> str | None:

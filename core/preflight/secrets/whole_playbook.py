@@ -111,7 +111,7 @@ def _render_tasks(plans: Sequence[TargetPlan], playbook: Playbook, derived: Deri
             if not scanner.may_use_secret(task):
                 continue
             template = texts.template(task)
-            for scope in renderer.item_scopes(task, renderer.for_each(task).value):
+            for scope in renderer.each_item(task):
                 renderer.file(template, scope)
                 for text in texts_in([task.params, texts.config(task)]):
                     renderer.value(text, scope)
@@ -151,10 +151,7 @@ def _template_files(
     if has_template(written):
         names.clear()
         for plan in plans:
-            renderer = OfflineRenderer(plan.vars, plan.names())
-            items = renderer.for_each(task)
-            for scope in renderer.item_scopes(task, items.value):
-                name = renderer.value(written, scope)
+            for name in OfflineRenderer(plan.vars, plan.names()).template_names(task):
                 if name.depends_on_target or has_template(name.value):
                     yield _ANY_SECRET
                     return

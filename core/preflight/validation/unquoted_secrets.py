@@ -66,8 +66,7 @@ class _Finder:
         )
 
     def has_unquoted_secret(self, task: TaskSpec, script: str) -> bool:
-        items = self._renderer.for_each(task).value
-        for scope in islice(self._renderer.item_scopes(task, items), _MAX_ITEMS):
+        for scope in islice(self._renderer.each_item(task), _MAX_ITEMS):
             runs = self._renderer.runs(task, scope)
             if (runs.value or not runs.is_known) and self._in_script(task, script, scope):
                 return True

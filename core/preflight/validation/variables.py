@@ -438,7 +438,7 @@ def _may_evaluate(condition: str, task: TaskSpec, plan: TargetPlan) -> bool:
     if task.key in plan.skipped_by_tag:
         return False
     renderer = OfflineRenderer(plan.vars, plan.names())
-    for scope in renderer.item_scopes(task, renderer.for_each(task).value):
+    for scope in renderer.each_item(task):
         runs = renderer.runs(task, scope)
         if not runs.is_known:
             return True

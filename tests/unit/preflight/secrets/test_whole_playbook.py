@@ -74,6 +74,13 @@ def test_secret_of_a_health_check_in_a_dry_run(tmp_path):
             {"a"},
         ),
         ({"file": {"dest": "/x", "content_template": "{{ facts.hostname }}.j2"}}, ALL),
+        (
+            {
+                "for_each": "{{ ['page'] if facts.hostname == 'till' else [] }}",
+                "file": {"dest": "/x", "content_template": "{{ item }}.j2"},
+            },
+            ALL,
+        ),
     ],
 )
 def test_secrets_that_a_task_could_name(tmp_path, task, names):
