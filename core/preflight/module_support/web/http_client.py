@@ -1,140 +1,87 @@
-"""The controller's HTTP client. It is slow to import."""
+"""The controller's HTTP client. It is slow to import.
+
+It uses only the transport of httpx2, because ``fetch`` handles redirects and cookies.
+"""
 
 from __future__ import annotations
 
-import gzip
-import io
-import re
+import ssl
 import urllib.request
-import zlib
 from functools import partial
 from http import HTTPStatus
-from http.client import (
-    BadStatusLine,
-    HTTPConnection,
-    HTTPException,
-    HTTPResponse,
-    HTTPSConnection,
-    IncompleteRead,
-    parse_headers,
-)
-from socket import socket
 
+import httpx2
 import msgspec
 
 from preflight.module_support.web.http import ENDED_EARLY, WHOLE_FILE, Request, Response
 from preflight.system.threads import run_in_thread, stop_if_cancelled
 
-_BLOCK_BYTES = 256 * 1024
-_ERRORS = (OSError, HTTPException, EOFError, zlib.error)
-
-
-class _Reader(io.BufferedReader):
-    """Replaces malformed header lines, after which http.client would ignore all other headers."""
-
-    in_head = True
-    _at_status = True
-
-    def readline(self, size: int | None = -1, /) -> bytes:
-        line = super().readline(size)
-        is_status, self._at_status = self._at_status, line in (b"\r\n", b"\n")
-        if not self.in_head or is_status or self._at_status or not line.endswith(b"\n"):
-            return line
-        if not re.match(rb"[!-9;-~]+:|[ \t]", line):
-            return b"Malformed:\n"
-        return line.rstrip(b"\r\n").replace(b"\r", b" ") + b"\n"
-
-
-class _FinalResponse(HTTPResponse):
-    """Skips all interim responses, such as 103 Early Hints. The base class skips only 100."""
-
-    def __init__(self, sock: socket, *, method: str | None = None) -> None:
-        super().__init__(sock, method=method)
-        self.fp = self._reader = _Reader(self.fp.detach())
-        while re.match(rb"HTTP/1\.\d 1", self.fp.peek()):
-            self.fp.readline(_BLOCK_BYTES)
-            parse_headers(self.fp)
-
-    def begin(self) -> None:
-        super().begin()
-        self._reader.in_head = False
-
-
-class _Connection(HTTPConnection):
-    response_class = _FinalResponse
-
-
-class _TlsConnection(HTTPSConnection):
-    response_class = _FinalResponse
-
-
-class _Handler(urllib.request.AbstractHTTPHandler):
-    def http_open(self, request: urllib.request.Request) -> HTTPResponse:
-        return self.do_open(_Connection, request)
-
-    def https_open(self, request: urllib.request.Request) -> HTTPResponse:
-        return self.do_open(_TlsConnection, request)
-
-    http_request = https_request = urllib.request.AbstractHTTPHandler.do_request_
-
 
 async def send_from_controller(request: Request) -> Response:
     try:
         return await run_in_thread(partial(_send, request))
-    except _ERRORS as exc:
-        return Response(error=_describe(exc))
+    except httpx2.ProtocolError:  # its text may repeat the request, with its secrets
+        advice = "check the scheme and port in url, or try via: target"
+        return Response(error=f"the server did not answer in valid HTTP: {advice}")
+    except (OSError, httpx2.RequestError, httpx2.InvalidURL) as exc:
+        return Response(error=str(exc))
 
 
 def _send(request: Request) -> Response:
-    opener = urllib.request.OpenerDirector()  # without a handler for redirects
-    opener.add_handler(urllib.request.ProxyHandler())
-    opener.add_handler(urllib.request.UnknownHandler())
-    opener.add_handler(_Handler())
-    # http.client represents the bytes of a header as Latin-1.
     headers = {
-        name: value.encode(errors="surrogateescape").decode("latin-1")
+        name.encode(): value.encode(errors="surrogateescape").strip()
         for name, value in request.headers.items()
     }
     if request.offset:
-        headers["Range"] = f"bytes={request.offset}-"
-    http_request = urllib.request.Request(request.url, headers=headers)
-    with opener.open(http_request, timeout=request.timeout_s) as reply:
-        lines = [
-            f"{name}:{value}".encode("latin-1").decode(errors="surrogateescape")
-            for name, value in reply.getheaders()
-        ]
-        response = Response(status=reply.status, headers=lines)
-        is_rest = request.offset and reply.status == HTTPStatus.PARTIAL_CONTENT
+        headers[b"Range"] = b"bytes=%d-" % request.offset
+    extensions = {"timeout": httpx2.Timeout(request.timeout_s).as_dict()}
+    message = httpx2.Request("GET", request.url, headers=headers, extensions=extensions)
+    with _transport(message.url) as transport:
+        reply = transport.handle_request(message)
+        lines = [b":".join(field).decode(errors="surrogateescape") for field in reply.headers.raw]
+        response = Response(status=reply.status_code, headers=lines)
+        is_rest = request.offset and response.status == HTTPStatus.PARTIAL_CONTENT
         if is_rest and response.header("content-range").startswith(f"bytes {request.offset}-"):
             start = request.offset
-        elif reply.status in WHOLE_FILE:
+        elif response.status in WHOLE_FILE:
             start = 0
         else:
             return response
-        too_large = (
-            request.max_bytes is not None and start + (reply.length or 0) > request.max_bytes
-        )
+        size = start + int(response.header("content-length") or 0)
+        too_large = request.max_bytes is not None and size > request.max_bytes
         error = "it is too large" if too_large else _save(reply, request, start)
         return msgspec.structs.replace(response, has_file=True, too_large=too_large, error=error)
 
 
-def _save(reply: HTTPResponse, request: Request, start: int) -> str:
+def _transport(url: httpx2.URL) -> httpx2.HTTPTransport:
+    """Choose the proxy as urllib does, which knows the exceptions that Windows and macOS list."""
+    proxy = urllib.request.getproxies().get(url.scheme)
+    if not proxy or urllib.request.proxy_bypass(url.netloc.decode()):
+        proxy = None
+    elif "://" not in proxy:
+        proxy = f"http://{proxy}"
+    elif not proxy.lower().startswith(("http://", "https://")):
+        raise httpx2.ProxyError(f"set the controller's {url.scheme}_proxy to an HTTP proxy")
+    # Loading the trusted certificates is slow, and plain HTTP needs none.
+    is_https = url.scheme == "https"
+    context = ssl.create_default_context() if is_https else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    return httpx2.HTTPTransport(verify=context, proxy=proxy)
+
+
+def _save(reply: httpx2.Response, request: Request, start: int) -> str:
     """Write the body from position ``start``, and return an error message or ""."""
-    is_encoded = "gzip" in reply.getheader("Content-Encoding", "").lower()
-    body = gzip.GzipFile(fileobj=reply) if request.decode and is_encoded else reply
+    decodes = request.decode and "gzip" in reply.headers.get("content-encoding", "").lower()
+    if decodes:
+        reply.headers["content-encoding"] = "gzip"  # httpx2 does not know the name x-gzip
     try:
         with open(request.path, "ab" if start else "wb") as file:
-            while block := body.read1(_BLOCK_BYTES):
+            for block in reply.iter_bytes() if decodes else reply.iter_raw():
                 stop_if_cancelled()
                 file.write(block)
-    except _ERRORS as exc:
-        return _describe(exc)
-    return ENDED_EARLY if reply.length else ""
-
-
-def _describe(error: Exception) -> str:
-    if isinstance(error, BadStatusLine):  # its text may repeat the request, with its secrets
-        return "the server did not answer in HTTP: check the scheme and port in url"
-    if isinstance(error, IncompleteRead | EOFError):
+    except httpx2.ProtocolError:
         return ENDED_EARLY
-    return str(getattr(error, "reason", None) or error)
+    except httpx2.DecodingError as exc:
+        return f"cannot unpack it: {exc}"
+    except (OSError, httpx2.RequestError) as exc:
+        return str(exc) or ENDED_EARLY
+    return ""

@@ -68,11 +68,36 @@ async def test_truncation_is_detected_without_a_checksum(bench, web, film, via, 
     assert not list(film.parent.glob("*"))
 
 
-@both_ways
-@pytest.mark.parametrize("path", ["gzip-members", "bad-header"])
+@pytest.mark.parametrize(
+    ("via", "path"),
+    [("target", "gzip-members"), ("controller", "gzip-members"), ("target", "bad-header")],
+)
 async def test_odd_but_complete_answer_is_accepted(bench, web, film, via, path):
     await bench.apply("download", url=f"{web.url}/{path}", dest=str(film), via=via)
     assert (film.read_bytes(), os.listdir(film.parent)) == (FILM, [film.name])
+
+
+async def test_controller_refuses_a_malformed_header_without_quoting_it(bench, web, film):
+    with pytest.raises(ModuleError, match=r"not answer in valid HTTP.*via: target") as caught:
+        await bench.apply("download", url=f"{web.url}/bad-header", dest=str(film), via="controller")
+    assert "Bad name" not in caught.value.message
+
+
+async def test_controller_follows_its_proxy_settings(bench, web, film, monkeypatch):
+    args = {"url": web.url, "via": "controller"}
+    with serve() as proxy:
+        monkeypatch.setenv("all_proxy", "socks5://127.0.0.1:1")
+        monkeypatch.setenv("http_proxy", f"anna:sesame@127.0.0.1:{proxy.server_port}")
+        monkeypatch.setenv("no_proxy", "other.invalid")
+        await bench.apply("download", **args, dest=f"{film}-by-proxy")
+        monkeypatch.setenv("no_proxy", "127.0.0.1")
+        await bench.apply("download", **args, dest=f"{film}-direct")
+    logins = [request["Proxy-Authorization"] for request in (*proxy.requests, *web.requests)]
+    assert (logins, len(web.requests)) == (["Basic YW5uYTpzZXNhbWU=", None], 1)
+    monkeypatch.setenv("no_proxy", "other.invalid")
+    monkeypatch.setenv("http_proxy", "socks5://127.0.0.1:1")
+    with pytest.raises(ModuleError, match="http_proxy to an HTTP proxy"):
+        await bench.apply("download", **args, dest=str(film))
 
 
 @both_ways
