@@ -1,31 +1,14 @@
 """The search for anchors gives the results of one Aho-Corasick automaton, however it was built."""
 
 import random
-import sys
 
-import pytest
+from ahocorasick_rs import AhoCorasick
 
 from preflight.events.masking import Secrets, search
-from preflight.events.masking.search import GrowingSearch, RegexSearch
+from preflight.events.masking.search import GrowingSearch
 
 
-def test_matches_equal_those_of_aho_corasick():
-    library = pytest.importorskip("ahocorasick_rs")
-    rng = random.Random(1)
-
-    def string(longest):
-        return "".join(rng.choices("a.ü", k=rng.randint(1, longest)))
-
-    for _ in range(300):
-        patterns, text = sorted({string(8) for _ in range(rng.randrange(12))}), string(60)
-        expected = library.AhoCorasick(patterns).find_matches_as_indexes(text, overlapping=True)
-        fallback = RegexSearch(patterns)
-        assert fallback.find_matches_as_indexes(text, overlapping=True) == expected
-        assert bool(fallback.find_matches_as_strings(text)) == bool(expected)
-
-
-def test_masks_without_the_library(monkeypatch):
-    monkeypatch.setitem(sys.modules, "ahocorasick_rs", None)
+def test_masks_text_with_a_lone_surrogate():
     secrets = Secrets()
     secrets.add("hunter2 & co")
     secrets.add("half\udc80char")
@@ -33,7 +16,6 @@ def test_masks_without_the_library(monkeypatch):
 
 
 def test_growing_search_finds_what_one_automaton_finds(monkeypatch):
-    library = pytest.importorskip("ahocorasick_rs")
     monkeypatch.setattr(search, "_MAX_DFA_PATTERNS", 2)
     rng = random.Random(2)
     growing, patterns = GrowingSearch(), []
@@ -43,7 +25,7 @@ def test_growing_search_finds_what_one_automaton_finds(monkeypatch):
             patterns.append(pattern)
             growing.add(pattern)
         text = "".join(rng.choices("ab.ü", k=rng.randint(4, 30)))
-        matches = library.AhoCorasick(patterns).find_matches_as_indexes(text, overlapping=True)
+        matches = AhoCorasick(patterns).find_matches_as_indexes(text, overlapping=True)
         assert growing.find_all(text) == [(patterns[index], *span) for index, *span in matches]
         assert growing.occurs_in(text) == bool(matches)
 
