@@ -13,7 +13,7 @@ from textual.command import CommandPalette
 from preflight_tui.console import key_queue
 from preflight_tui.console.interface import Options
 from preflight_tui.console.keys.page import PAGE, page
-from preflight_tui.console.keys.table import TABLE, bound, key_name, works_in_run
+from preflight_tui.console.keys.table import TABLE, bound, key_name, names, works_in_run
 from preflight_tui.console.keys.user_keys import load_user_keys
 from preflight_tui.console.screens.dialogs import ChoiceDialog, TextDialog
 from preflight_tui.console.screens.plugins import PluginsScreen
@@ -75,14 +75,6 @@ def test_keys_of_a_dialog_conflict_only_with_each_other(tmp_path: Path) -> None:
     )
 
 
-def test_the_key_that_stops_refreshes_yields_without_a_warning(tmp_path, monkeypatch) -> None:
-    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
-    path = tmp_path / "preflight-tui" / "keys.toml"
-    path.parent.mkdir()
-    path.write_text('home.playbooks = "P"', encoding="utf-8")
-    assert load_user_keys() == ({"home.playbooks": "P", "home.stop_live": ""}, [])
-
-
 @pytest.mark.parametrize(
     ("name", "key", "loser"),
     [
@@ -90,14 +82,16 @@ def test_the_key_that_stops_refreshes_yields_without_a_warning(tmp_path, monkeyp
         ("screen.review", "v", "log.select"),
         ("viewer.wrap", "v", "log.select"),
         ("nav.page_up", "shift+up", "nav.extend_up"),
-        ("run.next_failure", "v", ""),  # in its own pane, it comes first anyway
     ],
 )
-def test_the_keys_that_select_yield_without_a_warning(tmp_path, name, key, loser) -> None:
+def test_a_users_key_wins_over_a_key_that_selects(tmp_path, name, key, loser) -> None:
     path = tmp_path / ".config" / "preflight-tui" / "keys.toml"
     path.parent.mkdir(parents=True)
     path.write_text(f'{name} = "{key}"', encoding="utf-8")
-    assert load_user_keys() == ({name: key} | ({loser: ""} if loser else {}), [])
+    assert load_user_keys() == (
+        {name: key, loser: ""},
+        [f"keys.toml: {names(key)[0]} now runs {name} instead of {loser}"],
+    )
 
 
 async def test_a_users_v_wins_in_the_output_pane(console: Opener, tmp_path: Path) -> None:

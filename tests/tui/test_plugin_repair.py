@@ -167,27 +167,15 @@ async def test_a_new_start_error_comes_before_the_error_of_the_run(tmp_path):
     [
         ('plugin.inspect = "e"', "e"),
         ('plugin.inspect = "y"', "y"),
-        ('home.edit = "i"', "i"),
-        ('home.copy = "i"', "i"),
     ],
 )
-async def test_an_older_keys_file_still_starts_a_plugin_without_a_new_warning(opened, line, key):
+async def test_a_users_key_that_starts_a_plugin_wins_and_is_reported(opened, line, key):
     Path("preflight-tui").mkdir()
     Path("preflight-tui/keys.toml").write_text(line)
     keys = load_user_keys()
-    assert list(keys.keys) == [line.split()[0]]
-    assert not any("home." in problem for problem in keys.problems)
+    assert any("now runs plugin.inspect instead of home." in each for each in keys.problems)
     async with open_app(ConsoleApp(user_keys=keys)) as ui:
         await ui.press("3", key)
         await ui.sees("✗ failed")
         assert f"{key} edit" not in ui.text
     assert opened == []
-
-
-def test_space_gives_way_without_a_warning():
-    Path("preflight-tui").mkdir()
-    Path("preflight-tui/keys.toml").write_text(
-        'run.pause = "space"\nrun.mark = "x"\nreview.tick = "X"'
-    )
-    keys = load_user_keys()
-    assert (keys.keys["plugin.inspect"], keys.problems) == ("i", [])

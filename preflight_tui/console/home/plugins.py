@@ -16,7 +16,7 @@ from preflight_tui.console.actions.plugin_script import edit_script
 from preflight_tui.console.external import copy
 from preflight_tui.console.home.base import HomeScreen
 from preflight_tui.console.interface import Console, display_path
-from preflight_tui.console.keys.table import Key, bindings, first_key, keys_in
+from preflight_tui.console.keys.table import bindings
 from preflight_tui.views.plugins.plugin_text import HINTS, capability_lines, hint_for
 from preflight_tui.views.plugins.processes import STATE_LABELS, SYMBOLS, PluginState, cause
 from preflight_tui.views.plugins.schema_fields import fields_of
@@ -49,16 +49,6 @@ class ProjectPluginsScreen(HomeScreen):
         self._plugins: dict[str, DiscoveredPlugin] = {}
         self._discovered_for: object = None
         self._error = ""
-
-    def hints(self) -> list[Key]:
-        """Leave out an action whose key does something else on this tab."""
-        overrides = self.console_app.key_overrides
-        return [
-            key
-            for key in super().hints()
-            if key.id not in ("home.edit", "home.copy")
-            or first_key(key.id, overrides) in keys_in("installed", key.id, overrides)
-        ]
 
     def discover(self) -> Discovery:
         """Search for plugins. Raises :class:`ConfigError` if their pins cannot be read."""

@@ -29,13 +29,6 @@ class Key(NamedTuple):
 
     ``where`` lists the contexts in which it works. ``hint`` is its label in the key bar, if any. A
     narrow bar drops the highest ``rank`` first.
-
-    A key that is newer than users' ``keys.toml`` files must neither take a key from them nor make
-    them warn. Two fields ensure that:
-
-    - ``yields`` lists those of ``keys`` that give way to a user's binding without a warning.
-    - ``yields_in`` lists those contexts of ``where`` in which the action has only the keys that no
-      other action there has. It is for an existing action that is extended to a new context.
     """
 
     id: str
@@ -45,14 +38,6 @@ class Key(NamedTuple):
     where: str
     hint: str = ""
     rank: int = 5
-    yields: str = ""
-    yields_in: str = ""
-
-    def is_yielding_key(self, key: str) -> bool:
-        return key in self.yields.split(",")
-
-    def is_yielding_context(self, context: str) -> bool:
-        return context in self.yields_in.split()
 
 
 TABLE: tuple[Key, ...] = (
@@ -98,41 +83,11 @@ TABLE: tuple[Key, ...] = (
         6,
     ),
     Key(
-        "log.select",
-        "v",
-        "select_line",
-        "select a line; shift extends",
-        "output log",
-        "select",
-        4,
-        yields="v",
+        "log.select", "v", "select_line", "select a line; shift extends", "output log", "select", 4
     ),
-    Key(
-        "nav.extend_up",
-        "shift+up",
-        "extend(-1)",
-        "extend the selection up",
-        "log",
-        yields="shift+up",
-    ),
-    Key(
-        "nav.extend_down",
-        "shift+down",
-        "extend(1)",
-        "extend the selection down",
-        "log",
-        yields="shift+down",
-    ),
-    Key(
-        "nav.open_task",
-        "enter",
-        "open",
-        "open the selected line's task",
-        "stream",
-        "open",
-        1,
-        yields="enter",
-    ),
+    Key("nav.extend_up", "shift+up", "extend(-1)", "extend the selection up", "log"),
+    Key("nav.extend_down", "shift+down", "extend(1)", "extend the selection down", "log"),
+    Key("nav.open_task", "enter", "open", "open the selected line's task", "stream", "open", 1),
     Key("log.mark", "m", "mark", "mark or unmark output lines", "output"),
     Key("log.go_mark", "apostrophe", "go_mark", "go to the next marked line", "output"),
     Key("wall.capture", "r", "capture", "capture the screens again", "wall", "refresh", 0),
@@ -166,7 +121,6 @@ TABLE: tuple[Key, ...] = (
         "plugins installed",
         "start now",
         1,
-        yields="space",
     ),
     Key("run.next_failure", "n", "failure(1)", "next failure", "matrix", "failure", 3),
     Key("run.previous_failure", "N", "failure(-1)", "previous failure", "matrix"),
@@ -344,7 +298,7 @@ TABLE: tuple[Key, ...] = (
     Key("home.last_run", "L", "last_run", "open a waiting rollout, or the newest run", "home"),
     Key("home.reload", "ctrl+r", "reload", "read the project's files again", "home"),
     Key("home.refresh", "r", "contact", "refresh health and apps, and stay live", "targets"),
-    Key("home.stop_live", "P", "stop_live", "stop refreshing", "targets", yields="P"),
+    Key("home.stop_live", "P", "stop_live", "stop refreshing", "targets"),
     Key("home.screens", "v", "screens", "show what the machines display", "targets"),
     Key("home.wake", "W", "wake", "send Wake-on-LAN (asks)", "targets"),
     Key("home.add", "n", "add_machine", "add a machine", "targets"),
@@ -358,7 +312,6 @@ TABLE: tuple[Key, ...] = (
         "edit",
         "open the file in $EDITOR",
         "targets playbooks installed broken wall",
-        yields_in="installed",
     ),
     Key("home.check", "c", "check", "check: show what would change", "playbooks targets"),
     Key("home.review", "V,r", "review", "check, then pick the changes to apply", "playbooks"),
@@ -388,12 +341,7 @@ TABLE: tuple[Key, ...] = (
         "playbooks",
     ),
     Key(
-        "home.copy",
-        "y",
-        "copy",
-        "copy an action's task or a plugin's failure",
-        "actions installed",
-        yields_in="installed",
+        "home.copy", "y", "copy", "copy an action's task or a plugin's failure", "actions installed"
     ),
     Key("home.demo", "d", "demo", "open the demo fleet", "welcome"),
     Key("home.init", "i", "init", "create a project", "welcome"),
@@ -703,22 +651,8 @@ def keymap(overrides: Mapping[str, str]) -> dict[str, str]:
     """Build Textual's keymap from overrides by ID, ignoring unknown IDs."""
     return {
         # An empty value would keep the default.
-        f"{where}.{name}": ",".join(keys_in(where, name, overrides)) or "no-key"
+        f"{where}.{name}": ",".join(keys_of(name, overrides)) or "no-key"
         for name in overrides
         if name in _BY_ID
         for where in bound(_BY_ID[name])
     }
-
-
-def keys_in(where: str, name: str, overrides: Mapping[str, str]) -> list[str]:
-    """Return the keys that run an action in one of its contexts."""
-    if not _BY_ID[name].is_yielding_context(where):
-        return keys_of(name, overrides)
-    taken = {
-        key
-        for other in TABLE
-        if {where, "home"} & {*bound(other)} and not other.is_yielding_context(where)
-        for key in keys_of(other.id, overrides)
-        if other.id in overrides or not other.is_yielding_key(key)
-    }
-    return [key for key in keys_of(name, overrides) if key not in taken]

@@ -24,13 +24,13 @@ from preflight_tui.console.keys.table import (
     TABLE,
     Key,
     bound,
-    by_id,
     keys_of,
     names,
 )
 
 _KEY_NAMES = {key.value for key in Keys} | {name for key in TABLE for name in key.keys.split(",")}
 _VIEWER = {"viewer", "dialog"}  # the log viewer's keys, which those of its output pane would shadow
+_SELECTING = ("log.select", "nav.extend_up", "nav.extend_down")
 
 
 class UserKeys(NamedTuple):
@@ -120,12 +120,9 @@ def _conflicts(overrides: Mapping[str, str]) -> Iterator[tuple[str, str, str, bo
         for key, other in product(keys.split(","), TABLE):
             if other.id in overrides or key not in other.keys.split(","):
                 continue
-            if (
-                other.is_yielding_key(key)
-                and "log" in contexts[other.id]
-                and contexts[name] & _VIEWER
-            ):
+            if contexts[name] & _VIEWER and other.id in _SELECTING:
                 yield key, name, other.id, False
+                continue
             for everywhere, scope in scopes:
                 new, old = contexts[name] & scope, contexts[other.id] & scope
                 if new and old and (new & old or everywhere in new | old):
@@ -135,8 +132,7 @@ def _conflicts(overrides: Mapping[str, str]) -> Iterator[tuple[str, str, str, bo
 
 def _contexts(key: Key) -> set[str]:
     """Return where a key works. Those of the output work in all panes beside it, too."""
-    contexts = (context for context in bound(key) if not key.is_yielding_context(context))
-    return {"app" if context == "output" else context for context in contexts}
+    return {"app" if context == "output" else context for context in bound(key)}
 
 
 def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
@@ -149,6 +145,5 @@ def _resolve_conflicts(overrides: dict[str, str]) -> UserKeys:
         else:
             problem = f"{shown} now runs {name} instead of {old}"
             resolved[old] = ",".join(other for other in keys_of(old, resolved) if other != key)
-        if not by_id(old).is_yielding_key(key):
-            problems.append(f"keys.toml: {problem}")
+        problems.append(f"keys.toml: {problem}")
     return UserKeys(resolved, problems)

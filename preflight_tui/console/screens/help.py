@@ -253,7 +253,8 @@ class HelpDialog(TextDialog):
         others = [key for key in TABLE if key not in shared]
 
         def is_listed(key: Key, context: str) -> bool:
-            return context in bound(key) and not key.is_yielding_context(context)
+            """Return whether this is the key's first section, so that it has only one row."""
+            return context == next((each for each in bound(key) if each in _HOME_SECTIONS), "")
 
         return [
             self._section("machines and playbooks", shared),
