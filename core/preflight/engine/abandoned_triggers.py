@@ -47,5 +47,5 @@ def abandoned_triggers(
 
 
 def _due_handlers(state: PlaybookState) -> list[str]:
-    waiting = {each.handler for each in state.pending_triggers() if not state.is_switched_off(each)}
+    waiting = {each.handler for each in state.triggers if not state.is_switched_off(each)}
     return [handler for handler in state.due if handler in waiting]

@@ -297,7 +297,7 @@ def owed_tasks(state: PlaybookState, handlers: Handlers) -> set[str]:
     ``partial`` alone does not make a task owed. A task that has succeeded can still remember
     half-made paths from an earlier failure, when its params named other paths.
     """
-    whole = (trigger for trigger in state.pending_triggers() if not trigger.due_items)
+    whole = (trigger for trigger in state.triggers if not trigger.due_items)
     due = (key for trigger in whole for key in handlers.find(trigger, state))
     failed = (
         key

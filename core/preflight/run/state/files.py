@@ -16,7 +16,7 @@ import msgspec
 from preflight.errors import ConfigError
 from preflight.parsing.text_file import read_limited
 from preflight.run.state.digests import KEY_NAME, Digests
-from preflight.run.state.model import PlaybookState
+from preflight.run.state.model import PlaybookState, Trigger
 from preflight.system.atomic import atomic_write, sync_directory
 from preflight.system.locks import file_lock
 
@@ -27,6 +27,18 @@ VERSION = 3
 class _Header(msgspec.Struct):
     version: int = 0
     target: str = ""
+
+
+class _StoredState(PlaybookState, frozen=True, kw_only=True):
+    """A file also lists the due handlers. Release 0.1 stored this list instead of triggers."""
+
+    due_handlers: list[str] = msgspec.field(default=[], name="due")
+
+    def as_state(self) -> PlaybookState:
+        fields = msgspec.structs.asdict(self)
+        due = fields.pop("due_handlers")
+        fields["triggers"] = self.triggers or [Trigger(handler=key, name=key) for key in due]
+        return PlaybookState(**fields)
 
 
 class StatePaths(msgspec.Struct, frozen=True):
@@ -138,7 +150,7 @@ def _decode(data: bytes, path: Path, target: str, digests: Digests) -> PlaybookS
             )
         if version > VERSION:
             raise ConfigError(f"{path} has the newer format {version}: upgrade preflight-tui")
-        state = msgspec.json.decode(data, type=PlaybookState)
+        state = msgspec.json.decode(data, type=_StoredState).as_state()
     except (msgspec.MsgspecError, UnicodeDecodeError) as exc:
         hint = "restore it from a backup, or remove it and apply the playbook again"
         raise ConfigError(f"{path} is damaged: {exc}; {hint}") from exc
@@ -171,7 +183,8 @@ def write_state(path: Path, state: PlaybookState) -> bytes:
 
     Raises ``OSError``.
     """
-    data = msgspec.json.format(msgspec.json.encode(state, order="deterministic")) + b"\n"
+    stored = _StoredState(**msgspec.structs.asdict(state), due_handlers=state.due)
+    data = msgspec.json.format(msgspec.json.encode(stored, order="deterministic")) + b"\n"
     partial = any(task.partial for task in state.tasks.values())
     durable = bool(state.triggers or state.in_progress or partial)
     atomic_write(path, data, durable=durable)

@@ -223,7 +223,7 @@ class StateMerger:
         """
         triggers: set[Trigger] = set()
         warnings: list[NamedWarning] = []
-        for trigger in state.pending_triggers():
+        for trigger in state.triggers:
             if trigger.owner == self._owner:
                 continue
             if self._is_alive(trigger.owner):

@@ -77,9 +77,9 @@ class Trigger(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, ord
 class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The state of one playbook on one target.
 
-    ``playbook`` is relative to the project, and empty in a state of Preflight 1.0. ``due`` lists
-    the keys of the ``on_change`` tasks that still have to run as a whole, and ``triggers`` explains
-    why. ``in_progress`` holds the guarded tasks that are being applied, or were when a run died.
+    ``playbook`` is relative to the project, and empty in a state of Preflight 1.0. ``triggers``
+    says which ``on_change`` tasks still have to run, and why. ``in_progress`` holds the guarded
+    tasks that are being applied, or were when a run died.
     ``skipped`` holds the loops, handlers and readers of results that ``when`` skipped last time.
     """
 
@@ -88,13 +88,13 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     playbook: str = ""
     tasks: dict[str, TaskState] = {}
     skipped: dict[str, TaskState] = {}
-    due: list[str] = []
     triggers: list[Trigger] = []
     in_progress: dict[str, PartialApply] = {}
 
-    def pending_triggers(self) -> list[Trigger]:
-        """Return the triggers, deriving them from ``due`` for files written by version 0.1."""
-        return self.triggers or [Trigger(handler=key, name=key) for key in self.due]
+    @property
+    def due(self) -> list[str]:
+        """The keys of the ``on_change`` tasks that still have to run as a whole."""
+        return sorted({trigger.handler for trigger in self.triggers if not trigger.due_items})
 
     def is_switched_off(self, trigger: Trigger) -> bool:
         """Return whether ``when`` has skipped the trigger's handler since its cause last ran."""
@@ -104,8 +104,7 @@ class PlaybookState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
         return skip.at >= cause.at
 
     def with_triggers(self, triggers: Collection[Trigger]) -> PlaybookState:
-        due = {trigger.handler for trigger in triggers if not trigger.due_items}
-        return replace(self, due=sorted(due), triggers=sorted(triggers))
+        return replace(self, triggers=sorted(triggers))
 
     def half_applied(self) -> list[tuple[str, PartialApply]]:
         """Return the tasks that left half-made paths, and then those in progress, by key."""

@@ -129,7 +129,7 @@ class OtherState(NamedTuple):
 
     def _triggers(self, is_alive: IsAlive) -> Iterator[Trigger]:
         """Yield all triggers. Those without a live owner are released, under today's keys."""
-        for trigger in self.state.pending_triggers():
+        for trigger in self.state.triggers:
             if is_alive(trigger.owner):
                 yield trigger
             else:  # if its handler is gone, its own playbook reports that
@@ -196,7 +196,7 @@ class OtherPlaybooks:
                 state = read_state(path, target, self._digests)
             except ConfigError:  # `status` and that playbook's own runs report it
                 continue
-            if only_unfinished and not (state.pending_triggers() or state.half_applied()):
+            if only_unfinished and not (state.triggers or state.half_applied()):
                 continue
             other = self._other(name)
             if other is not None and not self._files.isdisjoint(other.files):

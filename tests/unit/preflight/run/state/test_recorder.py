@@ -1,6 +1,7 @@
 """Each rule about triggers and half-applied commands, with events fed straight to the recorder."""
 
 import asyncio
+import json
 
 import pytest
 from msgspec.structs import replace
@@ -13,7 +14,6 @@ from preflight.notes.answers import NotedHandler
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.state import files
 from preflight.run.state.digests import Digests
-from preflight.run.state.model import PlaybookState
 from preflight.run.state.recorder import StateRecorder
 from tests.support.waiting import default_timeout
 
@@ -414,9 +414,9 @@ async def test_only_work_that_is_due_is_reported_as_abandoned(tmp_path):
         ("b", "done.yml", []),
         ("b", "gone.yml", ["restart"]),
     ]:
-        state = PlaybookState(version=files.VERSION, target=target, playbook=playbook, due=due)
+        of_release_0_1 = {"version": 3, "target": target, "playbook": playbook, "due": due}
         with files.lock_state(paths.of(target, playbook)):
-            files.write_state(paths.of(target, playbook), state)
+            paths.of(target, playbook).write_text(json.dumps(of_release_0_1))
     (tmp_path / "a.yml").touch()
     (warning,) = abandoned_triggers(
         paths, DIGESTS, root=tmp_path, current="site.yml", inventory=["a", "b"], targets=["b"]
