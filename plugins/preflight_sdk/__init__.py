@@ -7,9 +7,6 @@ SDK sends to the host end up in wire traces, so list any that you reword in the 
 
 from __future__ import annotations
 
-import sys
-
-from preflight_sdk import _compat
 from preflight_sdk.context import Context
 from preflight_sdk.editor import FileEditor
 from preflight_sdk.errors import (
@@ -55,8 +52,3 @@ __all__ = [
     "TargetInfo",
     "serve",
 ]
-
-sys.meta_path.append(_compat.FormerModules())
-TYPE_CHECKING = False
-if not TYPE_CHECKING:  # a type checker would otherwise accept any name
-    __getattr__ = _compat.former_module

@@ -1,23 +1,22 @@
-"""The SDK keeps the API of every release and imports only public standard modules.
+"""The SDK keeps what the manuals have shown, and imports only public standard modules.
 
-``released_api.txt`` lists each released name with its parameters; ``=`` marks an optional one.
-Add lines for a new release, and never remove one.
+``documented_api.txt`` lists those names with their parameters; ``=`` marks an optional one.
+Plugins in stored bundles may use them.
 """
 
 import ast
 import inspect
 import pkgutil
-import subprocess
 import sys
 from pathlib import Path
 
 import preflight_sdk
 
-RELEASED = Path(__file__).with_name("released_api.txt").read_text().splitlines()
+DOCUMENTED = Path(__file__).with_name("documented_api.txt").read_text().splitlines()
 
 
-def test_released_names_accept_their_released_arguments():
-    for line in RELEASED:
+def test_documented_names_accept_their_documented_arguments():
+    for line in DOCUMENTED:
         name, *arguments = line.split()
         member = pkgutil.resolve_name(f"preflight_sdk{name}")
         if not arguments:
@@ -42,15 +41,3 @@ def test_imports_only_public_standard_modules():
                 imported.add(node.module.partition(".")[0])
     public = {name for name in sys.stdlib_module_names if not name.startswith("_")}
     assert imported - public == {"__future__", "preflight_sdk"}
-
-
-def test_former_modules_import_in_every_form():
-    code = (
-        "import preflight_sdk; served = preflight_sdk.served.Served\n"
-        "from preflight_sdk import files; import preflight_sdk.system\n"
-        "from preflight_sdk.fake_target import FakeTarget\n"
-        "assert served is preflight_sdk.dispatch.Dispatcher\n"
-        "assert FakeTarget is preflight_sdk.testing.FakeTarget\n"
-        "assert not hasattr(preflight_sdk, 'unknown')\n"
-    )
-    subprocess.run([sys.executable, "-c", code], check=True)
