@@ -1,8 +1,8 @@
 """Record the public keys for which a secret was encrypted, since age does not reveal them.
 
-The list is a file beside the secret, because older releases reject new keys in ``preflight.yml``.
-Its first line is the hash of the encrypted file. If another tool or a merge replaces the secret
-alone, the list no longer counts. It serves warnings only, and never decides who gets access.
+The list is a file beside the secret. Its first line is the hash of the encrypted file. If another
+tool or a merge replaces the secret alone, the list no longer counts. It serves warnings only, and
+never decides who gets access.
 """
 
 from __future__ import annotations
