@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import platform
 import re
-import shutil
 import subprocess
 import sys
 from collections.abc import Collection, Mapping
 from importlib.metadata import Distribution, PackageNotFoundError, distribution
-from importlib.util import find_spec
 from pathlib import Path
 from zipfile import BadZipFile, ZipFile
 
@@ -29,6 +27,7 @@ _CONTROLLER_ONLY = (
     "cryptography",
     "packaging",
     "pillow",
+    "pip",
     "pyfastcdc",
     "pywinrm",
     "requests",
@@ -73,7 +72,7 @@ def download_wheels(
         )
     arguments = _download_args(directory, machine, python, needed)
     result = subprocess.run(
-        [*_pip(), "--disable-pip-version-check", *arguments],
+        [sys.executable, "-P", "-m", "pip", "--disable-pip-version-check", *arguments],
         stdin=subprocess.DEVNULL,
         capture_output=True,
         check=False,
@@ -129,17 +128,6 @@ def _download_args(
         *(f"--platform={tag}" for tag in _PLATFORM_TAGS.get(machine.platform, ["TAG"])),
         *sorted(f"{name}=={dist.version}" if dist else name for name, dist in packages.items()),
     ]
-
-
-def _pip() -> list[str]:
-    """Return a command that runs pip. Environments created by uv do not include it."""
-    if find_spec("pip"):
-        return [sys.executable, "-P", "-m", "pip"]
-    if pip := shutil.which("pip3") or shutil.which("pip"):
-        return [pip]
-    if uv := shutil.which("uv"):
-        return [uv, "tool", "run", "pip"]
-    raise ConfigError("downloading wheels needs pip or uv: install one, or pass --engine-wheels")
 
 
 def _markers(machine: Machine, python: str) -> dict[str, str]:

@@ -93,7 +93,7 @@ def download_hint(directory, python):
     kiosk = Machine(name="kiosk", os="windows", arch="amd64")
     with pytest.raises(ConfigError, match=r"pip download .* --platform=win_amd64 ") as raised:
         unpack_wheels(directory, directory / "out", kiosk, python)
-    return {arg.partition("==")[0] for arg in str(raised.value).split()}
+    return {arg.partition("==")[0] for arg in str(raised.value).split("pip download")[1].split()}
 
 
 def test_missing_wheels_are_reported_with_a_download_command(tmp_path):
@@ -106,6 +106,7 @@ def test_missing_wheels_are_reported_with_a_download_command(tmp_path):
         "cryptography",
         "packaging",
         "pillow",
+        "pip",
         "pyfastcdc",
         "pywinrm",
         "requests",
