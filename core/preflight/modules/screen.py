@@ -78,11 +78,11 @@ from __future__ import annotations
 
 import asyncio
 import hashlib
-import importlib
 import math
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, NamedTuple
 
@@ -258,11 +258,9 @@ def _percent(value: float) -> str:
 
 
 def _expect_pillow() -> None:
-    try:
-        importlib.import_module("PIL.Image")
-    except ImportError as exc:
+    if find_spec("PIL") is None:
         message = "this preflight.pyz has no Pillow: stage it together with this playbook"
-        raise ModuleError(message, Reason.MISSING_PREREQUISITE) from exc
+        raise ModuleError(message, Reason.MISSING_PREREQUISITE)
 
 
 async def _load_picture(name: str, ctx: TaskContext) -> _Picture:

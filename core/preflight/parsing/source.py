@@ -82,8 +82,8 @@ class _Resolver:
 
 
 # libyaml is ten times faster, but is not available everywhere.
-_BASE: type = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-_LOADER = cast("type[yaml.SafeLoader]", type("_Loader", (_Resolver, _BASE), {}))
+SAFE_LOADER = cast("type[yaml.SafeLoader]", getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+_LOADER = cast("type[yaml.SafeLoader]", type("_Loader", (_Resolver, SAFE_LOADER), {}))
 
 
 @contextlib.contextmanager

@@ -9,6 +9,7 @@ from preflight.events import Event, PluginWarning
 from preflight.events.masking.excerpts import excerpt
 from preflight.plugins.rpc.state import LargeMessage, Violation
 from preflight.system.listing import first_few
+from preflight.text import format_bytes
 from preflight.warnings import Warn
 
 _MAX_SHOWN = 5  # per kind; further occurrences are only counted
@@ -88,8 +89,8 @@ class Warnings:
             share = f"{round(100 * large.size / large.limit)} % of the limit"
             self._show(
                 "large_message",
-                f"{large.method} {direction} the plugin: {format_size(large.size)}, {share} of "
-                f"{format_size(large.limit)}{_growth(large)}; send less, or raise "
+                f"{large.method} {direction} the plugin: {format_bytes(large.size)}, {share} of "
+                f"{format_bytes(large.limit)}{_growth(large)}; send less, or raise "
                 f"max_message_bytes, now {large.limit}",
             )
 
@@ -116,15 +117,8 @@ class Warnings:
         )
 
 
-def format_size(size: int) -> str:
-    """Format a byte count for display."""
-    if size < 1024:
-        return f"{size} bytes"
-    return f"{size / 1024:.1f} KiB" if size < 1024 * 1024 else f"{size / 1024 / 1024:.1f} MiB"
-
-
 def _growth(large: LargeMessage) -> str:
     """Describe the growth of a method's messages: the first size and the last two steps."""
     steps = [*large.before[:1], *large.before[1:][-2:]]
-    history = ", ".join(f"{format_size(step.size)} at message {step.number}" for step in steps)
+    history = ", ".join(f"{format_bytes(step.size)} at message {step.number}" for step in steps)
     return f"; message {large.number} of its kind, earlier peaks: {history}" if history else ""

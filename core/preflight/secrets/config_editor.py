@@ -15,14 +15,13 @@ import yaml
 
 from preflight.errors import ConfigError, Problem
 from preflight.parsing.nested import as_dict, as_list
-from preflight.parsing.source import parse_source
+from preflight.parsing.source import SAFE_LOADER, parse_source
 from preflight.project.variables import value_at
 
 _BREAK = re.compile(r"\r\n|[\r\n\x85\u2028\u2029]")  # the line breaks of YAML 1.1
 _PLAIN = re.compile(
     r"(?!(null|true|false|\.inf|\.nan)$|\.\d)[a-z_./~][\w./@+ -]*[\w./-]|[a-z_]", re.IGNORECASE
 )
-_LOADER = cast("type[yaml.SafeLoader]", getattr(yaml, "CSafeLoader", yaml.SafeLoader))
 
 
 def set_value(file: str, text: str, path: Sequence[str], value: object) -> str:
@@ -97,7 +96,7 @@ class _Document:
 
     def put(self, path: Sequence[str | int], value: object) -> str | None:
         """Return the edited text, or ``None`` if the structure must be edited by hand."""
-        node = yaml.compose(self._text, Loader=_LOADER)
+        node = yaml.compose(self._text, Loader=SAFE_LOADER)
         if node is None or _is_null(node):
             return self._insert(len(self._text), _block(_keys(path), value), 0)
         for depth, step in enumerate(path):

@@ -89,6 +89,6 @@ def test_size_warning_shows_the_trend(tmp_path: Path) -> None:
     (warning_text,) = [
         str(event["detail"]) for event in events if event.get("kind") == "large_message"
     ]
-    assert warning_text.startswith("check to the plugin: 88.0 KiB, 90 % of the limit of 97.7 KiB")
-    assert "message 3 of its kind, earlier peaks: 1.1 KiB at message 1, 29.4 KiB at" in warning_text
+    assert warning_text.startswith("check to the plugin: 90.1 kB, 90 % of the limit of 100.0 kB")
+    assert "message 3 of its kind, earlier peaks: 1.1 kB at message 1, 30.1 kB at" in warning_text
     assert "max_message_bytes, now 100000" in warning_text
