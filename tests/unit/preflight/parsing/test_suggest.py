@@ -23,6 +23,7 @@ def test_suggestions_ignore_case(word: str, expected: str) -> None:
     ("word", "expected"),
     [
         ("dset", "dest"),
+        ("scr", "src"),
         ("mpde", "mode"),
         ("entrys", "entries"),
         ("pasword", "password"),
@@ -32,4 +33,6 @@ def test_suggestions_ignore_case(word: str, expected: str) -> None:
     ],
 )
 def test_only_a_likely_slip_gets_a_suggestion(word: str, expected: str) -> None:
-    assert nearest(word, ["dest", "entries", "mode", "password", "timeout", "uses"]) == expected
+    assert (
+        nearest(word, ["dest", "entries", "mode", "password", "src", "timeout", "uses"]) == expected
+    )
