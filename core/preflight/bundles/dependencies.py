@@ -26,7 +26,6 @@ from msgspec.structs import replace
 
 from preflight.advice import for_inputs
 from preflight.bundles.manifest import Machine
-from preflight.bundles.plugin_folders import PluginCall, PluginText
 from preflight.errors import ConfigError, PreflightError
 from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.parsing.text_file import decode, read_limited
@@ -41,6 +40,7 @@ from preflight.project.playbook.model import (
 )
 from preflight.project.playbook.plugin_sources import (
     DESTINATION_PARAM,
+    PATH_PARAM,
     SOURCE_PARAM,
     SourceLookup,
     may_be_path,
@@ -71,6 +71,30 @@ class SourceParams(NamedTuple):
     installers: Callable[[dict[str, object]], Iterable[str]] = lambda _: ()
     templates: tuple[str, ...] = ()
     guards_others_files: Callable[[Mapping[str, object]], bool] = lambda _: False
+
+
+class PluginText(NamedTuple):
+    """A text in a plugin's params or config, with the keys that lead to it."""
+
+    keys: Sequence[str]
+    name: str
+    lookup: SourceLookup
+
+    @property
+    def is_source(self) -> bool:
+        return len(self.keys) == 1 and PATH_PARAM.match(self.keys[0]) is not None
+
+
+class PluginCall(NamedTuple):
+    """The texts that a plugin gets for one task or loop item, and the folders of that task."""
+
+    params: Sequence[PluginText]
+    config: Sequence[PluginText]
+    folders: Sequence[Path]
+
+    @property
+    def texts(self) -> list[PluginText]:
+        return [*self.params, *self.config]
 
 
 class Dependencies:

@@ -1,8 +1,8 @@
 """Work out where release 0.7.0 runs the plugins of a bundle.
 
 That release chose a folder for each call, from which the call's sources opened as written. Its
-bundles rely on that, and it misreads a newer bundle that expects another folder. Today a plugin has
-one process, so in a bundle of 0.7.0 it gets the one folder that suits its calls best.
+bundles rely on that. Today a plugin has one process, so in a bundle of 0.7.0 it gets the one folder
+that suits its calls best.
 
 Such a bundle names 0.7.0 in ``made_by``. If a plugin's tasks need different folders, the plugin
 runs where most of their files open, and the remaining sources arrive as full paths. Files in params
@@ -14,54 +14,51 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from preflight.bundles.dependencies import Dependencies, PluginCall, PluginText
+from preflight.bundles.unpacking import UnpackedBundle
+from preflight.plan.planner import TargetPlan
+from preflight.plugins.discovery import Discovery
 from preflight.project.playbook.model import bundled_name, resolve_source
-from preflight.project.playbook.plugin_sources import DESTINATION_PARAM, PATH_PARAM, SourceLookup
+from preflight.project.playbook.plugin_sources import DESTINATION_PARAM
 from preflight.system import packed
 
-MADE_BY_0_7 = "preflight-tui 0.7.0"
+_MADE_BY_0_7 = "preflight-tui 0.7.0"
 
 NamedFile = tuple[str, Path]
 """A relative name as it is written, and the file that it means."""
 
 
-class PluginText(NamedTuple):
-    """A text in a plugin's params or config, with the keys that lead to it."""
-
-    keys: Sequence[str]
-    name: str
-    lookup: SourceLookup
-
-    @property
-    def is_source(self) -> bool:
-        return len(self.keys) == 1 and PATH_PARAM.match(self.keys[0]) is not None
-
-
-class PluginCall(NamedTuple):
-    """The texts that a plugin gets for one task or loop item, and the folders of that task."""
-
-    params: Sequence[PluginText]
-    config: Sequence[PluginText]
-    folders: Sequence[Path]
-
-    @property
-    def texts(self) -> list[PluginText]:
-        return [*self.params, *self.config]
-
-    def folder_in_0_7(self, start: Path) -> Path:
-        """Return the first folder from which all its files open, or else ``start``."""
-        files = _sources(self.texts) | _other_files(self.params, start)
-        folders = (Path(os.path.abspath(each)) for each in (start, *self.folders))
-        return next((each for each in folders if not _count_missed(files, each)), start)
+def placed_as_staged(discovery: Discovery, bundle: UnpackedBundle, plan: TargetPlan) -> Discovery:
+    """Give each plugin of a bundle of 0.7.0 the folder from which its params open as written."""
+    if bundle.manifest.made_by != _MADE_BY_0_7:
+        return discovery
+    tasks = [task for task in plan.all_tasks if task.module in discovery.names]
+    calls = Dependencies(
+        replace(plan, tasks=tasks, health=[]),
+        bundle.manifest.target,
+        bundle.playbook.path,
+        sources={},
+        secret_names=(),
+        start=bundle.start,
+        plugin_folder=bundle.start,
+        configs=bundle.playbook.plugins,
+    ).plugin_calls
+    plugins = [
+        replace(plugin, folder=_shared_folder(calls.get(plugin.name, []), bundle.start))
+        for plugin in discovery.plugins
+    ]
+    return replace(discovery, plugins=plugins)
 
 
-def shared_folder(calls: Sequence[PluginCall], start: Path) -> Path:
+def _shared_folder(calls: Sequence[PluginCall], start: Path) -> Path:
     """Return the folder from which one process opens the most of what it opened in 0.7.0.
 
     A source beside its task counts least, because it can still arrive as a full path.
     """
-    folders = [call.folder_in_0_7(start) for call in calls]
+    folders = [_folder_of(call, start) for call in calls]
     sources, essential = set[NamedFile](), set[NamedFile]()
     for call, folder in zip(calls, folders, strict=True):
         sources |= _sources(call.texts)
@@ -71,6 +68,13 @@ def shared_folder(calls: Sequence[PluginCall], start: Path) -> Path:
         dict.fromkeys([*folders, start]),
         key=lambda folder: (_count_missed(essential, folder), _count_missed(sources, folder)),
     )
+
+
+def _folder_of(call: PluginCall, start: Path) -> Path:
+    """Return the first folder from which all files of a call open, or else ``start``."""
+    files = _sources(call.texts) | _other_files(call.params, start)
+    folders = (Path(os.path.abspath(each)) for each in (start, *call.folders))
+    return next((each for each in folders if not _count_missed(files, each)), start)
 
 
 def _is_beside_task(text: PluginText) -> bool:

@@ -11,10 +11,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from preflight.bundles.dependencies import Dependencies, SourceParams
+from preflight.bundles.dependencies import SourceParams
 from preflight.bundles.folders import BundledFolders
 from preflight.bundles.manifest import Manifest
-from preflight.bundles.plugin_folders import MADE_BY_0_7, shared_folder
+from preflight.bundles.plugin_folders import placed_as_staged
 from preflight.bundles.plugins import as_bundled
 from preflight.bundles.unpacking import UnpackedBundle, open_bundle
 from preflight.engine.preparation import Prepared, overriding_roles, plan_request
@@ -84,8 +84,7 @@ def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive
     problems += without_own_keys(list(tag_problems(playbook)), playbook, bundle.project, plans)
     if problems:
         raise ConfigError(problems)
-    if bundle.manifest.made_by == MADE_BY_0_7:
-        discovery = _placed_as_in_0_7(discovery, bundle, plans[0])
+    discovery = placed_as_staged(discovery, bundle, plans[0])
     as_staged = Request(playbook=request.playbook)
     (staged,), _ = plan_request(as_staged, bundle.playbook, bundle.project, hosts, discovery)
     staged = replace(staged, skipped_by_tag=frozenset())  # an old bundle may have the tag never
@@ -140,26 +139,6 @@ def _bundled_plugins(bundle: UnpackedBundle) -> Discovery:
     if problems := [Problem(plugin.problem) for plugin in plugins if plugin.problem]:
         raise ConfigError(problems)
     return replace(discovery, plugins=plugins).running_in(bundle.plugin_folder)
-
-
-def _placed_as_in_0_7(discovery: Discovery, bundle: UnpackedBundle, plan: TargetPlan) -> Discovery:
-    """Run each plugin in the folder from which its params open as they are written."""
-    tasks = [task for task in plan.all_tasks if task.module in discovery.names]
-    calls = Dependencies(
-        replace(plan, tasks=tasks, health=[]),
-        bundle.manifest.target,
-        bundle.playbook.path,
-        sources={},
-        secret_names=(),
-        start=bundle.start,
-        plugin_folder=bundle.start,
-        configs=bundle.playbook.plugins,
-    ).plugin_calls
-    plugins = [
-        replace(plugin, folder=shared_folder(calls.get(plugin.name, []), bundle.start))
-        for plugin in discovery.plugins
-    ]
-    return replace(discovery, plugins=plugins)
 
 
 def _stop_at_reboots(playbook: Playbook) -> Playbook:
