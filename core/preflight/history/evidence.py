@@ -222,7 +222,7 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
         if event.basis is None:
             self._finish_without_basis(run, event)
             return
-        self.evidence.pop(legacy_identity(run.playbook, event.task), None)
+        self.evidence.pop(identity_without_basis(run.playbook, event.task), None)
         entry, previous = _entry_for(run, event), self.evidence.get(_identity(event.basis))
         entry = replace(entry, has_run=_has_run(run, event, previous))
         entry = _with_rejected(entry, event, previous)
@@ -268,7 +268,7 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
         if _would_change(run, event) or event.reason == Reason.NOT_AS_REVIEWED:
             self._add(replace(_entry_for(run, event), differs=True))
         elif event.status in ("ok", "changed") or event.reason in _NOT_NEEDED:
-            self.evidence.pop(legacy_identity(run.playbook, event.task), None)
+            self.evidence.pop(identity_without_basis(run.playbook, event.task), None)
 
     def finish_target(self, run: Run, event: TargetFinished) -> None:
         """Complete the attempt, and forget removed tasks and the oldest bases of the others."""
@@ -289,7 +289,7 @@ class Ledger(msgspec.Struct, omit_defaults=True, dict=True):
     def _add(self, entry: Evidence) -> None:
         self.step += 1
         basis = entry.basis
-        identity = _identity(basis) if basis else legacy_identity(entry.playbook, entry.key)
+        identity = _identity(basis) if basis else identity_without_basis(entry.playbook, entry.key)
         self.evidence.pop(identity, None)  # the newest comes last
         self.evidence[identity] = replace(entry, step=self.step)
         if "_by_task" in vars(self):  # a run without changes never builds it
@@ -358,7 +358,7 @@ def _would_change(run: Run, event: TaskFinished) -> bool:
     return event.status == "changed" and run.mode == "check"
 
 
-def legacy_identity(playbook: str, key: str) -> str:
+def identity_without_basis(playbook: str, key: str) -> str:
     """Return the place in :attr:`Ledger.evidence` of a finding without a basis."""
     return f"{playbook}:{key}"
 

@@ -54,11 +54,9 @@ from preflight.history.changes.filling import fill_change_list
 from preflight.history.evidence import (
     WITHHELD,
     Attempt,
-    Evidence,
     Ledger,
     Run,
     keys_checksum,
-    legacy_identity,
     summarize_error,
     with_plugin,
 )
@@ -147,11 +145,6 @@ class Health(msgspec.Struct, frozen=True, array_like=True, gc=False):
         )
 
 
-class _LegacyDrift(msgspec.Struct):
-    at: str
-    pending: dict[str, str] = {}
-
-
 class TargetHistory(msgspec.Struct, omit_defaults=True):
     """A target's recent results, newest first. Its latest apply is always among them.
 
@@ -179,10 +172,12 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
     closed_halts: dict[str, list[str]] = {}
     loops_to_restart: dict[str, str] = {}
     raw_ledger: msgspec.Raw = msgspec.field(default=_NO_LEDGER, name="ledger")
-    legacy_drift: dict[str, _LegacyDrift] = msgspec.field(default={}, name="drift")
 
     def read_ledger(self) -> Ledger:
-        """Decode the evidence, which the first paint of a large fleet has no time for."""
+        """Decode the evidence, which the first paint of a large fleet has no time for.
+
+        If it is missing or damaged, the results still tell which playbooks were attempted.
+        """
         if self.raw_ledger != _NO_LEDGER:
             with suppress(msgspec.DecodeError, UnicodeDecodeError):
                 return msgspec.json.decode(self.raw_ledger, type=Ledger)
@@ -190,12 +185,10 @@ class TargetHistory(msgspec.Struct, omit_defaults=True):
         for result in reversed(self.results):
             attempt = Attempt(result.at, result.run_id, result.mode, result.status)
             ledger.attempts[result.playbook] = attempt
-        for playbook, drift in self.legacy_drift.items():
-            ledger.attempts.setdefault(playbook, Attempt(drift.at))
-            for key, name in drift.pending.items():
-                entry = Evidence(playbook, key, name, drift.at, differs=True)
-                ledger.evidence[legacy_identity(playbook, key)] = entry
         return ledger
+
+    def write_ledger(self, ledger: Ledger) -> None:
+        self.raw_ledger = msgspec.Raw(msgspec.json.encode(ledger))
 
 
 class _Cache(msgspec.Struct):
@@ -328,8 +321,10 @@ def _decode_cache(confirmations: bytes, stored: bytes) -> tuple[_Cache, int]:
     checksum, cache = zlib.crc32(stored), _Cache()
     with suppress(msgspec.DecodeError, UnicodeDecodeError):
         cache = msgspec.json.decode(stored, type=_Cache)
-        if not cache.has_facts:
-            _fill_old_verdicts(cache)
+        if not cache.has_facts or b'"drift":' in stored:
+            from preflight.history.old_formats import upgrade_histories  # rarely needed
+
+            upgrade_histories(cache.targets, stored, has_facts=cache.has_facts)
         confirmed = msgspec.json.decode(confirmations, type=_Confirmed)
         if confirmed.checksum == checksum:
             cache.record_sizes = confirmed.record_sizes
@@ -349,15 +344,6 @@ def _read_file(path: Path) -> bytes:
         return path.read_bytes()
     except OSError:
         return b""
-
-
-def _fill_old_verdicts(cache: _Cache) -> None:
-    from preflight.events.from_text.failures import health_fields, is_awaited  # rarely needed
-
-    for history in cache.targets.values():
-        for playbook, old in history.health.items():
-            fields = health_fields(old.verdict, old.reason, old.failed_check)
-            history.health[playbook] = replace(old, is_awaited=is_awaited(old.reason), **fields)
 
 
 class _Reader:
@@ -482,8 +468,7 @@ class _Summary:
 
     def encode_ledgers(self) -> None:
         for target, ledger in self._ledgers.items():
-            history = self._targets[target]
-            history.raw_ledger, history.legacy_drift = msgspec.Raw(msgspec.json.encode(ledger)), {}
+            self._targets[target].write_ledger(ledger)
 
     def _history(self, target: str) -> TargetHistory:
         if target not in self._targets:

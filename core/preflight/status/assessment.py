@@ -54,7 +54,7 @@ from preflight.history.evidence import (
     Evidence,
     Ledger,
     Write,
-    legacy_identity,
+    identity_without_basis,
     with_plugin,
 )
 from preflight.history.findings import EDITS, Assessment, Cause, PendingTask, Uncertainty
@@ -572,7 +572,7 @@ class _Assessor:
                 outdated = outdated or _because(_what_changed(basis, today), entry)
         # No evidence matches. Records without a basis only tell which tasks were pending.
         identity = definition, playbook.locations[key]
-        if without_basis := self._ledger.evidence.get(legacy_identity(playbook.name, key)):
+        if without_basis := self._ledger.evidence.get(identity_without_basis(playbook.name, key)):
             return _Verdict(identity, without_basis, is_pending=True)
         key_has_evidence = (playbook.name, key) in self._latest
         uncertainty = outdated or _why_no_evidence(task, key_has_evidence=key_has_evidence)
