@@ -210,7 +210,7 @@ async def test_daemon_output_does_not_reach_later_commands(servers: Servers, fol
         daemon = f"{until_exists(idle)}; echo stray; {until_exists(busy)}; echo stray >&2"
         await target.exec(start_daemon(f"sh -c '{daemon}; touch {done}'"))
         idle.touch()
-        shell = target._session._pools[None].first._work
+        shell = target._session._pools[None].first._work.shell
         await eventually(lambda: not shell.usable)  # the stray output has arrived
         result = await target.exec(f"touch {busy}; {until_exists(done)}; echo mine")
         assert (result.stdout, result.stderr) == (b"mine\n", b"")

@@ -108,7 +108,7 @@ async def test_a_lost_request_never_starts_later(servers, file, monkeypatch, act
             request = target.exec(f"rm {file}", become=become)
         task = await start_and_hold(request, line, monkeypatch)
         delivered = file.with_name("delivered")  # the shell reads this after the request
-        target._session._pools[become].first._channel.write(f": >{delivered}\n".encode())
+        target._session._pools[become].first._work.channel.write(f": >{delivered}\n".encode())
         await lose_connection(target, task)
         file.write_text("by hand")
         line.thaw()

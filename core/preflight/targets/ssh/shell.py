@@ -3,6 +3,14 @@
 Each target keeps one connection for the whole run, with these two shells; see
 docs/internals/adr/0006. A login shell that times out is killed. For root, that needs OpenSSH 9.8 on
 the target.
+
+The state is kept in four places:
+
+- :class:`_Work` holds what lasts as long as one process of the work shell. A new process replaces
+  the whole object. :class:`_WorkState` says whether that is needed.
+- :class:`_Request` holds one command, from its sending to its :class:`_Outcome`.
+- ``RemoteShell._leftover`` is what may still occupy the work shell between two commands.
+- :class:`_ControlState` says how far the control shell has started.
 """
 
 from __future__ import annotations
@@ -11,6 +19,7 @@ import asyncio
 import time
 from collections.abc import Callable, Generator, Mapping
 from contextlib import AsyncExitStack, contextmanager, nullcontext, suppress
+from enum import Enum, auto
 from functools import partial
 
 import msgspec
@@ -84,6 +93,83 @@ class Command(msgspec.Struct, frozen=True):
     codes_after_data: tuple[int, ...] = ()  # see operation_text
 
 
+class _Work(msgspec.Struct, frozen=True):
+    """One process of the work shell. The defaults stand for a shell that has never started."""
+
+    shell: WorkShell = msgspec.field(default_factory=WorkShell)
+    channel: Channel = msgspec.field(default_factory=partial(Channel, ignore))
+    connection: Connection | None = None
+    pid: int = 0
+    has_printf: bool = False
+    stored: dict[bytes, bytes] = msgspec.field(default_factory=dict[bytes, bytes])
+    """The parts of scripts that the process keeps, so that each is sent once."""
+
+    def detach(self, operation: Operation) -> None:
+        """Stop reading the output of ``operation``. If it has not ended, give up the shell."""
+        self.shell.detach()
+        if not operation.ended.is_set():
+            self.close()
+
+    def close(self) -> None:
+        self.shell.usable = False
+        self.channel.close()
+
+
+class _WorkState(Enum):
+    DOWN = auto()  # never started, exited, disconnected, or written to between commands
+    OUTDATED = auto()  # it runs under sudo, and the accounts may have changed since it started
+    READY = auto()
+
+
+class _Outcome(Enum):
+    """What became of a command whose operation has ended."""
+
+    EXITED = auto()  # its exit code has arrived
+    INCOMPLETE = auto()  # the shell was lost before all data was sent, so it replaced nothing
+    UNKNOWN = auto()  # the shell was lost: it may have run, be running, or still be on its way
+
+
+class _Request(msgspec.Struct, frozen=True, kw_only=True):
+    """A command that has been sent, with everything that is needed to await or stop it."""
+
+    command: Command
+    op: str
+    operation: Operation
+    lease: Lease
+    feeder: ShellFeeder | None
+    follower: Follower | None
+    on_kill: OnKill | None
+
+    @property
+    def lacks_data(self) -> bool:
+        return self.feeder is not None and self.feeder.is_midway
+
+    @property
+    def outcome(self) -> _Outcome:
+        if self.operation.code is not None:
+            return _Outcome.EXITED
+        return _Outcome.INCOMPLETE if self.lacks_data else _Outcome.UNKNOWN
+
+    async def wait_until_it_cannot_start(self) -> None:
+        """Outwait whatever a lost connection may still deliver."""
+        if not self.operation.pid:  # the script may still be on its way
+            await self.lease.wait_until_expired()
+        if self.feeder and self.feeder.is_complete:  # and so may its last bytes
+            await self.feeder.lease.wait_until_expired()
+
+
+class _Cleanup(msgspec.Struct, frozen=True):
+    """A clean-up command that has been sent. Unlike a follower, it is never killed."""
+
+    operation: Operation
+
+
+class _ControlState(Enum):
+    STARTING = auto()  # requests are queued, and a disconnect kills nothing
+    READY = auto()
+    NO_PROC = auto()  # the program has exited, because it cannot find processes without /proc
+
+
 class RemoteShell:
     """A work shell and its control shell. Runs one command at a time and never retries one."""
 
@@ -95,9 +181,6 @@ class RemoteShell:
         heartbeat_s: float,
     ) -> None:
         self.become = become
-        self.pid = 0
-        self.has_printf = False
-        """Whether ``printf`` is built in, so that other accounts cannot see its arguments."""
         self.notice = ""
         """A limitation of the control shell that the operator should know about."""
         self.temporary_paths: set[str] = set()
@@ -108,14 +191,20 @@ class RemoteShell:
         self._generation = sudo.generation
         self._heartbeat_s = heartbeat_s
         self._lock = asyncio.Lock()
-        self._work = WorkShell()
-        self._channel = Channel(ignore)
-        self._connection: Connection | None = None  # that of the channel
+        self._work = _Work()
         self._control: ControlShell | None = None
-        self._cleanup: Operation | None = None
-        self._follower: Follower | None = None  # it may still be running
+        self._leftover: Follower | _Cleanup | None = None
         self._sent_paths = False
-        self._stored: dict[bytes, bytes] = {}
+
+    @property
+    def pid(self) -> int:
+        """The process id of the work shell, or 0 if it has never started."""
+        return self._work.pid
+
+    @property
+    def has_printf(self) -> bool:
+        """Whether ``printf`` is built in, so that other accounts cannot see its arguments."""
+        return self._work.has_printf
 
     async def open(self, script: str = "") -> str:
         """Open both shells, and return the output of ``script``."""
@@ -133,10 +222,10 @@ class RemoteShell:
                 self._control.send(f"W {self.pid}")
                 return output.result()
         except BaseException:
-            self._close_work()
+            self._work.close()
             await self._drop_control()
             raise
-        if self._control is not None and not self._control.has_proc:
+        if self._control is not None and self._control.state is _ControlState.NO_PROC:
             self.notice = "no /proc on the target: cancelled commands can't be found or killed"
         else:
             self.notice = "no control shell on the target: commands may outlive a lost connection"
@@ -168,45 +257,17 @@ class RemoteShell:
         """
         async with self._lock:
             await self._ensure_open()
-            op, lease = new_operation_id(), Lease(self.clock)
-            follower = _follower_for(next_checks)
-            operation = self._send(op, command, on_stdout, on_stderr, lease.deadline, follower)
-            operation.on_clock = self.clock.update
-            operation.on_late = partial(self._renew, operation, lease)
-            delay_s = _REGISTER_SHORT_S if command.short else _REGISTER_S
-            with self._control.tracking(op, operation, delay_s) if self._control else nullcontext():
-                try:
-                    if feeder and self._connection:
-                        await feeder.run(operation, self._channel, self._connection)
-                    await operation.ended.wait()
-                except (asyncio.CancelledError, PreflightError):
-                    operation.on_late = ignore
-                    if feeder and feeder.is_midway:
-                        await run_shielded(self._end_data(operation), within_s=_STOP_S)
-                    else:
-                        await run_shielded(self._stop(op, operation, on_kill), within_s=_STOP_S)
-                    raise
-                finally:
-                    if next_checks and follower and operation.code == 0:
-                        self._follower = follower
-                        next_checks.fetch = partial(self._answer_of, follower)
-                    else:
-                        self._finish(operation)
-                    if feeder and operation.code not in command.codes_after_data:
-                        self._close_work()  # it exits
-            if operation.code is None and feeder and feeder.is_midway:
-                raise self._lost_error()
-            if operation.code is None and self._connections.is_open:
-                await run_shielded(self._stop(op, operation, on_kill), within_s=_STOP_S)
-        if operation.code is None:
-            with _unconfirmed_if_cancelled(op, operation.pid, on_kill):
-                if not operation.pid:  # it may still be on its way
-                    await lease.wait_until_expired()
-                if feeder and feeder.is_complete:  # and so may its last bytes
-                    await feeder.lease.wait_until_expired()
-                status = await self._describe_interrupted(op)
-            message = f"the connection was lost while the task ran: {status}"
-            raise CommandLostError(f"{message}. Only a retry or an apply runs it again", op)
+            request = self._send_request(
+                command, on_stdout, on_stderr, on_kill, feeder, _follower_for(next_checks)
+            )
+            await self._wait_for_end(request, next_checks)
+            if request.outcome is _Outcome.INCOMPLETE:
+                raise self._transfer_error()
+            if request.outcome is _Outcome.UNKNOWN and self._connections.is_open:
+                await self._stop(request.op, request.operation, on_kill)
+        operation = request.operation
+        if operation.code is None:  # the inquiry takes seconds, and needs no work shell
+            raise await self._lost_command_error(request)
         if operation.killed_children and on_children_killed is not None:
             on_children_killed()
         return operation.code
@@ -221,14 +282,44 @@ class RemoteShell:
         with suppress(TimeoutError):
             async with asyncio.timeout(within_s), self._lock:
                 await self._ensure_open(may_be_outdated=True)
-                sent = self._cleanup = self._send(new_operation_id(), command, ignore, ignore)
+                sent = self._send(new_operation_id(), command, ignore, ignore)
+                self._leftover = _Cleanup(sent)
                 await wait_unless(current_kill_event(), sent.ended.wait())
         return sent
 
     def close(self) -> asyncio.Event | None:
         """Let both shells exit. Returns the event of :meth:`ControlShell.close`, if any."""
-        self._close_work()
+        self._work.close()
         return self._control.close() if self._control is not None else None
+
+    def _send_request(
+        self,
+        command: Command,
+        on_stdout: Callable[[bytes], None],
+        on_stderr: Callable[[bytes], None],
+        on_kill: OnKill | None,
+        feeder: ShellFeeder | None,
+        follower: Follower | None,
+    ) -> _Request:
+        """Send a command with a lease, which is renewed whenever the command arrives too late."""
+        op, lease = new_operation_id(), Lease(self.clock)
+        operation = self._send(op, command, on_stdout, on_stderr, lease.deadline, follower)
+
+        def renew() -> None:
+            lease.renew()
+            self._work.channel.write(start_text(operation.token, lease.deadline))
+
+        operation.on_clock = self.clock.update
+        operation.on_late = renew
+        return _Request(
+            command=command,
+            op=op,
+            operation=operation,
+            lease=lease,
+            feeder=feeder,
+            follower=follower,
+            on_kill=on_kill,
+        )
 
     def _send(
         self,
@@ -239,7 +330,7 @@ class RemoteShell:
         deadline: str = "",
         follower: Follower | None = None,
     ) -> Operation:
-        token, text, stored = new_token(), b"", self._stored
+        token, text, stored = new_token(), b"", self._work.stored
         if self._sent_paths or self.temporary_paths:
             text = cleanup_text(self.temporary_paths)
         fields = msgspec.structs.asdict(command)
@@ -252,80 +343,121 @@ class RemoteShell:
                 *names, follower.script, short=True, stored=stored, is_follower=True
             )
         self._sent_paths = bool(self.temporary_paths)
-        operation = self._work.begin(on_stdout, on_stderr, token, follower)
-        self._channel.write(text + own)
+        operation = self._work.shell.begin(on_stdout, on_stderr, token, follower)
+        self._work.channel.write(text + own)
         return operation
+
+    async def _wait_for_end(self, request: _Request, next_checks: NextChecks | None) -> None:
+        """Send a request's data and wait for its end, while the control shell knows of it."""
+        work, control, operation = self._work, self._control, request.operation
+        delay_s = _REGISTER_SHORT_S if request.command.short else _REGISTER_S
+        with control.tracking(request.op, operation, delay_s) if control else nullcontext():
+            try:
+                if request.feeder and work.connection:
+                    await request.feeder.run(operation, work.channel, work.connection)
+                await operation.ended.wait()
+            except (asyncio.CancelledError, PreflightError):
+                await self._abandon(request)
+                raise
+            finally:
+                self._release(request, next_checks)
+
+    async def _abandon(self, request: _Request) -> None:
+        """End a request that was cancelled, or whose upload has failed."""
+        request.operation.on_late = ignore  # without a new lease, a late command never starts
+        if request.lacks_data:
+            await run_shielded(self._end_data(request.operation), within_s=_STOP_S)
+        else:
+            await self._stop(request.op, request.operation, request.on_kill)
+
+    async def _end_data(self, operation: Operation) -> None:
+        """Stop a script that still lacks data. It cannot do its work, so it needs no kill."""
+        self._work.channel.write_eof()
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_DISCARD_S):
+                await wait_unless(current_kill_event(), operation.ended.wait())
+
+    def _release(self, request: _Request, next_checks: NextChecks | None) -> None:
+        """Leave the work shell to the request's follower, or to the next command."""
+        code = request.operation.code
+        if next_checks and request.follower and code == 0:
+            self._leftover = request.follower
+            next_checks.fetch = partial(self._answer_of, request.follower)
+        else:
+            self._work.detach(request.operation)
+        if request.feeder and code not in request.command.codes_after_data:
+            self._work.close()  # the shell exits, since data may be left in its input
+
+    def _transfer_error(self) -> TargetUnreachable:
+        connection = self._work.connection
+        if connection and not connection.is_open:
+            return connection.lost_error()
+        return TargetUnreachable("the transfer was aborted")
+
+    async def _lost_command_error(self, request: _Request) -> CommandLostError:
+        """Wait until a lost command can no longer start, and find out whether it still runs."""
+        with _unconfirmed_if_cancelled(request.op, request.operation.pid, request.on_kill):
+            await request.wait_until_it_cannot_start()
+            status = await self._describe_interrupted(request.op)
+        message = f"the connection was lost while the task ran: {status}"
+        return CommandLostError(f"{message}. Only a retry or an apply runs it again", request.op)
 
     async def _answer_of(self, follower: Follower) -> ExecResult | None:
         async with self._lock:
-            await self._end_follower(None)
+            if isinstance(self._leftover, Follower):
+                await self._end_follower(self._leftover, None)
         return follower.result
 
-    async def _end_follower(self, within_s: float | None) -> None:
-        """Wait until the shell is free. Stop the follower after a timeout or a cancel."""
-        follower, self._follower = self._follower, None
-        if follower is None:
-            return
+    async def _end_leftover(self) -> None:
+        """Wait until the work shell is free, or give it up."""
+        match self._leftover:
+            case Follower() as follower:
+                await self._end_follower(follower, UNWANTED_S)
+            case _Cleanup(operation):
+                await wait_at_most(_OPEN_S, operation.ended)
+                self._work.detach(operation)
+                self._leftover = None  # only now: after a cancel, the next command waits again
+            case None:
+                pass
+
+    async def _end_follower(self, follower: Follower, within_s: float | None) -> None:
+        """Wait for the end of a follower. Stop it after a timeout or a cancel."""
+        self._leftover = None
         try:
             await wait_at_most(within_s, follower.operation.ended)
         finally:
             try:
                 if not follower.operation.ended.is_set():
-                    stopping = self._stop(follower.op, follower.operation, None)
-                    await run_shielded(stopping, within_s=_STOP_S)
+                    await self._stop(follower.op, follower.operation, None)
             finally:
-                self._finish(follower.operation)
+                self._work.detach(follower.operation)
 
-    async def _end_data(self, operation: Operation) -> None:
-        """Stop a script that still lacks data. It cannot do its work, so it needs no kill."""
-        self._channel.write_eof()
-        with suppress(TimeoutError):
-            async with asyncio.timeout(_DISCARD_S):
-                await wait_unless(current_kill_event(), operation.ended.wait())
-
-    def _lost_error(self) -> TargetUnreachable:
-        if self._connection and not self._connection.is_open:
-            return self._connection.lost_error()
-        return TargetUnreachable("the transfer was aborted")
-
-    def _renew(self, operation: Operation, lease: Lease) -> None:
-        lease.renew()
-        self._channel.write(start_text(operation.token, lease.deadline))
-
-    def _finish(self, operation: Operation) -> None:
-        self._work.detach()
-        if not operation.ended.is_set():
-            self._close_work()
-
-    def _close_work(self) -> None:
-        self._work.usable = False
-        self._channel.close()
+    @property
+    def _work_state(self) -> _WorkState:
+        if not (self.pid and self._connections.is_open and self._work.shell.usable):
+            return _WorkState.DOWN
+        if self.become and self._generation != self._sudo.generation:
+            return _WorkState.OUTDATED
+        return _WorkState.READY
 
     async def _ensure_open(self, *, may_be_outdated: bool = False) -> None:
-        await self._end_follower(UNWANTED_S)
-        if self._cleanup is not None:
-            await wait_at_most(_OPEN_S, self._cleanup.ended)
-            self._finish(self._cleanup)
-            self._cleanup = None
-        generation = self._sudo.generation
-        if self.become and self._is_running and self._generation != generation:
+        """Make the work shell ready for a command. The caller holds the lock."""
+        await self._end_leftover()
+        generation = self._sudo.generation  # it may advance again while a shell starts
+        if self.become and self._work_state is _WorkState.OUTDATED:
             if may_be_outdated:
                 return
             await self._sudo.try_again(self.become, self._replace_work)
-        if not self._is_running:
+        if self._work_state is _WorkState.DOWN:
             try:
                 await self._reopen()
             except TargetUnreachable:  # the first attempt may only have discovered the disconnect
                 await self._reopen()
         self._generation = generation
 
-    @property
-    def _is_running(self) -> bool:
-        return bool(self.pid) and self._connections.is_open and self._work.usable
-
     async def _replace_work(self) -> None:
         """Start a new work shell, and only then let the old one exit."""
-        old_channel = self._channel
+        old_channel = self._work.channel
         await self._open_work("")
         if self._control is not None:
             self._control.send(f"W {self.pid}")
@@ -334,7 +466,7 @@ class RemoteShell:
 
     async def _reopen(self) -> None:
         # The old channel stays open: closing it would send SIGPIPE to a daemon that writes to it.
-        self._work.usable = False
+        self._work.shell.usable = False
         if self._connections.is_open and self._control is not None and self._control.usable:
             await self._open_work("")
             self._control.send(f"W {self.pid}")
@@ -345,28 +477,26 @@ class RemoteShell:
         return await self._connections.with_free_channel(partial(self._boot, script))
 
     async def _boot(self, script: str, connection: Connection) -> str:
-        work, output = WorkShell(), bytearray()
+        shell, output = WorkShell(), bytearray()
 
         def collect(data: bytes) -> None:
             if len(output) < _MAX_LOGIN_OUTPUT_BYTES:
                 output.extend(data)
 
-        boot = work.begin(collect, collect)
+        boot = shell.begin(collect, collect)
         boot.on_begin = output.clear  # drop what the login files printed
         boot.on_clock = self.clock.update
-        channel = await _open_shell(connection, self.become, boot_text(boot.token, script), work)
+        channel = await _open_shell(connection, self.become, boot_text(boot.token, script), shell)
         limit_s = connection.endpoint.step_timeout(_OPEN_S)
         try:
             await wait_at_most(limit_s, boot.ended)
         finally:
-            work.detach()
+            shell.detach()
             if boot.code is None:
                 await channel.kill()
         text = output.decode("utf-8", "replace")
         if boot.code is not None:
-            self._work, self._channel, self.pid = work, channel, boot.pid
-            self._connection = connection
-            self.has_printf, self._stored = boot.has_printf, {}
+            self._work = _Work(shell, channel, connection, boot.pid, boot.has_printf)
             return text
         if not connection.is_open:
             raise connection.lost_error()
@@ -402,6 +532,10 @@ class RemoteShell:
             await control.discard()
 
     async def _stop(self, op: str, operation: Operation, on_kill: OnKill | None) -> None:
+        """Kill an operation and report how it ended. A cancel does not interrupt this."""
+        await run_shielded(self._kill_and_report(op, operation, on_kill), within_s=_STOP_S)
+
+    async def _kill_and_report(self, op: str, operation: Operation, on_kill: OnKill | None) -> None:
         start = time.monotonic()
         await wait_at_most(_START_S, operation.started)
         result: KillResult | None = None
@@ -464,13 +598,13 @@ class ControlShell:
     """The client of :func:`control_program`. Requests are queued until the program is ready."""
 
     def __init__(self, heartbeat_s: float, ready_s: float) -> None:
-        self.has_proc = True
+        self.state = _ControlState.STARTING
         self._ready_s = ready_s
         self._heartbeat_s = heartbeat_s
         self._token = new_token()
         self._channel = Channel(ignore)
         self._started = asyncio.Event()
-        self._queued: list[str] | None = []
+        self._queued: list[str] = []
         self._replies: dict[str, list[KillResult]] = {}
         self._replied = asyncio.Event()
         self._unregistered: dict[str, asyncio.TimerHandle] = {}
@@ -492,16 +626,16 @@ class ControlShell:
     @property
     def usable(self) -> bool:
         """Whether the shell can serve requests."""
-        return self.has_proc and not self._channel.closed.is_set()
+        return self.state is not _ControlState.NO_PROC and not self._channel.closed.is_set()
 
     async def wait_ready(self) -> bool:
         """Return whether the shell became ready. Until then, a disconnect kills nothing."""
         await wait_at_most(self._ready_s, self._started)
-        return self._queued is None and self.usable
+        return self.state is _ControlState.READY and self.usable
 
     def send(self, request: str) -> None:
         """Send one request line."""
-        if self._queued is None:
+        if self.state is _ControlState.READY:
             self._channel.write(f"{request}\n".encode("ascii"))
         else:
             self._queued.append(request)
@@ -561,7 +695,7 @@ class ControlShell:
 
     async def discard(self) -> None:
         """Close the shell, or kill it if it never became ready."""
-        if self._queued is None:
+        if self.state is _ControlState.READY:
             self.close()
         else:
             await self._channel.kill()
@@ -583,12 +717,13 @@ class ControlShell:
     def _on_marker(self, fields: list[str]) -> None:
         match fields:
             case ["C"]:
-                queued, self._queued = self._queued, None
-                if queued:
-                    self.send("\n".join(queued))
+                self.state = _ControlState.READY
+                if self._queued:
+                    self.send("\n".join(self._queued))
+                    self._queued.clear()
                 self._started.set()
             case ["N"]:
-                self.has_proc = False
+                self.state = _ControlState.NO_PROC
                 self._started.set()
             case ["D", op, *report] if op in self._replies:
                 self._replies[op].append(KillResult.parse(report))
