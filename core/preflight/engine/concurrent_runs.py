@@ -10,11 +10,12 @@ from __future__ import annotations
 import asyncio
 import os
 import time
-from collections.abc import Callable, Collection, Generator, Sequence
+from collections.abc import Awaitable, Callable, Collection, Generator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from datetime import datetime
+from functools import partial
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import msgspec
 
@@ -29,6 +30,9 @@ from preflight.system.atomic import atomic_write
 from preflight.system.locks import file_lock
 from preflight.targets.posix.kill import MARK
 from preflight.warnings import NamedWarning, Warn
+
+if TYPE_CHECKING:
+    from preflight.engine.preparation import Prepared
 
 _CLAIM_NAME = "claim.json"
 DEFAULT_WAIT_S = 600
@@ -61,6 +65,94 @@ class ActiveRun(NamedTuple):
         return f"{message}, since {since}" + (
             f", by {operator}" if (operator := self.run.started.by) else ""
         )
+
+
+class Contention:
+    """What one starting run knows of the other runs on its targets, and how it gives way to them.
+
+    The constructor takes the first look. :meth:`claim` then makes the run visible, and looks again
+    if the run may give way. Each look raises :class:`ConfigError` if the run must leave.
+    """
+
+    def __init__(self, prepared: Prepared, targets: Collection[str], *, is_script: bool) -> None:
+        self._prepared = prepared
+        self._request = prepared.request
+        self._targets = targets
+        self._is_script = is_script
+        self._waits_for_applies = waits_by_default(prepared.request) and not (
+            is_script or prepared.warning_policy.is_ignored(Warn.TARGET_BUSY)
+        )
+        self._others = self._look()
+
+    @property
+    def was_told_to_yield(self) -> bool:
+        """Whether ``--if-busy`` makes the run wait or leave."""
+        return self._request.if_busy in ("wait", "leave")
+
+    @property
+    def _yields(self) -> bool:
+        return self._waits_for_applies or self.was_told_to_yield
+
+    def claim(self, folder: Path, warn: Callable[[NamedWarning], None]) -> None:
+        """Make the run in ``folder`` visible to others. Its socket must be listening already."""
+        targets, dry_run, is_script = self._targets, self._request.dry_run, self._is_script
+        if self._yields:
+            with claiming(folder, targets, dry_run=dry_run, is_script=is_script, warn=warn):
+                self._others = self._look()
+        elif not dry_run:
+            claim_without_lock(folder, targets, is_script=is_script)
+
+    def look_again(self, run_id: str) -> None:
+        """Notice runs that began during a slow start. A run that yields looked as it claimed."""
+        if not self._yields:
+            self._others = self._look("" if self._request.dry_run else run_id)
+
+    def warnings(self) -> list[NamedWarning]:
+        """Return one warning for each other run."""
+        awaited = self._awaited()
+        return [
+            Warn.TARGET_BUSY.saying(
+                f"{other}; waiting for it to finish" if other in awaited else str(other)
+            )
+            for other in self._others
+        ]
+
+    def waiter(self) -> Callable[[], Awaitable[None]] | None:
+        """Return a function that waits for the run's turn, or ``None`` if it need not wait."""
+        awaited = self._awaited()
+        wait = wait_for_targets if self._waits_for_applies else wait_for_runs
+        return partial(wait, awaited) if awaited else None
+
+    def _awaited(self) -> list[ActiveRun]:
+        if self._request.if_busy == "wait":
+            return self._others
+        if not self._waits_for_applies:
+            return []
+        retried = self._request.retry.run_id if self._request.retry else ""
+        return [other for other in self._others if other.is_apply and other.run.run_id != retried]
+
+    def _look(self, own_id: str = "") -> list[ActiveRun]:
+        request, project = self._request, self._prepared.project.folder
+        others = find_active_runs(project, self._targets, dry_run=request.dry_run, own_id=own_id)
+        if request.if_busy == "leave" and others:
+            raise ConfigError(f"{others[0]}{Advice.WAIT_FOR_RUN}")
+        if request.if_busy == "wait":
+            return others
+        self._refuse_early_retry(others)
+        return without_released(others)
+
+    def _refuse_early_retry(self, others: list[ActiveRun]) -> None:
+        """Refuse to run beside the retried run if that would bypass a barrier or a throttle."""
+        retry = self._request.retry
+        if retry is None or all(other.run.run_id != retry.run_id for other in others):
+            return
+        if any(
+            task.barrier or task.throttle for plan in self._prepared.plans for task in plan.tasks
+        ):
+            raise ConfigError(
+                f"run {retry.run_id} is still in progress, and a barrier or throttle cannot span "
+                "two runs: wait for it to finish, or cancel its slow targets"
+            )
 
 
 def waits_by_default(request: Request) -> bool:

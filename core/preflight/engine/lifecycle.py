@@ -1,11 +1,25 @@
 """The life cycle of a run: assemble its parts, open its record, run the plans, clean up.
 
-Every run goes through :class:`Engine`, in four stages:
+Every run goes through :class:`Engine`, in four stages. Within the first two, the order matters.
 
-1. The constructor decrypts the secrets, creates the run's folder, collects the first warnings and
-   builds the run's configuration.
-2. ``__aenter__`` opens the record, claims the targets against other runs, and starts the workers.
-   If it fails, the run leaves no record.
+1. The constructor
+
+   a. decrypts the secrets and masks them, before anything is written or emitted;
+   b. looks for other runs, which may refuse this run before it has a folder;
+   c. creates the run's folder, whose name is the run's id;
+   d. opens the state and builds the configuration, both of which need that id.
+
+2. ``__aenter__``
+
+   a. opens the record and its socket, without which other runs take this run for dead;
+   b. claims the targets, and validates the plugins;
+   c. completes the configuration with what has to be awaited;
+   d. starts the workers, which get a copy of the complete configuration;
+   e. settles the warnings.
+
+   A run that was told to wait or leave claims its targets after step d, unless it may start
+   plugins. If any step fails, the run leaves no record.
+
 3. ``run`` hands the plans to ``run/runner.py``.
 4. ``__aexit__`` closes everything, updates the summary of the runs, and prunes old records.
 
@@ -21,11 +35,11 @@ import logging
 import os
 import shutil
 import socket
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
 from functools import cache, partial
 from types import TracebackType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
@@ -34,16 +48,7 @@ from preflight.advice import Advice
 from preflight.control import RunControl
 from preflight.engine.abandoned_triggers import abandoned_triggers
 from preflight.engine.asked_checks import digest_checks, record_asked
-from preflight.engine.concurrent_runs import (
-    ActiveRun,
-    claim_without_lock,
-    claiming,
-    find_active_runs,
-    wait_for_runs,
-    wait_for_targets,
-    waits_by_default,
-    without_released,
-)
+from preflight.engine.concurrent_runs import Contention
 from preflight.engine.config_paths import plugins_with_config_files, with_config_paths
 from preflight.engine.halts import settle_halts, with_halt_settings
 from preflight.engine.note_settings import change_settings, note_settings
@@ -122,8 +127,41 @@ from preflight.warnings import NamedWarning, Warn, script_warning
 
 if TYPE_CHECKING:
     from preflight.engine.workers.pool import WorkerPool
+    from preflight.events.types import RolloutPlan
+    from preflight.notes.changes import ChangeSettings
+    from preflight.notes.settings import NoteSettings
+    from preflight.plugins.discovery import DiscoveredPlugin
 
 _log = logging.getLogger(__name__)
+
+
+class _Waves(NamedTuple):
+    """The waves of a run, and the targets at which an earlier rollout stopped."""
+
+    rollout: RolloutPlan | None  # the waves that this run follows; a dry run has none
+    rollout_of_apply: RolloutPlan | None  # in a dry run, those that an apply would follow
+    halted_at: list[str]  # looked up only without ``rollout``, which has a wave for these targets
+
+    @classmethod
+    def plan(cls, prepared: Prepared) -> _Waves:
+        request, rollout, rollout_of_apply = prepared.request, None, None
+        if not request.dry_run:
+            rollout = prepared.plan_rollout()
+        elif request.health == "auto":
+            with suppress(ConfigError):  # a check does not depend on its waves
+                rollout_of_apply = prepared.plan_rollout()
+        return cls(rollout, rollout_of_apply, [] if rollout else prepared.halted_at())
+
+    @property
+    def planned(self) -> RolloutPlan | None:
+        """The waves of this run, or of the apply that it previews."""
+        return self.rollout or self.rollout_of_apply
+
+    @property
+    def resumed(self) -> set[str]:
+        """The targets of the wave that resumes an earlier rollout, unless they have passed."""
+        waves = [w for w in self.planned.waves if w.kind == "resumed"] if self.planned else []
+        return {name for wave in waves for name in wave.targets if name not in wave.passed}
 
 
 class Engine:
@@ -166,76 +204,69 @@ class Engine:
         if debug_log.is_enabled():
             self.bus.add_sink(debug_log.log_event)
 
+        self._warnings: list[NamedWarning] = []
+        self._secrets: list[str] = []  # for the workers to mask, besides those of the vault
+        self._outcome = RolloutOutcome()  # follows the events; stays empty without a rollout
+        self._halts = RolloutHalts()
+        self._workers: WorkerPool | None = None  # started on entry, if the run uses workers
+        self._final_steps: list[Callable[[], None]] = []
+        self._stack = AsyncExitStack()  # closes what ``__aenter__`` has opened
+
+        # a. The plans, and their secrets.
         vault.mask_with(self.bus.hide)
         self._plans = decrypt_plan_secrets(prepared.plans, vault, prepared.playbook)
-
-        # Plan the waves. A dry run has none, but plans those that an apply would have.
-        self._rollout = None if request.dry_run else prepared.plan_rollout()
-        self._rollout_of_apply = None
-        if request.dry_run and request.health == "auto":
-            with suppress(ConfigError):  # a check does not depend on its waves
-                self._rollout_of_apply = prepared.plan_rollout()
-        rollout = self._rollout or self._rollout_of_apply
-        # A "resumed" wave has the targets at which an earlier rollout stopped.
-        resumed = [wave for wave in rollout.waves if wave.kind == "resumed"] if rollout else []
-        self._resumed = {name for w in resumed for name in w.targets if name not in w.passed}
-        # A run without waves has no such wave, so it looks those targets up directly.
-        self._halted_at = [] if self._rollout else prepared.halted_at()
-        self._outcome = RolloutOutcome()  # follows the events; stays empty without a rollout
-        if self._rollout is not None:
+        self._waves = _Waves.plan(prepared)
+        if self._waves.rollout is not None:
             self.bus.add_sink(self._outcome.update)
             self._plans = [replace(plan, in_waves=True) for plan in self._plans]
-
-        # Collect the secrets to mask: those of the playbook, the logins and the whole project.
-        self._identity = vault.keys_text  # set only if the tasks of this run need the key
-        self._warnings: list[NamedWarning] = []
+        identity = vault.keys_text  # so far, it is set only if the tasks of this run need the key
         self._plans = SudoPasswords(vault.find, self._warnings.append).add_to_plans(self._plans)
-        self._secrets: list[str] = []  # those that the vault does not know
-        not_masked = mask_playbook_secrets(
-            prepared.plans, vault, prepared.playbook, self._secrets.append
-        )
-        self._secrets += login_secrets(whole_plans(self._plans, prepared.playbook), vault.find)
-        of_project = readable_secrets(vault)
-        for secret in (*self._secrets, *of_project):
-            self.bus.hide(secret)
-        self._secrets += of_project
+        not_masked = self._mask_secrets()
+        is_script = is_script_in(runs_folder(project), prepared.playbook.path)
+        if is_script:
+            self._discard_command_with_secret()
 
-        self._is_script = is_script_in(runs_folder(project), prepared.playbook.path)
-        self._discard_command_with_secret()
-
-        # Look for other runs before creating the folder, since they may refuse this run.
+        # b. The other runs.
         self._targets = {plan.host.name for plan in self._plans}
-        self._waits_for_applies = waits_by_default(request) and not (
-            self._is_script or prepared.warning_policy.is_ignored(Warn.TARGET_BUSY)
-        )
-        self._other_runs = self._find_other_runs()
+        self._contention = Contention(prepared, self._targets, is_script=is_script)
+
+        # c. The folder.
         self._trace = WireTrace(request.trace_wire, emit=self.bus.emit, mask=self.bus.mask)
         self.folder = create_run_folder(project, request.run_id, prefix=id_prefix)
         self.run_id = self.bus.run_id = self.folder.name
         if not request.bundle:
             remember_secrets(vault)
-
         self._add_first_warnings(not_masked)
 
+        # d. The state, the configuration that workers also get, and the context of this process.
         if not request.bundle:
             addresses = {plan.host.name: plan.host.endpoint for plan in self._plans}
             self.bus.add_sink(LastSeenRecorder(project, addresses))
             self.bus.add_sink(LastKnownRecorder())
-
-        # Build the configuration, which workers also receive, and the context of this process.
         self._state_key, recorder = self._open_state()
-        self._config = self._run_config(self._state_key, recorder)
+        self._config = self._run_config(recorder, identity)
         _log.debug("recording in %s with %s", self.folder, self._config.settings)
         self._context = self._config.create_context(
             self.bus, self.control, self._trace, self.bus.hide, recorder
         )
-        self._halts = RolloutHalts()
         self._inspector = Inspector(
             prepared.discovery, emit=self.bus.emit, settings=prepared.settings
         )
-        self._workers: WorkerPool | None = None  # started on entry, if the run uses workers
-        self._final_steps: list[Callable[[], None]] = []
-        self._stack = AsyncExitStack()  # closes what ``__aenter__`` has opened
+
+    def _mask_secrets(self) -> str:
+        """Mask the secrets of the playbook, the logins and the whole project.
+
+        Returns the warning about those that could not be read, if any.
+        """
+        prepared, vault = self._prepared, self._prepared.vault
+        not_masked = mask_playbook_secrets(
+            prepared.plans, vault, prepared.playbook, self._secrets.append
+        )
+        self._secrets += login_secrets(whole_plans(self._plans, prepared.playbook), vault.find)
+        self._secrets += readable_secrets(vault)
+        for secret in self._secrets:
+            self.bus.hide(secret)
+        return not_masked
 
     def _add_first_warnings(self, not_masked: str) -> None:
         """Collect the warnings with which the run begins, in the order in which they are shown.
@@ -257,8 +288,8 @@ class Engine:
             self._warnings.append(
                 Warn.NOTHING_TO_DO.saying(f"nothing to do: {prepared.playbook.empty_reason}")
             )
-        if self._rollout is not None:
-            self._warnings += rollout_warnings(self._rollout)
+        if self._waves.rollout is not None:
+            self._warnings += rollout_warnings(self._waves.rollout)
             self._warnings += untested_handlers(self._plans)
         if request.review is not None:
             self._warnings += request.review.oldest_format.warnings()
@@ -277,67 +308,37 @@ class Engine:
 
     async def __aenter__(self) -> Engine:
         try:
-            await self._open_record()
-            dry_run = self._request.dry_run
-            to_ask = [] if self._request.bundle else plugins_with_config_files(self._prepared)
-            may_start_plugins = bool(to_ask) or self._validate_plugins is not None
-            # Plugins and workers can take seconds to start, and other runs must see this one
-            # meanwhile. But a run that was told to yield looks for others as late as it can.
-            claims_early = may_start_plugins or self._request.if_busy not in ("wait", "leave")
-            if claims_early:
-                self._claim_targets()
-            if self._validate_plugins is not None:
-                await self._validate_plugins()
-            if to_ask:
-                self._use_config_paths(await with_config_paths(self._prepared, to_ask))
-            await self._read_checkout()  # only now are all the files known that the run reads
-            self._recall_halts()
-            await self._note_asked_checks()
-            self._workers = await self._start_workers()
-            if not claims_early:
-                self._claim_targets()
-            elif not self._yields and (may_start_plugins or self._workers is not None):
-                # Another run may have begun while they started.
-                self._other_runs = self._find_other_runs("" if dry_run else self.run_id)
-            await self._settle_warnings()
+            await self._start()
         except BaseException:  # a run that never started leaves no record
             await self._stack.aclose()
             shutil.rmtree(self.folder, ignore_errors=True)
             raise
         return self
 
-    @property
-    def _yields(self) -> bool:
-        """Whether this run may wait or leave if other runs use its targets."""
-        return self._waits_for_applies or self._request.if_busy in ("wait", "leave")
+    async def _start(self) -> None:
+        """Take the steps of the second stage, in the order that the module's docstring explains."""
+        await self._open_record()
 
-    def _awaited_runs(self) -> list[ActiveRun]:
-        if self._request.if_busy == "wait":
-            return self._other_runs
-        if not self._waits_for_applies:
-            return []
-        retried = self._request.retry.run_id if self._request.retry else ""
-        return [
-            other for other in self._other_runs if other.is_apply and other.run.run_id != retried
-        ]
+        to_ask = [] if self._request.bundle else plugins_with_config_files(self._prepared)
+        may_start_plugins = bool(to_ask) or self._validate_plugins is not None
+        # Plugins and workers can take seconds to start, and other runs must see this one
+        # meanwhile. But a run that was told to yield looks for others as late as it can.
+        claims_late = self._contention.was_told_to_yield and not may_start_plugins
+        if not claims_late:
+            self._contention.claim(self.folder, self.warn_at_start)
+        if self._validate_plugins is not None:
+            await self._validate_plugins()
 
-    def _claim_targets(self) -> None:
-        """Make this run visible to others. Raises :class:`ConfigError` if it must leave."""
-        folder, targets = self.folder, self._targets
-        dry_run, is_script = self._request.dry_run, self._is_script
-        if self._yields:
-            with claiming(
-                folder, targets, dry_run=dry_run, is_script=is_script, warn=self.warn_at_start
-            ):
-                self._other_runs = self._find_other_runs()
-        elif not dry_run:
-            claim_without_lock(folder, targets, is_script=is_script)
+        await self._complete_configuration(to_ask)
+        await self._note_asked_checks()
 
-    def _use_config_paths(self, prepared: Prepared) -> None:
-        """Update the parts of the run that hash the files in the plugins' configs."""
-        self._prepared = prepared
-        self._config = replace(self._config, discovery=prepared.discovery)
-        self._context = replace(self._context, module_inputs=self._config.module_inputs_lookup())
+        self._workers = await self._start_workers()
+        if claims_late:
+            self._contention.claim(self.folder, self.warn_at_start)
+        elif may_start_plugins or self._workers is not None:
+            self._contention.look_again(self.run_id)
+
+        await self._settle_warnings()
 
     def add_sink(self, sink: Sink) -> None:
         """Send every event of the run to ``sink``."""
@@ -380,14 +381,12 @@ class Engine:
 
     async def run(self) -> int:
         """Run all plans and return the exit code."""
-        awaited = self._awaited_runs()
-        wait = wait_for_targets if self._waits_for_applies else wait_for_runs
         async with self._inspector:
             return await Runner(
                 self._plans,
                 self._context,
                 self._run_options(),
-                at_start=partial(wait, awaited) if awaited else None,
+                at_start=self._contention.waiter(),
                 at_end=self._finish,
                 create_run=TargetRun if self._workers is None else self._workers.create_run,
                 slots=self._slots,
@@ -413,7 +412,7 @@ class Engine:
     def _discard_command_with_secret(self) -> None:
         """Erase the stored text of a one-off command if it has a secret. The plans keep it."""
         playbook = self._prepared.playbook
-        if self._is_script and has_secret(playbook, self.bus.mask):
+        if has_secret(playbook, self.bus.mask):
             try:
                 atomic_write(playbook.path, NOT_KEPT)
             except OSError as exc:
@@ -460,7 +459,7 @@ class Engine:
             foresees=self._request.dry_run and self._request.health != "only",
             key_problem=key_problem,
             review=prepared.request.review,
-            halted_on=self._resumed,
+            halted_on=self._waves.resumed,
             others=prepared.other_playbooks(Digests(key)),
             definitions=cache(lambda: task_definitions(prepared, Digests(key))),
         )
@@ -470,10 +469,11 @@ class Engine:
         self.bus.add_sink(recorder)
         return key, recorder
 
-    def _run_config(self, state_key: bytes, recorder: StateRecorder) -> RunConfig:
-        prepared, request, digests = self._prepared, self._request, Digests(state_key)
-        has_waves = bool(self._rollout or self._rollout_of_apply)
-        halted_at = self._resumed.union(self._halted_at)
+    def _run_config(self, recorder: StateRecorder, identity: str) -> RunConfig:
+        """Build the configuration, except for what :meth:`_complete_configuration` adds."""
+        prepared, request, digests = self._prepared, self._request, Digests(self._state_key)
+        has_waves = bool(self._waves.planned)
+        halted_at = self._waves.resumed.union(self._waves.halted_at)
         return RunConfig(
             gallery=None
             if self._request.bundle
@@ -494,7 +494,7 @@ class Engine:
             reboot_journal=prepared.reboot_journal,
             verify_folder=prepared.verify_folder,
             review=request.review,
-            review_keys=review_keys(prepared.vault, self._identity, state_key, request.review),
+            review_keys=review_keys(prepared.vault, identity, self._state_key, request.review),
             digests=digests,
             bases=None if request.bundle else basis_digests(prepared, digests),
             tracked_tasks=recorder.tracked_tasks,
@@ -503,12 +503,43 @@ class Engine:
             checkout_folder=None if request.bundle else prepared.project.folder,
         )
 
-    async def _read_checkout(self) -> None:
-        """Complete the configuration with the project's commit, before workers get it."""
-        settings = await change_settings(self._prepared, self.run_id, _user())
-        settings = settings and replace(settings, places=self._prepared.project.places)
-        self._config = replace(self._config, change_settings=settings)
-        self._context = replace(self._context, change_settings=settings)
+    async def _complete_configuration(self, to_ask: Sequence[DiscoveredPlugin]) -> None:
+        """Add what the constructor cannot await. Nothing else changes the configuration.
+
+        Each part needs the one before it. The plugins in ``to_ask`` say which files their configs
+        name. The checkout is examined for edits to the files that the run reads, including those.
+        The notes on the targets then record the checkout's commit.
+        """
+        if to_ask:
+            self._prepared = await with_config_paths(self._prepared, to_ask)
+        prepared = self._prepared
+        changes = await change_settings(prepared, self.run_id, _user())
+        changes = changes and replace(changes, places=prepared.project.places)
+        notes = self._complete_notes(self._config.notes, changes)
+        self._config = replace(
+            self._config, discovery=prepared.discovery, change_settings=changes, notes=notes
+        )
+        self._context = replace(
+            self._context,
+            module_inputs=self._config.module_inputs_lookup(),
+            change_settings=changes,
+            notes=notes,
+        )
+
+    def _complete_notes(
+        self, notes: NoteSettings | None, changes: ChangeSettings | None
+    ) -> NoteSettings | None:
+        """Return the notes' settings with the commit, the soak, and the recorded halts."""
+        if not (notes and notes.run_id and changes):
+            return notes
+        by, rollout = changes.note, self._waves.rollout
+        notes = replace(
+            notes,
+            origin=replace(notes.origin, user=by.user, commit=by.commit, has_edits=by.has_edits),
+            has_soak=bool(rollout and rollout.soak_ms),
+            soak_s=rollout.soak_ms / 1000 if rollout else 0,
+        )
+        return with_halt_settings(self._prepared, notes, self._waves.planned)
 
     async def _note_asked_checks(self) -> None:
         """Record that the operator has run these health checks, so that a console may repeat them.
@@ -522,22 +553,6 @@ class Engine:
             digests = await digest_checks(self._prepared, self._plans, self._state_key)
             if digests:
                 self.bus.add_sink(partial(record_asked, project, playbook, digests))
-
-    def _recall_halts(self) -> None:
-        """Complete the notes' settings with the commit, the soak, and what the record knows."""
-        notes, changes = self._config.notes, self._config.change_settings
-        if not (notes and notes.run_id and changes):
-            return
-        by = changes.note
-        notes = replace(
-            notes,
-            origin=replace(notes.origin, user=by.user, commit=by.commit, has_edits=by.has_edits),
-            has_soak=bool(self._rollout and self._rollout.soak_ms),
-            soak_s=self._rollout.soak_ms / 1000 if self._rollout else 0,
-        )
-        notes = with_halt_settings(self._prepared, notes, self._rollout or self._rollout_of_apply)
-        self._config = replace(self._config, notes=notes)
-        self._context = replace(self._context, notes=notes)
 
     async def _open_record(self) -> None:
         """Start the run's record, and serve it to consoles."""
@@ -609,10 +624,7 @@ class Engine:
         self._warnings += validate_only_errors(self._prepared)  # this may start plugins
         if self._request.health == "only" and any(plan.in_pass for plan in self._plans):
             self._warnings = []  # watch reports them for the tasks, and they must not stop health
-        awaited = self._awaited_runs()
-        for other in self._other_runs:
-            suffix = "; waiting for it to finish" if other in awaited else ""
-            self._warnings.append(Warn.TARGET_BUSY.saying(f"{other}{suffix}"))
+        self._warnings += self._contention.warnings()
         await self._warn_of_edits_before_a_retry()
         narrowed = narrowed_to_run(self._prepared, self._warnings)
         self._warnings = self._prepared.warning_policy.sift(narrowed)
@@ -634,30 +646,6 @@ class Engine:
         ]:
             self.warn_at_start(left_behind(edited))
 
-    def _find_other_runs(self, own_id: str = "") -> list[ActiveRun]:
-        """Return the runs that use our targets. Raises :class:`ConfigError` if we must leave."""
-        request, project = self._request, self._prepared.project.folder
-        others = find_active_runs(project, self._targets, dry_run=request.dry_run, own_id=own_id)
-        if request.if_busy == "leave" and others:
-            raise ConfigError(f"{others[0]}{Advice.WAIT_FOR_RUN}")
-        if request.if_busy == "wait":
-            return others
-        self._refuse_early_retry(others)
-        return without_released(others)
-
-    def _refuse_early_retry(self, others: list[ActiveRun]) -> None:
-        """Refuse to run beside the retried run if that would bypass a barrier or a throttle."""
-        retry = self._request.retry
-        if retry is None or all(other.run.run_id != retry.run_id for other in others):
-            return
-        if any(
-            task.barrier or task.throttle for plan in self._prepared.plans for task in plan.tasks
-        ):
-            raise ConfigError(
-                f"run {retry.run_id} is still in progress, and a barrier or throttle cannot span "
-                "two runs: wait for it to finish, or cancel its slow targets"
-            )
-
     def _run_options(self) -> RunOptions:
         prepared, request, settings = self._prepared, self._request, self._config.settings
         changes = self._config.change_settings
@@ -673,12 +661,12 @@ class Engine:
             retry_of=request.retry.run_id if request.retry is not None else "",
             plugin_folders=prepared.discovery.listings(last_failure),
             warnings=self._warnings,
-            rollout=self._rollout,
+            rollout=self._waves.rollout,
             halts=self._halts,
-            rollout_of_apply=self._rollout_of_apply,
+            rollout_of_apply=self._waves.rollout_of_apply,
             started_by="@".join(filter(None, [_user(), socket.gethostname()])),
             checkout=changes.checkout if changes else Checkout(),
-            halted_at=self._halted_at if request.dry_run else [],
+            halted_at=self._waves.halted_at if request.dry_run else [],
             sources=task_sources(prepared.playbook),
             plugin_digests={} if request.bundle else plugin_digests(prepared),
             has_health=prepared.playbook.has_health,
@@ -693,7 +681,7 @@ class Engine:
 
     async def _finish(self) -> None:
         """Note a halt or its end, and close all that could emit after ``run_finished``."""
-        if self._rollout is not None:
+        if self._waves.rollout is not None:
             await settle_halts(
                 self._prepared, self._plans, self._context, self._outcome, self._halts
             )
