@@ -6,16 +6,22 @@ The file outlives the records that it was made from, so it cannot be rebuilt ins
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from typing import Any, Protocol
 
 import msgspec
 from msgspec.structs import replace
 
 from preflight.events.from_text.failures import health_fields, is_awaited
-from preflight.history.evidence import Attempt, Evidence, identity_without_basis
+from preflight.history.evidence import Attempt, Evidence, Ledger, identity_without_basis
 
-if TYPE_CHECKING:
-    from preflight.history.target_history import TargetHistory
+
+class _History(Protocol):
+    """A ``TargetHistory``, whose module imports this one."""
+
+    health: dict[str, Any]
+
+    def read_ledger(self) -> Ledger: ...
+    def write_ledger(self, ledger: Ledger) -> None: ...
 
 
 class _Drift(msgspec.Struct):
@@ -33,9 +39,7 @@ class _File(msgspec.Struct):
     targets: dict[str, _Target] = {}
 
 
-def upgrade_histories(
-    histories: Mapping[str, TargetHistory], stored: bytes, *, has_facts: bool
-) -> None:
+def upgrade_histories(histories: Mapping[str, _History], stored: bytes, *, has_facts: bool) -> None:
     """Complete the histories that were decoded from ``stored``. Raises ``DecodeError``."""
     if not has_facts:
         for history in histories.values():
@@ -45,13 +49,13 @@ def upgrade_histories(
             _add_drift(histories[name], target.drift)
 
 
-def _fill_verdicts(history: TargetHistory) -> None:
+def _fill_verdicts(history: _History) -> None:
     for playbook, old in history.health.items():
         fields = health_fields(old.verdict, old.reason, old.failed_check)
         history.health[playbook] = replace(old, is_awaited=is_awaited(old.reason), **fields)
 
 
-def _add_drift(history: TargetHistory, by_playbook: Mapping[str, _Drift]) -> None:
+def _add_drift(history: _History, by_playbook: Mapping[str, _Drift]) -> None:
     ledger = history.read_ledger()
     for playbook, drift in by_playbook.items():
         ledger.attempts.setdefault(playbook, Attempt(drift.at))

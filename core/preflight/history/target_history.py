@@ -48,6 +48,7 @@ from preflight.events import (
     Verdict,
     decode,
 )
+from preflight.events.old_records import RecordUpgrade
 from preflight.events.types import timestamp
 from preflight.events.warning_gate import LEAVING_ALONE, was_left_alone
 from preflight.history.changes.filling import fill_change_list
@@ -372,18 +373,14 @@ class _Reader:
         self.record = RecordReader(past.record, offset)
 
     def __iter__(self) -> Iterator[tuple[_Reader, Event]]:
+        upgrade = RecordUpgrade(self.started)
         with suppress(OSError):
             for line in self.record.new_lines():
                 text = _RELEVANT.get(line[: line.find(b",")])
                 if text is None or line.find(text) < 0:
                     continue
-                event = decode(line)
-                if self.started.format == 1 and isinstance(event, TaskFinished | ItemFinished):
-                    from preflight.events.from_text.messages import restart_in_format_1
-
-                    event = replace(event, needs_restart=restart_in_format_1(event, self.run.mode))
-                if event is not None:
-                    yield self, event
+                if (event := decode(line)) is not None:
+                    yield self, upgrade(event)
 
 
 def _concurrent(readers: Sequence[_Reader]) -> list[list[_Reader]]:

@@ -15,11 +15,10 @@ from preflight.events import (
     Event,
     RunFinished,
     RunStarted,
-    TargetFinished,
     TargetStarted,
-    TaskFinished,
     decode,
 )
+from preflight.events.old_records import RecordUpgrade
 from preflight.plan.completed_tasks import Retry, covers, done_tasks
 from preflight.project.playbook.ad_hoc import script_of
 from preflight.records.run_folders import (
@@ -65,23 +64,19 @@ def with_liveness(run: PastRun) -> KnownRun:
 def not_as_reviewed_count(folder: Path, finished: RunFinished) -> int:
     """Count the targets that differed from their review, and had no other problem.
 
-    The engine reports those as ok, and gives the reason only with the skipped task.
+    Earlier releases report those as ok, and give the reason only with the skipped task.
     """
     return 0 if finished.status == "ok" else _count_not_as_reviewed(folder, finished.ts)
 
 
 @cache
 def _count_not_as_reviewed(folder: Path, _finished_at: str) -> int:
-    differing: set[str] = set()
-    ok_but_differing = 0
+    upgrade = RecordUpgrade()
     with contextlib.suppress(OSError, ValueError):
         if _record_contains(folder, Reason.NOT_AS_REVIEWED):
             for event in _read_events(folder, "task_finished", "target_finished"):
-                if isinstance(event, TaskFinished) and event.reason == Reason.NOT_AS_REVIEWED:
-                    differing.add(event.target)
-                elif isinstance(event, TargetFinished) and event.status == "ok":
-                    ok_but_differing += event.target in differing
-    return ok_but_differing
+                upgrade(event)
+    return upgrade.refused_but_ok
 
 
 def _record_contains(folder: Path, text: str) -> bool:

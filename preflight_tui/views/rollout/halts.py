@@ -16,10 +16,10 @@ from preflight.events import (
     TargetFinished,
     TaskFinished,
 )
+from preflight.events.old_records import OldHalts
 from preflight.history.halts import describe_halt
 from preflight.project.rollout import RolloutOptions
 from preflight.warnings import Warn
-from preflight_tui.views.rollout.old_halts import OldHalts
 from preflight_tui.views.text.sanitize import one_line
 
 OPEN_HALT_HEADING = "A halt is open: an earlier rollout stopped at"

@@ -5,7 +5,8 @@ has no flags to offer. For each :class:`Advice` it names its own way, or else dr
 whole command, such as ``preflight secret encrypt``, stays: it is a job for the shell.
 
 Advice is found by the template that it was made from, so a flag in the user's command or in its
-output stays as it is. When you reword a template, add its old words to ``_EARLIER_WORDING``.
+output stays as it is. When you reword a template, add its old words to
+``events/from_text/messages.py``.
 """
 
 from __future__ import annotations
@@ -42,11 +43,6 @@ _WAYS = {
     Advice.WAIT_FOR_RUN: "; start again after it",
     Advice.WITHOUT_WAVES: "without waves, an apply changes all targets at once",
 }
-_EARLIER_WORDING = {
-    "go back on purpose with --": "roll back on purpose with --",
-    "--timeout on a slow link": "--timeout on a slow connection",
-}
-"""How records up to release 0.15.0 word some advice, and how it is worded now."""
 _FLAG = re.compile(r" -(?:-[a-z]|[te] )")
 _FLAG_IN_RECORD = re.compile(_FLAG.pattern.encode())
 _TEXT_FIELDS = (
@@ -65,8 +61,9 @@ _LIST_FIELDS = ("violations", "checks")
 def for_console(text: str) -> str:
     """Return a message, or a command's output, without advice that only suits the command line."""
     if _FLAG.search(text):
-        for earlier, current in _EARLIER_WORDING.items():
-            text = text.replace(earlier, current)
+        from preflight.events.from_text.messages import with_current_advice  # slow to import
+
+        text = with_current_advice(text)
         for advice in Advice:
             text = _with_own_way(text, advice)
     return text

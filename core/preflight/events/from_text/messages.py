@@ -14,6 +14,11 @@ _AFTER_COMMAND = re.compile(
     r"|; check ignores changed_when: |, and likewise for \d+ more$|, for each of "
 )
 _UNQUOTED = re.compile(r"the script|a script of \d+ lines")
+_EARLIER_WORDING = {
+    "go back on purpose with --": "roll back on purpose with --",
+    "--timeout on a slow link": "--timeout on a slow connection",
+}
+"""How records up to release 0.15.0 word some advice, and how it is worded now."""
 
 COMMAND_MODULES = ("shell", "powershell")
 """The modules that run a user's command. A record has only the name of a task's module."""
@@ -47,6 +52,13 @@ def facts_of(message: str) -> MessageFacts:
     if (guard := message.removesuffix(" finds nothing to do")) != message:
         return MessageFacts(outcome="nothing_to_do", command=guard, is_cut=is_cut)
     return MessageFacts(is_cut=True) if is_cut else NO_FACTS
+
+
+def with_current_advice(message: str) -> str:
+    """Return a message with its advice in today's words."""
+    for earlier, current in _EARLIER_WORDING.items():
+        message = message.replace(earlier, current)
+    return message
 
 
 def restart_in_format_1(event: TaskFinished | ItemFinished, mode: str) -> bool | None:

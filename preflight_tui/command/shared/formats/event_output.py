@@ -15,6 +15,7 @@ from preflight.errors import EXIT_BUG
 from preflight.events import Event, RunFinished, decode, encode
 from preflight.events.bus import Sink
 from preflight.events.codec import decode_as_stored
+from preflight.events.old_records import RecordUpgrade
 from preflight.records.run_folders import PastRun
 from preflight.request import stored_overrides
 from preflight.system.terminal import supports_fullscreen
@@ -157,11 +158,14 @@ async def _follow(run: PastRun, args: Namespace) -> int:
 
 
 def _sink_for_record(run: PastRun | None, args: Namespace, *, is_replay: bool) -> Sink:
-    """Return a sink that hides what the run's own output hid."""
+    """Return a sink that hides what the run's own output hid, and upgrades an old record."""
     sink = sink_for(args, sys.stdout, is_replay=is_replay)
-    if run is None or args.output == "json":
+    if args.output == "json":
         return sink
-    return hiding_plain_secrets(sink, stored_overrides(run.folder))
+    if run is not None:
+        sink = hiding_plain_secrets(sink, stored_overrides(run.folder))
+    upgrade = RecordUpgrade()
+    return lambda event: sink(upgrade(event))
 
 
 def _events(lines: Iterable[bytes], args: Namespace) -> Iterator[Event]:

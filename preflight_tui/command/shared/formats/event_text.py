@@ -144,7 +144,6 @@ class TextView:
         self._unreachable: set[str] = set()
         self._unstarted: set[str] = set()  # targets of which it was said why no task runs
         self._begun: set[str] = set()  # targets with a task that has ended without being skipped
-        self._not_as_reviewed: set[str] = set()  # targets on which the review refused a task
         self._explained: set[str] = set()  # targets with a line of their own among the failures
         self._waiting_tasks = 0
         self._held_back_tasks = 0  # that have changed nothing else
@@ -471,7 +470,6 @@ class TextView:
             self._explained.add(event.target)
             self._failures.append(("failed", f"{event.target}: ", name, ": ", first))
         elif event.reason == Reason.NOT_AS_REVIEWED:
-            self._not_as_reviewed.add(event.target)
             first = next(iter(plain_lines(message)), event.reason)
             self._failures.append(("refused", f"{event.target}: ", name, ": ", first))
 
@@ -623,11 +621,8 @@ class TextView:
         if self._partly_failed_tasks and not self._results.is_check:
             tasks += f" ({self._partly_failed_tasks} changed only in part)"
         counts = "" if self._results.run.health_only else f"tasks {tasks}; "
-        # The records of earlier releases call a target ok if the review only made it skip tasks.
-        targets, refused = event.targets, len(self._ok_targets & self._not_as_reviewed)
-        targets = replace(targets, ok=targets.ok - refused, refused=targets.refused + refused)
-        behind = len((self._ok_targets & self._held_back_targets) - self._not_as_reviewed)
-        targets = replace(targets, ok=targets.ok - behind)
+        behind = len(self._ok_targets & self._held_back_targets)
+        targets = replace(event.targets, ok=event.targets.ok - behind)
         held_back = [f"{behind} with a change held back"] if behind else []
         is_allowed = event.status == "failed" and event.exit_code == 0  # by --allow-offline
         self._write_event(

@@ -35,6 +35,7 @@ from preflight.events import (
     Violation,
     WaveChanged,
 )
+from preflight.events.old_records import RecordUpgrade
 from preflight_tui.command.shared.formats.event_text import TextView
 
 TS = "2026-03-04T12:03:44.011222Z"
@@ -469,7 +470,11 @@ def test_the_summary_lists_a_repeated_verdict_once() -> None:
 
 def test_quiet_summary_names_and_counts_what_a_review_refused() -> None:
     written: list[str] = []
-    view = TextView(written.append, quiet=True)
+    text, upgrade = TextView(written.append, quiet=True), RecordUpgrade()
+
+    def view(event) -> None:
+        text(upgrade(event))
+
     refusal = {"status": "skipped", "reason": "not-as-reviewed", "message": "it differs"}
     view(started())
     for target, status in (("a", "ok"), ("b", "failed")):
