@@ -54,17 +54,8 @@ class LastStart(msgspec.Struct, frozen=True, kw_only=True):
     file: tuple[int, int]
     reason: str = ""
     error: str = ""
-    error_parts: ErrorParts | msgspec.UnsetType | None = msgspec.UNSET  # unset up to release 0.8
+    error_parts: ErrorParts | None = None
     stderr_tail: list[str] = []
-
-    @property
-    def parts(self) -> ErrorParts | None:
-        """The parts of the error, whichever release has stored it."""
-        if self.error_parts is not msgspec.UNSET:
-            return self.error_parts
-        from preflight.events.from_text.failures import error_parts  # rarely needed
-
-        return error_parts(self.reason, self.error)
 
     def describes(self, path: Path) -> bool:
         """Return whether the plugin's file is unchanged."""
@@ -105,7 +96,7 @@ class DescriptorCache:
     def last_known(self, path: Path) -> Descriptor:
         """Return all that is remembered about a plugin's file, however old it is."""
         try:
-            return msgspec.json.decode(self._entry_path(path).read_bytes(), type=Descriptor)
+            return _decode(self._entry_path(path).read_bytes())
         except (OSError, ValueError):
             return Descriptor()
 
@@ -160,6 +151,18 @@ class DescriptorCache:
     def _entry_path(self, path: Path) -> Path:
         location = hashlib.sha256(os.fsencode(os.path.realpath(path))).hexdigest()[:32]
         return self._folder / f"{path.name.removeprefix(PREFIX)}-{location}.json"
+
+
+def _decode(data: bytes) -> Descriptor:
+    """Decode an entry. Releases up to 0.8 stored the error of a start without its parts."""
+    descriptor = msgspec.json.decode(data, type=Descriptor)
+    start = descriptor.last_start
+    if start is None or not start.error or b'"error_parts":' in data:
+        return descriptor
+    from preflight.events.from_text.failures import error_parts  # rarely needed
+
+    start = msgspec.structs.replace(start, error_parts=error_parts(start.reason, start.error))
+    return msgspec.structs.replace(descriptor, last_start=start)
 
 
 def become_refusal(plugin: str) -> str:

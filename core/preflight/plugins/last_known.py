@@ -28,8 +28,8 @@ def last_failure(path: Path) -> str:
     start = DescriptorCache().last_known(path).last_start
     if start is None or not start.error or not start.describes(path):
         return ""
-    cause = crash_cause(start.reason, start.parts, start.stderr_tail)
-    return cause or first_line(start.error, start.parts)
+    cause = crash_cause(start.reason, start.error_parts, start.stderr_tail)
+    return cause or first_line(start.error, start.error_parts)
 
 
 class LastKnownRecorder:

@@ -120,8 +120,8 @@ class DowntimeHistory(msgspec.Struct):
         """
         if now >= self.last_pass_at:
             return True
-        undo = self.undo or self._undo_from_stretches()
-        if now < undo.same_hold.last:
+        undo = self.undo
+        if undo is None or now < undo.same_hold.last:
             return False
         for each in self.watched:
             if each.stretches[-1].last > now:
@@ -133,12 +133,6 @@ class DowntimeHistory(msgspec.Struct):
         self.serial = self.version
         self.same_hold, self.undo = undo.same_hold, None
         return True
-
-    def _undo_from_stretches(self) -> Undo:
-        """A last pass of 0.11.0 can be taken back only if it has extended no stretch."""
-        stretches = (stretch for each in self.watched for stretch in each.stretches)
-        before = max((it.last for it in stretches if it.first < self.last_pass_at), default=0)
-        return Undo(Stretch(before, before, 0))
 
     def add_pass(
         self,
@@ -193,12 +187,21 @@ def read_history(project: Path) -> DowntimeHistory:
     """Raises ``OSError``, or ``ValueError`` if the file is damaged."""
     path = history_path(project)
     try:
-        history = read_json(path, DowntimeHistory)
+        history = _read(path)
     except (FileNotFoundError, NotADirectoryError):
         return DowntimeHistory()
     with suppress(OSError, ValueError):
-        if (reserve := read_json(reserve_of(path), DowntimeHistory)).version > history.version:
+        if (reserve := _read(reserve_of(path))).version > history.version:
             return reserve
+    return history
+
+
+def _read(path: Path) -> DowntimeHistory:
+    history = read_json(path, DowntimeHistory)
+    if history.undo is None:  # a last pass of 0.11.0 can be taken back if it extended no stretch
+        stretches = (stretch for each in history.watched for stretch in each.stretches)
+        before = max((it.last for it in stretches if it.first < history.last_pass_at), default=0)
+        history.undo = Undo(Stretch(before, before, 0))
     return history
 
 

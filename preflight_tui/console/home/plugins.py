@@ -88,7 +88,7 @@ class ProjectPluginsScreen(HomeScreen):
         if not start.describes(plugin.path):
             return "discovered", "its file has changed since"
         if start.error:
-            return "failed", cause(first_line(start.error, start.parts), path)
+            return "failed", cause(first_line(start.error, start.error_parts), path)
         return "ready", f"version {known.version}"
 
     def _crash_cause(self, plugin: DiscoveredPlugin) -> str:
@@ -96,7 +96,7 @@ class ProjectPluginsScreen(HomeScreen):
         start = self._known[str(plugin.path)].last_start
         if start is None or not start.stderr_tail or plugin.problem:
             return ""
-        return crash_cause(start.reason, start.parts, start.stderr_tail)
+        return crash_cause(start.reason, start.error_parts, start.stderr_tail)
 
     def _age(self, timestamp: str) -> str:
         age = format_age(timestamp, self.home.now())

@@ -207,10 +207,13 @@ def test_outage_that_goes_on_shows_no_end(site):
 
 
 @pytest.mark.parametrize(("now", "is_taken_back"), [(150, False), (250, True)])
-def test_history_of_0_11_gives_up_only_its_last_pass_for_a_clock(now, is_taken_back):
+def test_history_of_0_11_gives_up_only_its_last_pass_for_a_clock(tmp_path, now, is_taken_back):
     history = DowntimeHistory()
     for at in (100, 200, DAY_S):
         history.add_pass(at, {"a": UP}, {"a": []})
     history.undo = None  # 0.11.0 stored none
+    history_path(tmp_path).parent.mkdir(parents=True)
+    write_history(tmp_path, history)
+    history = read_history(tmp_path)
     assert history.make_room_for(now) == is_taken_back
     assert history.last_pass_at == (200 if is_taken_back else DAY_S)

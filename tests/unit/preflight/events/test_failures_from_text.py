@@ -12,7 +12,7 @@ from preflight.events import HealthChecked, ItemFinished, TaskFinished, decode, 
 from preflight.events.bus import Bus
 from preflight.events.from_text.failures import error_parts
 from preflight.history.target_history import summarize_runs, summary_path
-from preflight.plugins.descriptors import LastStart
+from preflight.plugins.descriptors import DescriptorCache
 from preflight.plugins.failures import crash_error, start_error
 from preflight.plugins.rpc.messages import RpcError
 from preflight.records.run_folders import list_runs
@@ -90,10 +90,13 @@ def test_a_plugin_that_has_died(returncode, stderr):
         assert error_parts(exc.reason, exc.message) == exc.parts
 
 
-def test_a_stored_last_start():
+def test_a_stored_last_start(tmp_path):
     stored = {"reason": "plugin_crashed", "error": "crashed during a run (SIGKILL)"}
-    start = msgspec.convert({"at": "", "file": [0, 0], **stored}, LastStart)
-    assert start.parts == ErrorParts(signal="SIGKILL")
+    cache, plugin = DescriptorCache(tmp_path), tmp_path / "preflight-plugin-lamp"
+    cache.put_start(plugin)
+    (entry,) = tmp_path.glob("*.json")
+    entry.write_bytes(msgspec.json.encode({"last_start": {"at": "", "file": [0, 0], **stored}}))
+    assert cache.last_known(plugin).last_start.error_parts == ErrorParts(signal="SIGKILL")
 
 
 def test_stored_verdicts(tmp_path):
