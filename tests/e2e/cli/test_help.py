@@ -60,7 +60,7 @@ BEST_SECTIONS = {
     "encoding": "YAML rules and file encoding",
     "exit codes": "Exit codes",
     "facts": "Facts about a target",
-    "fetch": "Fetch logs and other files",
+    "fetch": "Download logs and other files from machines: fetch",
     "glossary": "Glossary",
     "install": "Install preflight",
     "preflight.yml": "The project and preflight.yml",
@@ -99,6 +99,8 @@ BEST_SECTIONS = {
     "run on only one machine": "Limit a run to some targets or groups",
     "plugin needs sudo": "Use root privileges in a plugin (become, sudo)",
     "plugin print debug output": "Set a breakpoint, print logs or see the traceback of a plugin",
+    "download logs from a machine": "Download logs and other files from machines: fetch",
+    "github actions pipeline": "Run preflight in CI",
     "task timeout": "Set a task's timeout, or retry the task until it succeeds",
     "when": "Run a task only when a condition is true",
 }

@@ -56,6 +56,7 @@ _FILLER = re.compile(
 )
 """Matches the words of a question that say nothing about its subject."""
 _MANUALS_WORD = {
+    "argument": "param",
     "chrome": "chromium",
     "computer": "machine",
     "cursor": "pointer",
@@ -64,6 +65,7 @@ _MANUALS_WORD = {
     "forgot": "lose",
     "host": "target",
     "movie": "video",
+    "parameter": "param",
     "photo": "image",
     "picture": "image",
     "stuck": "frozen",
