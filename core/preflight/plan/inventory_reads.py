@@ -4,6 +4,9 @@ Each template is rendered offline, and the inventory's answers are recorded. If 
 out to need a fact or a result, its answers are replaced by the groups and variables that it
 mentions, for every host. A task that is certain to be skipped reads only its conditions.
 
+Only these values count for the task's status, its rollout and a bundle. Among the mentions, a
+computed name stands for all groups or all variables, and ``stage`` refuses the latter.
+
 Stored digests depend on :meth:`InventoryReads.values`, so its form must not change.
 """
 

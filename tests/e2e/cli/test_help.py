@@ -55,7 +55,7 @@ BEST_SECTIONS = {
     "canary": "Roll out a change in waves: update a few machines at a time",
     "cancel": "Stop or cancel a running playbook or task",
     "creates": "Built-in modules › archive",
-    "csv": "Read hosts from a spreadsheet (CSV)",
+    "csv": "Import hosts from a spreadsheet (CSV from Excel)",
     "email": "Send alerts by chat, email or SMS",
     "encoding": "YAML rules and file encoding",
     "exit codes": "Exit codes",
@@ -100,7 +100,6 @@ BEST_SECTIONS = {
     "plugin needs sudo": "Use root privileges in a plugin (become, sudo)",
     "plugin print debug output": "Set a breakpoint, print logs or see the traceback of a plugin",
     "download logs from a machine": "Download logs and other files from machines: fetch",
-    "github actions pipeline": "Run preflight in CI",
     "task timeout": "Set a task's timeout, or retry the task until it succeeds",
     "when": "Run a task only when a condition is true",
 }
