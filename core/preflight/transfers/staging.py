@@ -190,10 +190,12 @@ async def estimate(
     files: Mapping[Part, str], old: OldFiles, lengths: Mapping[str, int], ctx: TaskContext
 ) -> Savings | None:
     """Return what :class:`Staging` would save beyond the ``lengths`` that need no upload."""
-    from preflight.transfers.delta.sender import Sender  # few runs need it
+    from preflight.transfers.arrived import Arrived  # few runs need these
+    from preflight.transfers.delta.estimate import estimate_savings
+    from preflight.transfers.delta.planner import Planner
 
     async def read(ctx: TaskContext) -> Savings | None:
-        return await Sender(files, old, folders_of(ctx), ctx).estimate(lengths)
+        return await estimate_savings(Planner(files, old, folders_of(ctx), ctx), Arrived(lengths))
 
     return await reconnecting(read, ctx)
 
@@ -425,12 +427,15 @@ class Staging:
         return kept
 
     async def _send(
-        self, folder: str, lengths: dict[str, int], meter: Meter, *, has_gzip: bool
+        self, folder: str, lengths: Mapping[str, int], meter: Meter, *, has_gzip: bool
     ) -> None:
         """Stage the files from the controller: first what the sender can build, then the rest."""
+        from preflight.transfers.arrived import Arrived  # a check does not need it
+
+        arrived = Arrived(lengths)
 
         async def upload(files: Iterable[Part]) -> None:
-            parts = _unsent(files, lengths)
+            parts = _unsent(files, arrived.lengths)
             to_gzip = set[Part]()
             if self._old and has_gzip:
                 paths = {staged: path for path, staged in self._old.moves.items()}
@@ -443,16 +448,16 @@ class Staging:
                 target = cast("StagingTarget", self._ctx.target)
                 with meter.uploading(parts):
                     await target.put_parts(folder, parts, become=self._ctx.become)
-                lengths.update({part.name: part.size for part in parts})
+                arrived.record_complete(parts)
             if to_gzip:
                 meter.expect(0)
 
         if self._sender:
-            await self._sender.build(folder, lengths)
+            await self._sender.build(folder, arrived)
             # Content that occurs twice is uploaded once, and then copied on the target.
             if duplicates := self._sender.duplicates:
                 await upload(part for part in self._files if part not in duplicates)
-                await self._sender.copy_duplicates(folder, lengths)
+                await self._sender.copy_duplicates(folder, arrived)
         await upload(self._files)
 
     async def _to_gzip(self, names: Mapping[Part, str]) -> set[Part]:

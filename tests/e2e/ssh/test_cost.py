@@ -18,7 +18,7 @@ from preflight.run.task import check_batching
 from preflight.targets.posix import lease
 from preflight.targets.ssh.connection import Channel
 from preflight.targets.ssh.shell import RemoteShell
-from preflight.transfers.delta.sender import Sender
+from preflight.transfers.delta.estimate import estimate_savings
 from tests.support.bench_peers import mixed_tasks
 from tests.support.bench_run import Usage
 from tests.support.builtin_run import run_tasks
@@ -100,8 +100,8 @@ async def test_a_login_brings_the_change_notes_without_another_script(servers, m
 
 @pytest.mark.tier("full")
 async def test_only_an_operators_check_estimates(servers, folder, tmp_path, monkeypatch):
-    estimate = mock.create_autospec(Sender.estimate, side_effect=Sender.estimate)
-    monkeypatch.setattr(Sender, "estimate", estimate)
+    estimate = mock.create_autospec(estimate_savings, side_effect=estimate_savings)
+    monkeypatch.setattr("preflight.transfers.delta.estimate.estimate_savings", estimate)
     site, host = ReviewedSite(tmp_path), host_of(servers.get())
     fields = "name", "address", "port", "username", "private_key", "known_hosts_file", "ssh_config"
     hosts = [{name: getattr(host, name) for name in fields}]

@@ -24,8 +24,9 @@ as patches too, if they have 4 MiB together. Their uploads show the speed of the
 Nothing here is trusted. ``staging.py`` uploads what ``sender.py`` has left out, verifies all
 checksums, and sends a wrong file again, whole. A stale list or an edited old file only costs time.
 
-An operator's check takes the same steps up to the patches, and estimates their payloads from
-samples. Of the files without a list it searches only media, on POSIX in coarse blocks.
+An operator's check takes the same steps up to the patches (``planner.py``), and estimates their
+payloads from samples (``estimate.py``). Of the files without a list it searches only media, on
+POSIX in coarse blocks.
 
 Lists, ranges and payloads depend on content alone, so all targets share them (``cache.py``).
 
