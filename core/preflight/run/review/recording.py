@@ -57,7 +57,7 @@ class RecordingReview(TaskReview):
         self._waits_for: set[str] = set()  # the earlier tasks that can alter what the check finds
         self._last_result = ItemResult(index=0)  # of the item that was checked last
         self._is_concluded = False  # makes ``conclude`` run only once
-        self.awaits_results = self.may_run_after_all = bool(self._forecast.awaited_results)
+        self.awaits_results = self.may_run_after_all = bool(self._forecast.inputs_wait_for)
 
     async def bind(self, ctx: TaskContext) -> None:
         inputs = self._inputs
@@ -144,7 +144,9 @@ class RecordingReview(TaskReview):
         )
 
         reads, has_failed = self._inputs.spec.reads, self._findings.has_failed
-        unsettled = [reads[key] for key in reads if has_failed or self._pending.awaited_by([key])]
+        unsettled = [
+            reads[key] for key in reads if has_failed or self._pending.results_wait_for([key])
+        ]
         if deletions := unnamed_deletions(self._inputs, unsettled, self._context.scope):
             folders = pruned_folders(self._inputs, deletions, self._pending.links)
             await self._findings.list_prunable(folders, ctx)
@@ -192,7 +194,7 @@ class RecordingReview(TaskReview):
             intent_facts=intent_facts,
             details=details,
             builds_on=pending.latest(forecast.builds_on),
-            needs=pending.latest(pending.needed_by(inputs.spec)),
+            needs=pending.latest(pending.needs(inputs.spec)),
             deletes=sorted(findings.deleted - shown),
             behind_links=findings.behind_links,
             may_delete=bool(self._waits_for and findings.effects.deletions)
