@@ -43,7 +43,6 @@ AppName = Annotated[
 _NOT_FOUND = 127
 _NO_APP = "there is no app"  # the start of both launchers' message
 _WARNING = re.compile(r"^preflight-warning: ([^\r\n]+)", re.MULTILINE)
-_CLOSED_COPY = re.compile(r"^closed a copy[^\r\n]*", re.MULTILINE)  # as release 0.6.0 says it
 _RELEASE_AFTER_FAILURE_S = 20
 
 
@@ -148,8 +147,6 @@ async def _launcher(verb: str, name: str, ctx: TaskContext) -> ExecResult:
     result = await ByRuntime(_run_launcher, "sync", "run_launcher").of(ctx)(verb, name, ctx)
     for line in _WARNING.findall(f"{result.text}\n{result.error_text}"):
         ctx.warn(script_warning(line))
-    for line in _CLOSED_COPY.findall(result.text):
-        ctx.warn(Warn.APP_OTHER_COPY.saying(line))
     return result
 
 
