@@ -327,8 +327,8 @@ class BatchRun:
             else:
                 result = self._run_item("apply", batch, index, open_handle)
             if is_first and self._ctx.has_capability(DETAILS):
-                own: list[str] = result.get("warnings", [])  # pyright: ignore[reportAssignmentType]
-                result["warnings"] = [problem, *own]
+                own = result.get("warnings")
+                result["warnings"] = [problem, *own] if isinstance(own, list) else [problem]
             self._report_unless_cancelled(index, result)
 
     def _run_each(self, batch: Batch, pending: list[int], open_handle: OpenHandle) -> None:

@@ -13,7 +13,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Sequence
 from enum import Enum
-from typing import NamedTuple
 
 import msgspec
 
@@ -43,6 +42,7 @@ from preflight.interfaces.target import UNCONFIRMED
 from preflight.warnings import Warn
 from preflight_tui.views.changes.differences import Differences
 from preflight_tui.views.changes.outlook import is_waiting
+from preflight_tui.views.results.report_groups import Report, by_cause, shared_outputs
 from preflight_tui.views.rollout.halts import OpenHalts
 from preflight_tui.views.text.reasons import explain
 from preflight_tui.views.text.sanitize import plain, plain_output
@@ -105,16 +105,6 @@ class Cause(msgspec.Struct):
         return self.texts[min(self.texts)] + (f" ({note})" if (note := self.note) else "")
 
 
-class Report(NamedTuple):
-    """One target's text for a problem, and the last lines that its task printed."""
-
-    target: str
-    text: str
-    output: tuple[str, ...]
-    complaint: str = ""
-    """The output's last complaint after the line that the text quotes."""
-
-
 class Problem(msgspec.Struct):
     """What went wrong in one of the user's tasks, or outside any if the key ``task`` is empty."""
 
@@ -171,9 +161,6 @@ class Problems:
         return [each for kind in Kind for each in found if each.kind is kind]
 
     def _causes(self, problem: Problem) -> list[Cause]:
-        # Most runs have no problem.
-        from preflight_tui.views.results.report_groups import by_cause, shared_outputs
-
         names = self._differences.own_names
         is_about_login = problem.kind in (Kind.OFFLINE, Kind.NO_LOGIN)
         return [

@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import NamedTuple
 
-from preflight.grouping.causes import common_text, group_by_cause
 from preflight.grouping.own_names import OwnNames
 
-if TYPE_CHECKING:
-    from preflight_tui.views.results.problems import Report
-
 _LATER = "; later: "
+
+
+class Report(NamedTuple):
+    """One target's text for a problem, and the last lines that its task printed."""
+
+    target: str
+    text: str
+    output: tuple[str, ...]
+    complaint: str = ""
+    """The output's last complaint after the line that the text quotes."""
 
 
 def by_cause(
@@ -22,6 +28,8 @@ def by_cause(
     An error may quote a line that the command tolerated. So a group is divided if its commands
     went on to different complaints, and its texts then name these.
     """
+    from preflight.grouping.causes import group_by_cause  # most runs have no problem
+
     errors = [(report.target, report.text) for report in reports]
     groups: list[list[Report]] = []
     for indexes in group_by_cause(errors, names, is_about_login=is_about_login):
@@ -48,6 +56,8 @@ def _with_complaint(report: Report) -> Report:
 
 def shared_outputs(reports: Sequence[Report], names: OwnNames) -> dict[tuple[str, ...], list[str]]:
     """Pair each distinct output with its targets. It has "…" where only incidentals differ."""
+    from preflight.grouping.causes import common_text, group_by_cause
+
     printed = [report for report in reports if report.output]
     texts = [(report.target, "\n".join(report.output)) for report in printed]
     outputs: dict[tuple[str, ...], list[str]] = {}
