@@ -851,13 +851,12 @@ class RunFinished(Event, frozen=True, kw_only=True, tag="run_finished"):
     no_login: int = 0
     has_edits: bool = False
     partly_applied: int = 0
+    error: str = ""
 
     @property
     def has_changes(self) -> bool:
         """Whether a task has changed a target, at least in part, or would in a dry run."""
         return bool(self.tasks.changed or self.partly_applied)
-
-    error: str = ""
 
 
 class Capabilities(msgspec.Struct, frozen=True, kw_only=True):

@@ -160,7 +160,6 @@ from preflight.transfers.content import (
 from preflight.transfers.digests import known_digest, remember_digest
 from preflight.transfers.listed_files import ListedFile
 from preflight.transfers.reconnecting import reconnecting
-from preflight.transfers.saved_source import rereading
 from preflight.transfers.staging import (
     disk_bytes,
     estimate_file,
@@ -346,6 +345,8 @@ class FileModule(StateModule[DesiredFile, PathState]):
         source, apply = args.get("src"), partial(super().apply, args)
         if not isinstance(source, str) or is_absent(args):
             return await apply(ctx)
+        from preflight.transfers.saved_source import rereading
+
         return await rereading(source, apply, partial(self._apply_again, args), ctx)
 
     async def _apply_again(self, args: Args, ctx: TaskContext) -> ApplyResult:

@@ -15,5 +15,7 @@ def test_advice_stays_only_where_its_param_can_be_set(advice):
 
 
 def test_file_edited_on_a_kiosk_belongs_in_the_source():
-    warning = saving_warning("move", ["a.html"], "/site.saved", replaces=False, can_keep=False)
+    warning = saving_warning(
+        "move", ["a.html"], "/site.saved", replaces=False, can_keep=False, is_first=False
+    )
     assert warning.text.endswith("; copy into the source those that should stay")
