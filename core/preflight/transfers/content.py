@@ -220,6 +220,7 @@ async def _put_plain(
         await expect_unwritten([listed])  # the transport notices later writes
     is_notable = ctx.is_remote and content.path is not None
     try:
+        # A small file takes longer to compress than to send, unless the bandwidth is limited.
         if ctx.is_remote and (content.size > MAX_SHOWN_BYTES or ctx.transfers.is_limited):
             source = await run_briefly(partial(_open_to_compress, content, ctx.transfers.sources))
         else:
