@@ -55,13 +55,13 @@ INSTEAD_IN_MESSAGES = {
 
 KEPT_MESSAGES = {
     "core/preflight/events/from_text/failures.py": ["put the module beside"],
+    "core/preflight/events/from_text/messages.py": ["go back on purpose with --", "a slow link"],
     "core/preflight/modules/screen.py": ["the picture changed", "picture moves", "shows a picture"],
     "core/preflight/modules/windows/registry.py": ["until the account has signed in"],
     "core/preflight/plugins/discovery.py": ["beside the executable", "beside the link"],
     "core/preflight/plugins/failures.py": ["beside the plugin"],
     "core/preflight/plugins/verify/requirements.py": ["answer alike"],
     "preflight_tui/demo/site.py": ["beside the executable"],
-    "preflight_tui/views/text/console_advice.py": ["go back on purpose with --", "a slow link"],
 }
 """Old words that must stay: in the result of a check, in a JSON value, or in text that we parse."""
 
