@@ -70,7 +70,7 @@ def describe_violations(
     args: Mapping[str, object], kind: type[msgspec.Struct], *, templates: bool
 ) -> str:
     """Describe how the params violate ``kind``; ``templates`` allows unrendered values."""
-    errors = violations(dict(args), kind, templates=templates)
+    errors = violations(omit_none(dict(args), kind), kind, templates=templates)
     return "; ".join(
         f"{json_pointer(error.path)[1:]} {error.message}".strip()
         + (_JSON_HINT if error.needs_text else "")

@@ -173,6 +173,8 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     """POSIX only: the group's name or ID."""
 
     def __post_init__(self) -> None:
+        # The mode comes first, because validation stops at a rule that reads an unrendered param.
+        parse_mode(self.mode)
         if self.dest.endswith(("/", "\\")):
             raise ValueError(f"dest {self.dest!r} names a folder: add the file name")
         for name, value in self.download.headers:
@@ -180,7 +182,6 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
                 raise ValueError(f"{name!r} is not a valid header name")
             if not (value.isascii() and value.isprintable()):
                 raise ValueError(f"the header {name} must be one line of ASCII text")
-        parse_mode(self.mode)
 
     @property
     def sha256(self) -> str:

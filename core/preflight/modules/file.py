@@ -226,6 +226,8 @@ class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     before the file is replaced, such as `[visudo, -cf, "%s"]`."""
 
     def __post_init__(self) -> None:
+        # The mode comes first, because validation stops at a rule that reads an unrendered param.
+        parse_mode(self.mode)
         validate_access(self.access, only=self.only_access)
         sources = [name for name in _SOURCES if getattr(self, name) is not None]
         if len(sources) > 1 and self.content == "":  # a template's way to leave it out
@@ -233,7 +235,6 @@ class FileParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
         if len(sources) > 1:
             raise ValueError(f"{' and '.join(sources)} are mutually exclusive: remove one")
         check_validator(self.validate)
-        parse_mode(self.mode)
 
 
 class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):

@@ -151,6 +151,11 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     """POSIX only: the group of all files and subfolders, and of `dest` if it is created."""
 
     def __post_init__(self) -> None:
+        # The mode comes first, because validation stops at a rule that reads an unrendered param.
+        if isinstance(mode := parse_mode(self.mode), RelativeMode):
+            problem = f"mode {mode.text} is relative, but sync gives all files the same mode"
+            fix = f'write the whole mode, such as "{mode.applied_to(0o644):04o}"'
+            raise ValueError(f"{problem}: {fix}")
         if (self.src is None) == (self.remote_src is None):
             raise ValueError("set either src (on the controller) or remote_src (on the target)")
         if self.build:
@@ -159,10 +164,6 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             expect_absolute(self.dest)
         if any("\n" in path for path in (self.dest, self.remote_src or "")):
             raise ValueError("dest and remote_src cannot contain a line break")
-        if isinstance(mode := parse_mode(self.mode), RelativeMode):
-            problem = f"mode {mode.text} is relative, but sync gives all files the same mode"
-            fix = f'write the whole mode, such as "{mode.applied_to(0o644):04o}"'
-            raise ValueError(f"{problem}: {fix}")
 
 
 class JoinedSyncParams(SyncParams, frozen=True, kw_only=True):
