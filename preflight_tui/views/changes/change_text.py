@@ -154,7 +154,7 @@ class ChangeText:
                 preview = outlook_lines(
                     group.changes, group.outlook, self._differences.name_of, whole_digests=True
                 )
-                lines += _indented(preview)
+                lines += self._waiting_items(group) + _indented(preview)
         return lines
 
     def _in_short(self, task: UserTask) -> list[Parts]:
@@ -209,8 +209,12 @@ class ChangeText:
             lines += _indented([[(line, "")] for line in detail_lines(outlook)])
         elif outlook.details and group.has_no_diff:
             layout.is_shortened = True
-        lines += self._step_diffs(task, group, outlook)
+        lines += self._waiting_items(group) + self._step_diffs(task, group, outlook)
         return lines + _indented(preview_lines([], outlook))
+
+    def _waiting_items(self, group: Difference) -> list[Parts]:
+        note = group.waiting_items
+        return self._layout.wrap(one_line(note), "changed") if note else []
 
     def _step_diffs(self, task: UserTask, group: Difference, outlook: Outlook) -> list[Parts]:
         """Show the diffs of a step's first few paths, and count the others."""

@@ -46,7 +46,7 @@ from preflight.grouping.own_names import OwnNames
 from preflight.plan.review import Review
 from preflight.plan.review_formats import VERSION
 from preflight_tui.views.changes.diff import may_omit_deletions
-from preflight_tui.views.changes.outlook import deleted_paths, is_waiting
+from preflight_tui.views.changes.outlook import deleted_paths, is_waiting, waiting_text
 from preflight_tui.views.tasks.task_keys import builtin_action_of, enclosing_actions
 
 
@@ -88,6 +88,13 @@ class Difference(msgspec.Struct, kw_only=True):
     @property
     def may_delete(self) -> bool:
         return bool(self.deletions or self.outlook.may_delete)
+
+    @property
+    def waiting_items(self) -> str:
+        """A note for a loop in which some items would change and others wait, or else ""."""
+        if not (self.is_change and self.error_so_far):
+            return ""
+        return f"some items {waiting_text(self.error_so_far.splitlines()[0])}"
 
     @property
     def is_command(self) -> bool:

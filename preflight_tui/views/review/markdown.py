@@ -246,6 +246,8 @@ def _group_lines(group: Difference, name_of: NameOf, limits: _Limits) -> Iterato
             yield f"waits: {escape(one_line(waiting_text(group.error_so_far)))}"
         elif group.message:
             yield limits.block([one_line(group.message)])
+    elif group.waiting_items:
+        yield f"{escape(one_line(group.waiting_items))}\n"
     for error in group.errors[: limits.lines]:
         yield f"**error**, ignored: {escape(one_line(error))}\n"
     if details := detail_lines(group.outlook):

@@ -55,6 +55,7 @@ class LoopReporter:
         self._needs_restart: dict[int, bool | None] = {}
         self._first_failure: tuple[int, PreflightError] | None = None
         self._first_refusal: tuple[int, ReviewError] | None = None
+        self._waiting_for_changes: set[int] = set()  # ignored items that have not failed
         self._cannot_tell = False
         self._has_failed = False
         self._last_progress = 0.0
@@ -168,7 +169,12 @@ class LoopReporter:
     def _summary(self) -> str:
         """Return the number of items per status, as text."""
         dry_run = self._ctx.dry_run
-        counts = Counter(status_word(status, dry_run=dry_run) for status in self.statuses)
+        counts = Counter(
+            "waiting"
+            if index in self._waiting_for_changes
+            else status_word(status, dry_run=dry_run)
+            for index, status in enumerate(self.statuses)
+        )
         return ", ".join(f"{count} {status}" for status, count in counts.items()) or "no items"
 
     def _introduce_item(self, index: int) -> str:
@@ -210,6 +216,8 @@ class LoopReporter:
             self._first_failure = index, exc
         self._has_failed |= status == "failed"
         so_far = exc.cause.message if isinstance(exc, WaitingError) else None
+        if so_far is not None or exc.reason is Reason.UNKNOWN_VALUE:
+            self._waiting_for_changes.add(index)
         self._finish_item(
             index,
             status,
