@@ -227,13 +227,6 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         known = named | {plan.host.name for plan in self.plans}
         return [host for host in self.project.hosts if host.name not in known]
 
-    def broken_but_left_out(self) -> set[str]:
-        """Return the targets that a rollout would begin with, had they been selected."""
-        others = {host.name for host in self.project.hosts} - {
-            plan.host.name for plan in self.plans
-        }
-        return self._to_resume([*others])
-
     def halted_at(self) -> list[str]:
         """Return the targets at which a recorded rollout has stopped."""
         if self.request.bundle or self.request.health != "auto":

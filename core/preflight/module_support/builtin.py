@@ -85,8 +85,6 @@ class Builtin(NamedTuple):
 
     A command module returns just its command line.
     """
-    sh_script_param: str = ""
-    """The param whose text runs in ``sh``, or in the program that its ``#!`` line names."""
     time_zone_param: str = ""
     """The param with which it sets the machine's time zone, if it does."""
     public_content: Callable[[Args], Args] | None = None

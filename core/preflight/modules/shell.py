@@ -737,6 +737,5 @@ BUILTIN = Builtin(
     trial=_trial,
     creates_files=True,
     is_command=True,
-    sh_script_param="script",
     always_changes=_always_changes,
 )

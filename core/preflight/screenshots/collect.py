@@ -108,12 +108,11 @@ async def take_screenshots(
     *,
     concurrency: int,
     within_s: float,
-    retry_blocked: bool = True,
     has_own_timeout: bool = False,
 ) -> list[Screenshot]:
     """Capture each host within ``within_s``, and save each result as it arrives."""
     gallery.create()
-    camera = Camera(gallery, retry_blocked=retry_blocked, has_own_timeout=has_own_timeout)
+    camera = Camera(gallery, retry_blocked=True, has_own_timeout=has_own_timeout)
     last_seen = LastSeenRecorder(project.folder)
     slots = asyncio.Semaphore(concurrency)
 

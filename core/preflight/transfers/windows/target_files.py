@@ -36,11 +36,9 @@ class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
     rights: dict[str, tuple[int, int]] = {}
 
 
-async def inspect_file(
-    path: str, sha256: str, ctx: TaskContext, known: tuple[str, str] | None = None
-) -> PathState:
-    """Inspect ``path``, and its content if ``sha256`` is expected and ``known`` is outdated."""
-    return parse_inspection(path, await ctx.call(*inspection_of(path, sha256, known)), ctx)
+async def inspect_file(path: str, sha256: str, ctx: TaskContext) -> PathState:
+    """Inspect ``path``, and its content if ``sha256`` is expected."""
+    return parse_inspection(path, await ctx.call(*inspection_of(path, sha256)), ctx)
 
 
 def inspection_of(
