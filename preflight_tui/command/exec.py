@@ -27,7 +27,7 @@ from preflight_tui.command.shared.flags import (
 )
 
 if TYPE_CHECKING:
-    from preflight.engine import Engine
+    from preflight.engine.lifecycle import Engine
 
 _UNREAD_STDIN = (
     "standard input is not passed to the command, which reads nothing: send data with a 'file' "

@@ -44,7 +44,7 @@ RunControl.cancel = cancel
 # This one keeps the signal handlers installed, however late a signal arrives.
 HOLD_SHUTDOWN = """
 import asyncio, os
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 
 async def shut_down(engine, *exc, shut_down_now=Engine.__aexit__):
     while not os.path.exists("released"):

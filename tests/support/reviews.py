@@ -4,7 +4,7 @@ import json
 
 import msgspec
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import prepare
 from preflight.events import PlanRefused, TaskFinished
 from preflight.plan.review import Review

@@ -17,31 +17,3 @@
 
 :mod:`.queries` loads the same parts for the commands that do not start a run.
 """
-
-from __future__ import annotations
-
-from importlib import import_module
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from preflight.engine.lifecycle import Engine
-    from preflight.engine.preparation import Prepared, prepare
-    from preflight.engine.run_config import ModuleSet
-    from preflight.records.run_folders import new_run_id
-
-__all__ = ["Engine", "ModuleSet", "Prepared", "new_run_id", "prepare"]
-
-# Imported on first use, so that commands such as `validate` do not load the runner.
-_LAZY_EXPORTS = {
-    "Engine": "preflight.engine.lifecycle",
-    "ModuleSet": "preflight.engine.run_config",
-    "Prepared": "preflight.engine.preparation",
-    "new_run_id": "preflight.records.run_folders",
-    "prepare": "preflight.engine.preparation",
-}
-
-
-def __getattr__(name: str) -> object:
-    if name not in _LAZY_EXPORTS:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return getattr(import_module(_LAZY_EXPORTS[name]), name)

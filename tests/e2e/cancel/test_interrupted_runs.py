@@ -21,7 +21,7 @@ PLAYBOOKS = [("site.yml", "site.yml"), ("site.yml", "all.yml"), ("all.yml", "sit
 # Runs inside the command. The delay lets the signal land in the middle of an operation.
 INTERRUPT = """
 import os, signal, threading
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 
 def interrupt(event):
     if event.seq == {seq} and {delay_s}:

@@ -6,7 +6,7 @@ from tests.support.site import Site, sh
 NOT_STARTED = "nothing is run on this machine, because a later task has an error"
 CANCEL_SECOND_DURING_FIRST = """
 import asyncio, pathlib
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.events import TaskStarted
 
 def cancel(engine):

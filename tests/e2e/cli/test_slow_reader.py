@@ -101,7 +101,7 @@ def test_signal_after_the_run_stops_waiting_for_the_reader(tmp_path: Path) -> No
 def test_signal_during_engine_shutdown_stops_waiting_for_the_reader(tmp_path: Path) -> None:
     program = """if True:
         import asyncio, signal
-        from preflight.engine import Engine
+        from preflight.engine.lifecycle import Engine
         from preflight_tui.__main__ import main
         close = Engine.__aexit__
         async def close_after_signal(*args):

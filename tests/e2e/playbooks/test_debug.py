@@ -18,7 +18,7 @@ APPLY = ["apply", "site.yml", "--secret-var", f"pin={SECRET}"]
 MAIN = "from preflight_tui.__main__ import main_headless; main_headless()"
 LEAKY_ENGINE = f"""
 import logging
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 
 async def run(self):
     secret = {SECRET!r}

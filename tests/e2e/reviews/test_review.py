@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import prepare
 from preflight.events import PlanRefused, TaskFinished
 from preflight.request import Request

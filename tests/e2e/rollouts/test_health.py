@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.engine.workers.remote_run import RemoteTargetRun
 from preflight.request import Request
 from preflight.run.target.target_run import TargetRun

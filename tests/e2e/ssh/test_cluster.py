@@ -14,7 +14,8 @@ import psutil
 import pyrage
 import pytest
 
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.engine.workers import exposure, messages
 from preflight.engine.workers.cluster import ClusterChannel, connect, start_workers
 from preflight.engine.workers.messages import WorkerSetup

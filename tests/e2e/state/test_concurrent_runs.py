@@ -15,8 +15,9 @@ from typing import Any
 
 import pytest
 
-from preflight.engine import Engine, prepare
 from preflight.engine.concurrent_runs import find_active_runs
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.events import Diagnostic, Event, RunFinished, TargetStarted
 from preflight.project.rollout import RolloutOptions

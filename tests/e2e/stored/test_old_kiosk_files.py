@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from preflight.engine import prepare
+from preflight.engine.preparation import prepare
 from preflight.plan.offline import OfflineRenderer
 from preflight.request import Request
 

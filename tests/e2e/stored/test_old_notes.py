@@ -16,9 +16,9 @@ from pathlib import Path
 
 import pytest
 
-from preflight.engine import prepare
 from preflight.engine.asked_checks import digest_checks, read_asked
 from preflight.engine.concurrent_runs import find_active_runs
+from preflight.engine.preparation import prepare
 from preflight.request import Request
 from preflight.run.link.protocol import SOCKET_NAME
 from tests.support.folders import write_tree

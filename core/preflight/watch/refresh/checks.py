@@ -12,7 +12,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.records.run_folders import REFRESH_PREFIX, is_pass, mark_as_pass, runs_folder
 from preflight.run.link.protocol import is_listening
 from preflight.watch.applies import Applies

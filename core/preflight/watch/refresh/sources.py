@@ -10,8 +10,8 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from preflight import debug_log
-from preflight.engine import Engine
 from preflight.engine.asked_checks import digest_checks, read_asked, save_asked
+from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import Prepared, plan_request
 from preflight.errors import ConfigError
 from preflight.plugins.discovery import PluginSearch

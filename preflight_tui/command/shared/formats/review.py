@@ -27,7 +27,7 @@ from preflight_tui.views.results.warnings import Warnings
 from preflight_tui.views.review.markdown import escape, markdown
 
 if TYPE_CHECKING:
-    from preflight.engine import Engine
+    from preflight.engine.lifecycle import Engine
 
 
 def markdown_sink(out: TextIO, *, in_full: bool = False) -> Sink:

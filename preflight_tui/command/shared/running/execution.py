@@ -13,7 +13,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import Prepared
 from preflight.errors import EXIT_CANCELLED, EXIT_FAILED
 from preflight.events import Event, TaskOutput

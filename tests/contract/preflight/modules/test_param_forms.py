@@ -14,7 +14,9 @@ import msgspec
 import pyrage
 import pytest
 
-from preflight.engine import Engine, ModuleSet, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
+from preflight.engine.run_config import ModuleSet
 from preflight.errors import PreflightError
 from preflight.events import TaskFinished
 from preflight.interfaces.module import CheckResult, Requirements

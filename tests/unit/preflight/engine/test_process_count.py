@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from preflight.engine import prepare
+from preflight.engine.preparation import prepare
 from preflight.engine.process_count import process_count
 from preflight.request import Request
 from tests.support import forced_workers

@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.errors import ConfigError
 from preflight.records.run_folders import create_run_folder
 from preflight_tui.command.exec import save_playbook

@@ -6,7 +6,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.errors import ErrorParts
 from preflight.events import HealthChecked, ItemFinished, TaskFinished, decode, encode
 from preflight.events.bus import Bus

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from preflight.engine import prepare
+from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.project.inventory.loader import find_project, select
 from preflight.request import Request

@@ -6,7 +6,8 @@ import shutil
 import pyrage
 import pytest
 
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.events.masking import MASK
 from preflight.request import Request

@@ -7,7 +7,8 @@ import pyrage
 import pytest
 
 from preflight import debug_log
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.events.masking import MASK
 from preflight.request import Request
 from preflight.secrets.whole_playbook import mask_playbook_secrets

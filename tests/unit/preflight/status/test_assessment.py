@@ -5,7 +5,8 @@ import json
 import pytest
 from msgspec.structs import replace
 
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.events import Counts, TargetFinished, encode
 from preflight.history.target_history import summary_path
 from preflight.plugins.discovery import PluginSearch

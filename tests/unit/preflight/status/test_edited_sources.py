@@ -5,7 +5,8 @@ import tarfile
 
 import pytest
 
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.events import ItemFinished, TaskFinished, TaskStarted
 from preflight.request import Request
 from preflight.status.state_diff import diff_states

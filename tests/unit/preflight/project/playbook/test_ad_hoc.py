@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.engine import prepare
+from preflight.engine.preparation import prepare
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook
 from preflight.request import Request
 

@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import prepare
 from preflight.project.playbook.model import TaskSpec
 from preflight.request import Request

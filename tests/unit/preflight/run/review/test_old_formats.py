@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from preflight.engine import prepare
+from preflight.engine.preparation import prepare
 from preflight.plan.review import Review
 from preflight.plan.review_formats import version_2_definition
 from preflight.request import Request

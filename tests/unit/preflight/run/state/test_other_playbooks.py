@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import prepare
 from preflight.events import Diagnostic, TaskFinished
 from preflight.request import Request

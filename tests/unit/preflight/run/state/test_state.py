@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from preflight.engine import Engine
+from preflight.engine.lifecycle import Engine
 from preflight.engine.preparation import prepare
 from preflight.errors import ConfigError
 from preflight.events import Diagnostic

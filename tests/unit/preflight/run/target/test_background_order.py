@@ -2,7 +2,8 @@
 
 import pytest
 
-from preflight.engine import Engine, prepare
+from preflight.engine.lifecycle import Engine
+from preflight.engine.preparation import prepare
 from preflight.plugins.discovery import PluginSearch
 from preflight.project.inventory.loader import find_project
 from preflight.records.run_folders import list_runs
