@@ -317,11 +317,7 @@ def _refuse_bad_plugin_params(
     that may not run gets a warning instead, since its bundle can still succeed.
     """
     for plan, machine in zip(prepared.plans, machines, strict=True):
-        tasks = [
-            task
-            for task in plan.all_tasks
-            if task.module in config.plugins and task.key not in plan.skipped_by_tag
-        ]
+        tasks = [task for task in plan.tasks_of_run if task.module in config.plugins]
         names = sorted({task.module for task in tasks})
         staged = {name: config.plugins[name](machine) for name in names}
         handshakes = {name: each.handshake for name, each in staged.items() if each.handshake}

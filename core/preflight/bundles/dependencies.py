@@ -147,9 +147,8 @@ class Dependencies:
         self.inventory_reads = InventoryReads(plan.vars, target, platform)
         self._renderer = OfflineRenderer(plan.vars, target, os=platform)
         self._defaults = OfflineRenderer(plan.vars, target, use_defaults=True)
-        for task in plan.all_tasks:
-            if task.key not in plan.skipped_by_tag:
-                self._scan_task(task, sources.get(task.module))
+        for task in plan.tasks_of_run:
+            self._scan_task(task, sources.get(task.module))
 
     def _noting_secrets(self, rendered: Rendered) -> Rendered:
         """Add the secrets that were read for ``rendered``, and return it."""

@@ -107,9 +107,7 @@ def stage(
     """
     # A task with the tag never is here only on request, which must still hold on the machine.
     tasks = [
-        replace(task, tags=[tag for tag in task.tags if tag != NEVER])
-        for task in plan.all_tasks
-        if task.key not in plan.skipped_by_tag
+        replace(task, tags=[tag for tag in task.tags if tag != NEVER]) for task in plan.tasks_of_run
     ]
     modules = sorted({task.module for task in tasks})
     playbook = Path(os.path.abspath(config.playbook.path))

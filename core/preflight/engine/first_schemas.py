@@ -99,7 +99,7 @@ def _task_after_a_change(prepared: Prepared, plugin: str) -> TaskSpec | None:
         return None
 
     def begins_with_plugin(plan: TargetPlan) -> bool:
-        first = next((task for task in plan.all_tasks if task.key not in plan.skipped_by_tag), None)
+        first = next(iter(plan.tasks_of_run), None)
         if first is None or first.module != plugin or first.background:
             return False
         return is_certain_to_run(first, OfflineRenderer(plan.vars))
@@ -113,8 +113,8 @@ def certain_tasks(plans: Sequence[TargetPlan], plugins: Collection[str]) -> list
     found: dict[str, TaskSpec] = {}
     for plan in plans:
         renderer = OfflineRenderer(plan.vars)
-        for task in plan.all_tasks:
-            is_new = task.key not in found and task.key not in plan.skipped_by_tag
+        for task in plan.tasks_of_run:
+            is_new = task.key not in found
             if task.module in plugins and is_new and is_certain_to_run(task, renderer):
                 found[task.key] = task
     return list(found.values())

@@ -37,7 +37,7 @@ def process_count(prepared: Prepared, *, may_choose: bool) -> int:
 
 def count_for_size(prepared: Prepared) -> int:
     """Return a worker for every 500 tasks, as far as there are cores and targets for them."""
-    wanted = sum(len(_selected_tasks(plan)) for plan in prepared.plans) // TASKS_PER_WORKER
+    wanted = sum(len(plan.tasks_of_run) for plan in prepared.plans) // TASKS_PER_WORKER
     if wanted <= 1:
         return 1
     from preflight.system.cores import usable_cores  # a small run does without the import
@@ -47,18 +47,14 @@ def count_for_size(prepared: Prepared) -> int:
     return min(wanted, usable_cores(), MAX_WORKERS, targets, concurrency)
 
 
-def _selected_tasks(plan: TargetPlan) -> list[TaskSpec]:
-    return [task for task in plan.all_tasks if task.key not in plan.skipped_by_tag]
-
-
 def _shares_work(prepared: Prepared) -> bool:
     """Return whether each worker would repeat a download or an installation on the controller."""
-    tasks = {task.key: task for plan in prepared.plans for task in _selected_tasks(plan)}
+    tasks = {task.key: task for plan in prepared.plans for task in plan.tasks_of_run}
     sharing = {key for key, task in tasks.items() if _task_shares_work(task, prepared.discovery)}
     return any(
         task.key in sharing and _may_run(task, plan)
         for plan in prepared.plans
-        for task in _selected_tasks(plan)
+        for task in plan.tasks_of_run
     )
 
 

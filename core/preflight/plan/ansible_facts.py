@@ -20,8 +20,8 @@ _OF_ACCOUNT = ("user_id", "user_dir")
 def wanted_facts(plan: TargetPlan, playbook: Path) -> frozenset[str]:
     """Return the facts that a target's tasks, variables and template files may read."""
     wanted = set(plan.ansible_facts)
-    for task in plan.all_tasks:
-        if "content_template" not in task.params or task.key in plan.skipped_by_tag:
+    for task in plan.tasks_of_run:
+        if "content_template" not in task.params:
             continue
         for name in _template_names(task, plan):
             if name is None:

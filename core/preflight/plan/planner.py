@@ -111,10 +111,14 @@ class TargetPlan(msgspec.Struct, frozen=True, kw_only=True):
         return [*self.tasks, *self.health] if self.health else self.tasks
 
     @property
+    def tasks_of_run(self) -> list[TaskSpec]:
+        """The tasks and the health checks, without those that the tags exclude."""
+        return [task for task in self.all_tasks if task.key not in self.skipped_by_tag]
+
+    @property
     def selected_tasks(self) -> list[TaskSpec]:
         """The tasks that the tags select, and the health checks that an apply would evaluate."""
-        selected = (task for task in self.all_tasks if task.key not in self.skipped_by_tag)
-        return [*selected, *self.health_of_apply]
+        return [*self.tasks_of_run, *self.health_of_apply]
 
 
 def plan(

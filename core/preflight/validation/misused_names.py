@@ -41,7 +41,6 @@ from preflight.project.variables import OVERRIDE_FORMS
 from preflight.templating.scope import LOOP_NAMES
 from preflight.templating.template import has_template
 from preflight.validation.ansible_become import is_become_variable
-from preflight.validation.selected import selected_tasks
 from preflight.warnings import NamedWarning, Warn
 
 _GROUPS = re.compile(r"target\W+groups|group_names")
@@ -120,7 +119,7 @@ def overridden_import_vars(
                     reported.add((first.path, name))
                     message = f"vars.{name}: the value in {later.path.name} wins here too"
                     hint = "rename one, or set it in the importing playbook"
-                    is_clash = _file_reads(first.path, name, playbook, selected_tasks(plan), plan)
+                    is_clash = _file_reads(first.path, name, playbook, plan.tasks_of_run, plan)
                     is_clash &= _file_reads(later.path, name, playbook, plan.all_tasks, plan)
                     problem = Problem(f"{message}: {hint}", file=str(first.path))
                     yield Warn.HIDDEN_VARIABLE.about(problem, is_advisory=not is_clash)
@@ -236,7 +235,7 @@ def _hides(action: Action, name: str, plan: TargetPlan) -> bool:
     value, default = plan.vars[name], action.inputs.defaults[name]
     with suppress(ValueError):  # -e gives text, which a typed input would convert
         value, default = action.inputs.coerce(name, value), action.inputs.coerce(name, default)
-    running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
+    running = plan.tasks_of_run
     return value != default and any(task.key.startswith(f"{action.key}/") for task in running)
 
 

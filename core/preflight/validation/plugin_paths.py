@@ -38,11 +38,7 @@ def undeclared_paths(
     seen: set[tuple[str, str]] = set()  # most targets have the same params
     for plan in plans:
         renderer = OfflineRenderer(plan.vars)
-        tasks = [
-            task
-            for task in plan.all_tasks
-            if task.module == plugin.name and task.key not in plan.skipped_by_tag
-        ]
+        tasks = [task for task in plan.tasks_of_run if task.module == plugin.name]
         for task in tasks:
             for params in _certain_params(task, renderer):
                 if (identity := (task.key, repr(params))) in seen:

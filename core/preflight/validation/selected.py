@@ -7,14 +7,9 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import Playbook, TaskSpec
+from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.used_vars import reads_variable
 from preflight.warnings import NamedWarning
-
-
-def selected_tasks(plan: TargetPlan) -> list[TaskSpec]:
-    """Return a target's tasks and health checks, without those that the tags exclude."""
-    return [task for task in plan.all_tasks if task.key not in plan.skipped_by_tag]
 
 
 def about_variable(
@@ -29,7 +24,7 @@ def about_variable(
     using = (plan for plan in plans if isinstance(value, dict) or plan.vars.get(name) == value)
 
     def is_read(plan: TargetPlan) -> bool:
-        tasks = [task for task in selected_tasks(plan) if warning.name not in task.ignored_warnings]
+        tasks = [task for task in plan.tasks_of_run if warning.name not in task.ignored_warnings]
         return reads_variable(replace(playbook, tasks=tasks), plan.vars, name)
 
     located = playbook.warning(warning, key)

@@ -406,9 +406,7 @@ def _runtime(host: Host) -> str:
 
 def _not_skipped(plans: Sequence[TargetPlan]) -> set[str]:
     """Return the keys of the tasks that the tags select for at least one target."""
-    return {
-        task.key for plan in plans for task in plan.all_tasks if task.key not in plan.skipped_by_tag
-    }
+    return {task.key for plan in plans for task in plan.tasks_of_run}
 
 
 def _is_unconditional(task: TaskSpec) -> bool:

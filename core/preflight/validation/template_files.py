@@ -52,7 +52,7 @@ def template_files(playbook: Playbook, plans: Sequence[TargetPlan]) -> TemplateF
     files = {task.key: _read([(task, False)], playbook) for task in tasks}
     if named:
         renderer = OfflineRenderer.shared_by(plans)
-        running = {t.key for p in plans for t in p.all_tasks if t.key not in p.skipped_by_tag}
+        running = {task.key for plan in plans for task in plan.tasks_of_run}
         for key in running & named.keys():
             items = source_items(named[key], [_PARAM], renderer)
             files[key] = _read([(item.task, not item.is_certain) for item in items], playbook)

@@ -167,7 +167,7 @@ def _find_undefined_uses(
             continue
 
         # An action is checked once, together with the last of its tasks that the tags select.
-        running = (task for task in plan.all_tasks if task.key not in plan.skipped_by_tag)
+        running = plan.tasks_of_run
         task_of_step = {step.key: task for task in running for step in (task, *task.actions)}
         for key, task in task_of_step.items():
             defined = visible[scope_of_step[key]]
@@ -370,7 +370,7 @@ def _items_in_names(
 
 def _certainly_starts(task: TaskSpec, plan: TargetPlan) -> bool:
     """Return whether a loop starts. Its own ``when`` is evaluated later, for each item."""
-    if task.key in plan.skipped_by_tag or all(task.key != each.key for each in plan.all_tasks):
+    if all(task.key != each.key for each in plan.tasks_of_run):
         return False
     renderer = OfflineRenderer(plan.vars, plan.names())
     runs = renderer.runs(replace(task, when=None), renderer.root)
@@ -510,7 +510,7 @@ def _hidden_by_role(
     task: TaskSpec, texts: Sequence[Text], plan: TargetPlan, files: TemplateFiles
 ) -> set[tuple[str, str]]:
     """Return each variable of a role that a task reads, with a name of Ansible in its value."""
-    if task.key in plan.skipped_by_tag or all(task.key != each.key for each in plan.all_tasks):
+    if all(task.key != each.key for each in plan.tasks_of_run):
         return set()
     found = {
         (variable, name)
