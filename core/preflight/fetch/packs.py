@@ -11,14 +11,13 @@ import re
 import secrets
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
-from importlib import resources
 from typing import cast
 
 import msgspec
 
 from preflight.errors import TargetError
 from preflight.fetch.listing import RemoteFile
-from preflight.interfaces.target import Become, Script, ScriptTarget, Target
+from preflight.interfaces.target import Become, ScriptTarget, Target
 
 _MAX_FILE_BYTES = 256 * 1024
 _MAX_PACK_BYTES = 2 * 1024 * 1024
@@ -130,7 +129,10 @@ async def _read_posix(
 
 
 async def _read_windows(target: ScriptTarget, files: Sequence[RemoteFile]) -> list[bytes | None]:
-    text = (resources.files("preflight.fetch") / "read-files.ps1").read_text(encoding="ascii")
-    params = {"files": [{"path": file.path, "size": file.size} for file in files]}
-    reply = await target.call(Script(name="read-files", text=text), params)
+    from preflight.transfers.windows.scripted import script
+
+    # One byte more than the listed size shows whether a file has grown.
+    limits = [{"name": file.path, "limit": file.size + 1} for file in files]
+    params = {"root": "", "files": limits, "follows_links": True}
+    reply = await target.call(script("contents-check"), params)
     return msgspec.convert(reply, _WindowsReply).contents

@@ -1,4 +1,5 @@
-# Report the first bytes of files in a folder, up to each file's limit. A file that cannot be read has no content.
+# Report the first bytes of files, up to each file's limit. A file that cannot be read has no content.
+# Neither has a link, unless follows_links is set. The names are paths if root is empty.
 param([psobject]$Params)
 $ErrorActionPreference = 'Stop'
 
@@ -7,7 +8,7 @@ foreach ($file in $Params.files) {
     $content = $null
     try {
         $path = [IO.Path]::Combine($Params.root, $file.name)
-        if (-not ([IO.File]::GetAttributes($path) -band [IO.FileAttributes]::ReparsePoint)) {
+        if ($Params.follows_links -or -not ([IO.File]::GetAttributes($path) -band [IO.FileAttributes]::ReparsePoint)) {
             # Another program may be writing to it.
             $stream = [IO.File]::Open($path, 'Open', 'Read', 'ReadWrite, Delete')
             try {
