@@ -11,6 +11,7 @@ mirrors. Commands do not count: sparing the path in ``creates`` would stop them 
 
 from __future__ import annotations
 
+import stat
 from collections.abc import Sequence
 from itertools import takewhile
 from typing import cast
@@ -23,6 +24,7 @@ from preflight.interfaces.effects import CONTENT, Effects, Touch, containers
 from preflight.interfaces.module import TaskContext
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.module_support.paths.permissions import Permissions
+from preflight.parsing.modes import fixed_bits
 from preflight.system.listing import first_few
 from preflight.transfers.excludes import SQLITE_JOURNALS
 from preflight.transfers.goal import Goal, Items
@@ -62,6 +64,21 @@ def is_named_by_others(path: str, ctx: TaskContext) -> bool:
     """Like :func:`named_by_others`, for a task that names the file itself."""
     others = (effects for effects in ctx.run.planned_effects() if not _is_own(effects, ctx))
     return path_resource(path) in {change.resource for each in others for change in each.changes}
+
+
+def published_by_others(goal: Goal, names: Sequence[str], ctx: TaskContext) -> set[str]:
+    """Return the files to which another task gives a mode that lets every account read them."""
+    if not names:
+        return set()
+    published = {
+        change.resource
+        for effects in ctx.run.planned_effects()
+        for claim in effects.claims or ()
+        if claim.aspect == repr("mode") and fixed_bits(claim.value).granted & stat.S_IROTH
+        if _is_enabled(effects, if_unknown=False)
+        for change in effects.changes
+    }
+    return {name for name in names if _resource(goal, name) in published}
 
 
 def set_by_others(

@@ -235,6 +235,14 @@ class PosixFolders:
         is_right = hashes.startswith(hashlib.sha256(lines.encode()).hexdigest())
         return staged, digests if is_right else await self.digests(staging, names)
 
+    async def create_for(self, owner: str, root: str) -> None:
+        """Create a missing folder for ``owner``, an argument of chown, or else leave it missing."""
+        script = f"""p={quote(root)}\n{MAKE_FOLDERS}
+        [ ! -d "$p" ] || exit 0
+        make_folders "$p" || exit
+        (enter "$p"; chown {owner} .) || {{ rmdir "$p"; exit 1; }}"""
+        await self._run(script, f"cannot create {root}")
+
     async def open_staging(self, path: str) -> Tree:
         """Create and list a private staging folder."""
         prune = r"\( ! -name . -prune -o -name . \)"

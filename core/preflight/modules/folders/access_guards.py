@@ -12,12 +12,12 @@ from preflight.interfaces.module import TaskContext
 from preflight.module_support.paths.inspection import parse_path, path_script, unless_prepared
 from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
 from preflight.module_support.script_output import expect
-from preflight.redaction import is_private_mode
 from preflight.scripting.posix import mode_for_other_group
 from preflight.sources.private import private_among
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
 from preflight.transfers.goal import Goal
+from preflight.transfers.other_tasks import published_by_others
 from preflight.transfers.plan import SyncPlan
 from preflight.transfers.tree import Tree, parent_of
 from preflight.warnings import NamedWarning, Warn
@@ -36,10 +36,13 @@ async def access_warnings(
     names = await _private_sources(goal, dest, copies, ctx)
     if not names or await _is_in_private_folder(f"{goal.path}/{names[0]}", ctx):
         return warnings
+    if goal.is_archive:
+        publish = "pack them again after chmod -R o+rX"
+    else:
+        publish = f"{ParamAdvice.SET_MODE}run chmod -R o+rX in the source"
     warning = Warn.PRIVATE_SOURCE.saying(
         f"private in the source, but every account could read the copy in {goal.path}: "
-        f"{first_few(names)}; {ParamAdvice.PRIVATE}, "
-        f"or if they are not private, {ParamAdvice.SET_MODE}run chmod -R o+rX in the source"
+        f"{first_few(names)}; {ParamAdvice.PRIVATE}, or if they are not private, {publish}"
     )
     return warnings + unless_prepared(warning, goal.path, ctx)
 
@@ -60,9 +63,9 @@ async def _private_sources(
         if is_closed or goal.is_source_closed or parent_of(name) in closed:
             closed.add(name)
         has_public_file |= entry.kind == "file" and not is_closed
-    names = [
-        name for name in copies if name in closed and not is_private_mode(items[name].new_mode)
-    ]
+    names = [name for name in copies if name in closed]
+    published = published_by_others(goal, names, ctx)
+    names = [name for name in names if name not in published]
     if goal.is_archive or not names:
         return names if has_public_file else []  # else, that is the umask of whoever packed it
     sources = [items[name].source for name in names]

@@ -40,6 +40,7 @@ from preflight.modules.folders.comparison import (
 from preflight.modules.folders.saving import BackupCleanup
 from preflight.system.listing import first_few
 from preflight.transfers.links import create_links
+from preflight.transfers.posix import PosixFolders
 from preflight.transfers.reconnecting import reconnecting
 from preflight.transfers.small_files import whole_folders
 from preflight.transfers.staged_names import is_trace, new_trace
@@ -173,6 +174,11 @@ async def _upload(found: Comparison, stage: Stage, ctx: TaskContext) -> Tree:
         await reconnecting(partial(expect_script, app, dest, plan.steps), ctx)
     if not dest.exists:
         await found.permissions.create_parents(dest.root, ctx)
+        # The owner cannot wait for the swap: after an interruption, the folder is no longer new.
+        if access := plan.steps.access.get(""):
+            await reconnecting(
+                lambda each: PosixFolders(each).create_for(access.owner, dest.root), ctx
+            )
     staged = await stage(found)
     if part := plan.steps.moves.get(program):
         await expect_startable(program, f"{staged.root}/{staged.place_of(part)}", ctx)

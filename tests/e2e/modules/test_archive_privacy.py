@@ -1,0 +1,65 @@
+"""An update from an archive does not publish a file that was packed as private."""
+
+import json
+import tempfile
+from pathlib import Path
+
+import pytest
+
+from tests.support.command import preflight
+from tests.support.content import write_archive
+from tests.support.folders import write_tree
+
+pytestmark = pytest.mark.tier("ci")
+
+OLD = b"placeholder"
+
+
+@pytest.fixture
+def dest():
+    """The first release, in a folder that every account can enter, unlike ``tmp_path``."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as name:
+        folder = write_tree(Path(name), {".env": OLD, "page": OLD})
+        folder.chmod(0o755)
+        for file in folder.iterdir():
+            file.chmod(0o644)
+        yield folder
+
+
+def update(folder, dest, *later_tasks, page_mode=0o644, command="apply"):
+    """Unpack a release in which both files are empty."""
+    write_archive(folder / "a.tar", {".env": {"mode": 0o600}, "page": {"mode": page_mode}})
+    tasks = [{"archive": {"src": "a.tar", "dest": str(dest)}}, *later_tasks]
+    (folder / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    (folder / "p.yml").write_text(json.dumps({"targets": "all", "tasks": tasks}))
+    return preflight(folder, command, "p.yml", "-v")
+
+
+@pytest.mark.parametrize("command", ["check", "apply"])
+def test_private_file_does_not_replace_a_public_one(tmp_path, dest, command):
+    done = update(tmp_path, dest, command=command)
+    output = " ".join((done.out + done.err).split())
+    assert done.code == 1
+    assert f"{dest}: .env;" in output
+    assert "--ignore-warning private_source" in output
+    assert "give all files mode" not in output
+    assert "sha256" not in output.partition("/.env")[2].partition("/page")[0]
+    assert (dest / ".env").read_bytes() == OLD
+
+
+@pytest.mark.parametrize(("old_mode", "page_mode"), [(0o600, 0o644), (0o644, 0o600)])
+def test_private_copy_and_a_packers_umask_are_not_refused(tmp_path, dest, old_mode, page_mode):
+    (dest / ".env").chmod(old_mode)
+    assert update(tmp_path, dest, page_mode=page_mode).code == 0
+    assert (dest / ".env").read_bytes() == b""
+    assert (dest / ".env").stat().st_mode & 0o777 == old_mode
+
+
+@pytest.mark.parametrize(
+    ("mode", "when", "is_refused"),
+    [("0644", True, False), ("0644", False, True), ("0600", True, True)],
+)
+def test_another_task_can_declare_the_file_public(tmp_path, dest, mode, when, is_refused):
+    done = update(tmp_path, dest, {"file": {"dest": f"{dest}/.env", "mode": mode}, "when": when})
+    assert ("private_source" in done.out + done.err) == is_refused
+    assert (dest / ".env").read_bytes() == (OLD if is_refused else b"")
