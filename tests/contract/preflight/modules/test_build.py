@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 
 import pytest
 
@@ -345,6 +346,19 @@ async def test_private_file_of_a_build_stays_private(app):
         (build / name).chmod(mode)
     await app.deploy(owner=str(os.getuid()))
     assert {path.name: path.stat().st_mode & 0o777 for path in app.dest.iterdir()} == modes
+
+
+async def test_private_file_of_a_build_warns_if_it_replaces_a_public_one(app):
+    with tempfile.TemporaryDirectory(dir="/tmp") as public:  # no other account can enter tmp_path
+        os.chmod(public, 0o755)
+        app.program("preflight-app", "true")
+        app.task["dest"] = f"{public}/show"
+        app.build({".env": b"TOKEN="})
+        await app.deploy(owner=str(os.getuid()))
+        (app.build({".env": b"TOKEN=1"}) / ".env").chmod(0o600)
+        assert not app.warnings
+        await app.deploy(owner=str(os.getuid()))
+        assert f"every account could read the copy in {public}/show: .env;" in str(app.warnings)
 
 
 async def test_single_file_replaces_the_one_before(app):
