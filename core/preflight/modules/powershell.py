@@ -72,7 +72,12 @@ from preflight.module_support.script_output import (
 )
 from preflight.module_support.trial import Machine, Trial
 from preflight.module_support.windows.loading import SHARED, load_script
-from preflight.modules.powershell_errors import hiding_record, last_error, without_record
+from preflight.modules.powershell_errors import (
+    displays_record,
+    hiding_record,
+    last_error,
+    without_record,
+)
 from preflight.modules.shell import (
     CREATE_MARKER,
     NO_FOLDER,
@@ -320,7 +325,7 @@ def _expect_success(
         raise NotStartedError(problem)
     if result.exit_code != 0:
         cause, line = last_error(result, ctx.mask)
-        cause = without_credential_values(cause) or _cause_in_output(without_record(result), ctx)
+        cause = without_credential_values(cause) or _cause_in_output(result, ctx)
         ended = f"{name} ended with exit code {result.exit_code}"
         hint = f"see line {line}" if line and not is_builtin_action(ctx.folder) else ""
         if hint and result.exit_code != 1:  # an error that stops a script always gives 1
@@ -329,9 +334,11 @@ def _expect_success(
 
 
 def _cause_in_output(result: ExecResult, ctx: TaskContext) -> str:
-    if is_builtin_action(ctx.folder):  # our scripts end with their own diagnosis
-        return last_error_line(result, ctx.mask)
-    return failure_cause(result, ctx.mask)
+    # Our scripts end with their own diagnosis. So may a script that went on after an error of
+    # PowerShell, whose heading a search would take for the cause.
+    if is_builtin_action(ctx.folder) or displays_record(result):
+        return last_error_line(without_record(result), ctx.mask)
+    return failure_cause(without_record(result), ctx.mask)
 
 
 def env_of(params: PowershellParams) -> dict[str, str]:

@@ -42,6 +42,13 @@ def without_record(result: ExecResult) -> ExecResult:
     return replace(result, stderr=re.sub(_RECORD.encode(), b"", result.stderr))
 
 
+def displays_record(result: ExecResult) -> bool:
+    """Return whether the end of stderr has the last error's message, so it was not handled."""
+    shown = squeeze("".join(error_lines(without_record(result))[-60:]))
+    records = re.findall(_RECORD, result.error_text)
+    return any(encoded and squeeze(unquote(encoded)) in shown for _, _, encoded in records)
+
+
 def last_error(result: ExecResult, mask: Callable[[str], str]) -> tuple[str, str]:
     """Return the masked message of the error that ends stderr, and its line number or "".
 

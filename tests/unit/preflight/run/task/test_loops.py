@@ -46,6 +46,7 @@ from preflight.project.playbook.model import TaskSpec
 from preflight.run.context import RunContext
 from preflight.run.review.refusal import ReviewError
 from preflight.run.runner import Runner, RunOptions
+from preflight.run.task.task_run import TaskRun
 from preflight.targets.local.target import LocalTarget
 from preflight.templating.template import Scope
 from tests.support.events import Recorder
@@ -435,6 +436,10 @@ def test_item_is_checked_again_after_a_rollout_kept_it_waiting(kind, monkeypatch
     async def has_waited(*_):
         return True
 
-    monkeypatch.setattr("preflight.run.task.task_run.TaskRun._tell_rollout", has_waited)
+    def in_rollout(self, context, *args, **kwargs):
+        init(self, msgspec.structs.replace(context, on_checked=has_waited), *args, **kwargs)
+
+    init = TaskRun.__init__
+    monkeypatch.setattr(TaskRun, "__init__", in_rollout)
     run(module := kind(), spec(entries("change")))
     assert module.log == ["check 0", "check 0", "apply 0"]
