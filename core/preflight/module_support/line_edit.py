@@ -17,7 +17,6 @@ Terms:
 
 from __future__ import annotations
 
-import codecs
 import re
 import time
 from bisect import bisect_left
@@ -32,6 +31,7 @@ from preflight.parsing.regexes import (
     compile_regex,
     explicit_groups,
 )
+from preflight.parsing.text_file import BOMS
 from preflight.warnings import NamedWarning, Warn
 
 DEFAULT_MARKER = "# {mark} PREFLIGHT BLOCK"
@@ -40,11 +40,6 @@ MAX_BYTES = 8 * 2**20
 
 TOO_LARGE = f"is or would be larger than {MAX_BYTES // 2**20} MiB: use the 'file' module instead"
 
-_BOMS = {
-    codecs.BOM_UTF8: "utf-8",
-    codecs.BOM_UTF16_LE: "utf-16-le",
-    codecs.BOM_UTF16_BE: "utf-16-be",
-}
 _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _COMMENTED_HEADING = re.compile(r"\s*(\[.*?\])\s*[#;]")
 _COMMENT = re.compile(r"^\s*[#;]")
@@ -119,8 +114,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     def apply(self, data: bytes) -> Edited:
         """Edit the content. Raises ``ValueError`` if that is impossible."""
-        bom = next((bom for bom in _BOMS if data.startswith(bom)), b"")
-        encoding = _BOMS.get(bom, "utf-8")
+        bom = next((bom for bom in BOMS if data.startswith(bom)), b"")
+        encoding = BOMS.get(bom, "utf-8")
         try:
             text = data[len(bom) :].decode(encoding, "surrogateescape")
         except UnicodeDecodeError as exc:

@@ -15,7 +15,7 @@ MAX_FILE_BYTES = 16 * 1024 * 1024
 """The default size limit of a file that is read into memory."""
 
 _CHUNK_BYTES = 64 * 1024
-_BOMS = {
+BOMS = {
     codecs.BOM_UTF8: "utf-8",
     codecs.BOM_UTF16_LE: "utf-16-le",
     codecs.BOM_UTF16_BE: "utf-16-be",
@@ -70,13 +70,13 @@ def decode(raw: bytes) -> str:
     Raises ``UnicodeDecodeError``.
     """
     bom = _bom_of(raw)
-    return raw[len(bom) :].decode(_BOMS.get(bom, "utf-8")).rstrip(DOS_END)
+    return raw[len(bom) :].decode(BOMS.get(bom, "utf-8")).rstrip(DOS_END)
 
 
 def encode_as(raw: bytes, text: str) -> bytes:
     """Encode ``text`` with the same encoding and byte order mark as ``raw``."""
     bom = _bom_of(raw)
-    return bom + text.encode(_BOMS.get(bom, "utf-8"))
+    return bom + text.encode(BOMS.get(bom, "utf-8"))
 
 
 def strip_bom(raw: bytes) -> bytes:
@@ -90,7 +90,7 @@ def strip_bom(raw: bytes) -> bytes:
 
 
 def _bom_of(raw: bytes) -> bytes:
-    return next((bom for bom in _BOMS if raw.startswith(bom)), b"")
+    return next((bom for bom in BOMS if raw.startswith(bom)), b"")
 
 
 def encoding_message(exc: UnicodeDecodeError) -> str:
