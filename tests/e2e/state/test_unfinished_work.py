@@ -161,6 +161,7 @@ def test_state_without_incomplete_paths_goes_by_position(site):
     (path,) = site.folder.glob(".preflight/state/*/*.json")
     state = json.loads(path.read_text())
     del state["tasks"]["make"]["partial"]["incomplete_paths"]
+    state["tasks"]["make"]["partial"]["finished_items"] = [0]
     path.write_text(json.dumps(state))
     site.write("a", "precious")
     site.write("fix", "")
