@@ -257,8 +257,8 @@ async def test_size_warning_appears_once_per_method(tmp_path: Path) -> None:
         await harness.check(plugin, "three")
         warnings = harness.warnings("large_message")
         assert len(warnings) == 1
-        assert "the response to check from the plugin: 819.2 KiB, 80 % of the limit" in warnings[0]
-        assert "message 2 of its kind, earlier peaks: 809.0 KiB at message 1" in warnings[0]
+        assert "the response to check from the plugin: 838.9 kB, 80 % of the limit" in warnings[0]
+        assert "message 2 of its kind, earlier peaks: 828.4 kB at message 1" in warnings[0]
         assert "max_message_bytes, now 1048576" in warnings[0]
 
 
