@@ -56,8 +56,9 @@ class Destination:
         path = self.path(target, file.names)
         if path.exists() and _identity(path) in self._saved:
             raise OSError(errno.EEXIST, "another file has just been saved under that name")
-        path.parent.mkdir(parents=True, exist_ok=True)
-        self._require_space(path.parent, file.size)
+        if not (folder := path.parent).is_dir():
+            folder.mkdir(parents=True, exist_ok=True)
+        self._require_space(folder, file.size)
         # The folder keeps other accounts out, so a film can stay fit to be a task's source.
         may_be_public = file.is_public and not self._folder.stat().st_mode & 0o077
         with atomic_open(path, mode=0o644 if may_be_public else 0o600) as stream:
@@ -69,8 +70,9 @@ class Destination:
         if file.modified:
             with suppress(OSError, OverflowError):  # a time that the disk cannot store
                 os.utime(path, (file.modified, file.modified))
-        if path.stat().st_ino:  # some network drives have no such numbers
-            self._saved.add(_identity(path))
+        device, inode = _identity(path)
+        if inode:  # some network drives have no such numbers
+            self._saved.add((device, inode))
 
     def _require_space(self, folder: Path, size: int) -> None:
         """Refuse a file that does not fit beside the rest of those being written."""
