@@ -952,7 +952,8 @@ def test_copy_started_by_hand_is_replaced_and_its_last_edit_reported(exhibit):
         exhibit.has_run("1")
         (exhibit.folder / "build/version").write_text("2")
         refusal = exhibit.deploy(code=1)
-        assert "the folder's first deploy" in refusal and "add keep" not in refusal
+        assert "the folder's first deploy" in refusal
+        assert "add keep" not in refusal
         assert copy.poll() is None
         exhibit.create({"preflight.yml": "warnings: {app_edits_saved: warn}"})
         output = exhibit.deploy("-v")

@@ -387,7 +387,8 @@ def test_suggests_the_same_waves_until_a_rollout_has_closed_the_halt(site):
     site.playbook(WRITE, health=[LOOK], vars={"value": "bad"})
     site.apply("--waves", "1", "--soak", "0", code=1)
     report = site.run("check", "site.yml", code=1)
-    assert "an earlier rollout stopped at a\n" in report and "[rollout_stopped]" in report
+    assert "an earlier rollout stopped at a\n" in report
+    assert "[rollout_stopped]" in report
     assert "apply site.yml --waves 1 --soak 0\n" in report
     assert "--reviewed r.json --waves 1 --soak 0\n" in site.run(
         "check", "site.yml", "--save", "r.json", "--ignore-warning", "rollout_stopped"
