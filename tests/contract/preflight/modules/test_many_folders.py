@@ -211,9 +211,11 @@ async def test_kill_at_a_random_moment_leaves_whole_files(tools, bench, dest, ta
     old = {name: data and b"old" for name, data in new.items() if name.startswith("kept")}
     write_tree(dest, old | wide_tree(random, names, "gone"))
     old = read_tree(dest)
-    # The tools count down, and the last one kills the shell that has started it.
+    # The tools count down, and the last one kills the shell that has started it. After an exec,
+    # the tool is that shell, and its parent is this test.
     fuse = bench.folder / "fuse"
-    then = f'read -r n <{fuse}; echo $((n - 1)) >{fuse}; [ "$n" != 0 ] || kill -9 $PPID $$'
+    kill = f"{{ [ $PPID = {os.getpid()} ] || kill -9 $PPID; kill -9 $$; }}"
+    then = f'read -r n <{fuse}; echo $((n - 1)) >{fuse}; [ "$n" != 0 ] || {kill}'
     with pytest.MonkeyPatch.context() as patches:
         for tool in ("mv", "rm", "rmdir", "mkdir", "chmod", "tar"):
             script = f'{then}; exec {shutil.which(tool)} "$@"'
