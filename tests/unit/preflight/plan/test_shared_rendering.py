@@ -160,3 +160,13 @@ def test_another_inventory_shares_nothing(tmp_path):
         texts.append(render_text(LISTING, Scope(vars=plan.vars, target=plan.names())))
 
     assert texts == ["h0 1\n", "h0 2\n"]
+
+
+@pytest.mark.parametrize("read", ["port", "vars.port", "target.name", "inventory_hostname"])
+def test_no_host_gets_the_value_of_another(tmp_path, read):
+    template = f"{{{{ hostvars.h0.port }}}} {{{{ {read} }}}}"
+    plans = plans_of(tmp_path, [{"port": "h0"}, {"port": "h1"}])
+
+    texts = [render_text(template, Scope(vars=plan.vars, target=plan.names())) for plan in plans]
+
+    assert texts == ["h0 h0", "h0 h1"]
