@@ -30,6 +30,8 @@ from tests.support.sshd import accounts_skip_reason, sshd
 pytestmark = pytest.mark.skipif(bool(accounts_skip_reason()), reason=accounts_skip_reason() or "-")
 
 LOGIN_TRIPS = 11
+# Each of the three commands with `creates` runs in a subshell, and `rm` then removes its mark.
+MARK_PROCESSES = 3 * 2
 
 
 @pytest.mark.tier("full")
@@ -39,8 +41,9 @@ async def test_first_and_second_apply(folder: Path, monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(check_batching, "_PREPARE_S", None)
     scripts = mock.create_autospec(RemoteShell.run, side_effect=RemoteShell.run)
     monkeypatch.setattr(RemoteShell, "run", scripts)
+    limits = ("changed", 22, 100 + MARK_PROCESSES), ("ok", 1, 16)
     with sshd() as server:
-        for status, max_scripts, max_processes in (("changed", 22, 100), ("ok", 1, 16)):
+        for status, max_scripts, max_processes in limits:
             scripts.reset_mock()
             before, target = Usage.of(server), ssh_target(server, heartbeat_s=3600)
             finished = await run_tasks(target, folder, *mixed_tasks(f"{folder}/new"))
