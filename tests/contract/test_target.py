@@ -272,7 +272,7 @@ async def test_leftover_processes_in_the_group_are_killed(exec_target: TargetFix
         ("cd / && nohup sleep {kept} >/dev/null 2>&1 &", True, False),
         ("nohup sleep {kept} >/dev/null 2>&1 & sleep {other} & exit 1", True, True),
         # The first program undoes nohup, as Node does. The second hides the word, as a file does.
-        ("nohup env --default-signal=HUP sleep {kept} >/dev/null 2>&1 &", True, False),
+        ("nohup {undo_nohup} sleep {kept} >/dev/null 2>&1 &", True, False),
         ("no''hup sleep {kept} >/dev/null 2>&1 &", True, False),
         ("nohup sleep {other} >/dev/null &", False, True),
         ("sleep {other} >/dev/null 2>&1 &", False, True),
@@ -282,9 +282,10 @@ async def test_leftover_processes_in_the_group_are_killed(exec_target: TargetFix
 )
 async def test_nohup_keeps_a_process_without_the_output(exec_target, script, is_kept, warns):
     kept, other = unique_duration(), unique_duration()
+    undo_nohup = """perl -e '$SIG{HUP} = "DEFAULT"; exec @ARGV'"""  # the env of uutils cannot
     try:
         async with entered(exec_target) as target:
-            result = await target.exec(script.format(kept=kept, other=other))
+            result = await target.exec(script.format(kept=kept, other=other, undo_nohup=undo_nohup))
             assert result.killed_children == warns
             await wait_for_no_sleepers(other)
             assert (await target.exec("echo next")).text == "next\n"
