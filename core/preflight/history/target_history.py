@@ -7,12 +7,9 @@ A reading may stop after any event, and another process may go on from there. So
 event depends on is a field of :class:`TargetHistory`, and never only in the reader's memory.
 
 The cache has every task's result on every target, which is too much to write for each refresh. So
-if a reading has only confirmed verdicts, they go into a small second file, which is valid for one
-exact content of the cache. A change of anything else rewrites the cache. It stays complete without
-the second file, as releases up to 0.13 expect.
-
-Both files are in ``.preflight/targets/``, and the second is ``confirmed.json``. Releases up to 0.13
-ignore it, so in a shared checkout they may show an earlier time and reason for the same verdict.
+if a reading has only confirmed verdicts, they go into the small file ``confirmed.json``, which is
+valid for one exact content of the cache. A change of anything else rewrites the cache. Both files
+are in ``.preflight/targets/``.
 
 The engine calls :func:`summarize_runs` at the end of each run, before it prunes old records, and
 ``status/targets.py`` calls it for each status. A ``_Reader`` yields the new events of one record,
