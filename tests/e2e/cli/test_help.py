@@ -305,6 +305,11 @@ def test_a_page_name_shows_that_page_first() -> None:
         assert f"# {entries_named(name)[0].title}" == title
 
 
+def test_search_can_find_the_start_of_every_page() -> None:
+    """The search leaves out a heading that has no text."""
+    assert [each.page for each in all_sections() if each.starts_page and not each.text] == []
+
+
 def test_unknown_word_exits_1(tmp_path: Path) -> None:
     output = preflight(tmp_path, "help", "\x1b[31mnothing")
     assert (output.code, output.out) == (1, "")
