@@ -2,14 +2,17 @@
 
 A section need not have every word of the query. Its score is the sum of four BM25 scores: those of
 its heading, of the headings above it, of its text, and of its best block. BM25 gives more weight to
-rare words and to short texts, so the best block lets one row of a long table be found.
+rare words and to short texts, so the best block lets one row of a long table be found. The sum is
+reduced for each word that the section is missing, so that one rare word cannot outweigh the others.
 
 If a query finds the wrong section, first use the reader's words in the right section's heading.
 """
 
 from __future__ import annotations
 
+import math
 import re
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import closing
 from itertools import islice, pairwise
@@ -33,6 +36,7 @@ _NO_SEARCH = (
     "Python: uv tool install --reinstall --managed-python ."
 )
 
+_HEADING_WEIGHT = 1.5
 _CONTEXT_WEIGHT = 0.5
 _BLOCK_WEIGHT = 0.5
 _DEFINITION_FACTOR = 2.0
@@ -85,10 +89,13 @@ def search(query: str) -> list[Section]:
     headings: list[list[str]] = []
     contexts: list[str] = []
     blocks: list[list[str]] = []
+    whole_texts: list[str] = []
     for section in sections:
         headings.append([section.titles[-1], *section.keywords])
         contexts.append(f"{section.title} {summaries.get(section.page, '')}")
         blocks.append([block.text for block in section.blocks()])
+        whole_texts.append(" ".join((section.title, *section.keywords, section.text)))
+    shares = _shares_of_words(query, whole_texts)
     heading_scores = _best_scores(terms, headings)
     context_scores = _scores(terms, contexts)
     text_scores = _scores(terms, [section.text for section in sections])
@@ -96,10 +103,10 @@ def search(query: str) -> list[Section]:
 
     scores: dict[Section, float] = {}
     for index, section in enumerate(sections):
-        score = heading_scores[index] + text_scores[index]
+        score = _HEADING_WEIGHT * heading_scores[index] + text_scores[index]
         score += _CONTEXT_WEIGHT * context_scores[index] + _BLOCK_WEIGHT * block_scores[index]
         if score > 0:
-            scores[section] = score * _factor(section, query)
+            scores[section] = score * math.sqrt(shares[index]) * _factor(section, query)
     return sorted(scores, key=lambda section: (section.audience, -scores[section]))
 
 
@@ -167,16 +174,30 @@ def _scores(terms: list[str], texts: Sequence[str]) -> list[float]:
     """Score each text by the stems of the terms. A text with none of the terms scores 0."""
     if not terms:
         return [0.0] * len(texts)
-    with closing(_new_index()) as index:
-        rows = enumerate(map(_searchable, texts))
-        index.executemany("INSERT INTO texts (rowid, text) VALUES (?, ?)", rows)
-        any_term = " OR ".join(f'"{term}"' for term in terms)
-        matches = dict(index.execute("SELECT rowid, -bm25(texts) FROM texts(?)", (any_term,)))
+    with closing(_new_index(texts)) as index:
+        matches = _matches(index, terms)
     return [matches.get(number, 0.0) for number in range(len(texts))]
 
 
-def _new_index() -> Connection:
-    """Return a database with the empty full-text table ``texts``."""
+def _shares_of_words(query: str, texts: Sequence[str]) -> list[float]:
+    """Return which share of the query's words each text has, also as a synonym or a compound."""
+    matches: list[dict[int, float]] = []
+    with closing(_new_index(texts)) as index:
+        for word in _words(query):
+            compounds = [term for term in _terms(query) if word in term]
+            matches.append(_matches(index, _terms(word) + compounds))
+    counts = Counter(number for of_word in matches for number in of_word)
+    return [counts[number] / max(1, len(matches)) for number in range(len(texts))]
+
+
+def _matches(index: Connection, terms: list[str]) -> dict[int, float]:
+    """Return the score of each text that has one of the terms, by the text's position."""
+    any_term = " OR ".join(f'"{term}"' for term in terms)
+    return dict(index.execute("SELECT rowid, -bm25(texts) FROM texts(?)", (any_term,)))
+
+
+def _new_index(texts: Sequence[str]) -> Connection:
+    """Return a database that has the texts in the full-text table ``texts``."""
     # SQLite and its FTS5 are optional parts of Python, and only a search needs them.
     try:
         import sqlite3
@@ -188,4 +209,6 @@ def _new_index() -> Connection:
     except sqlite3.OperationalError:
         index.close()
         raise ConfigError(_NO_SEARCH) from None
+    rows = enumerate(map(_searchable, texts))
+    index.executemany("INSERT INTO texts (rowid, text) VALUES (?, ?)", rows)
     return index
