@@ -8,7 +8,8 @@ back into lines such as ``rotate: 0 → 90``. There are three sources:
    The old and the new text are parsed, and their values compared.
 2. ``screen_hours`` is read from the timetable (``timetable.py``).
 3. ``site_folder``, ``media_folder`` and ``allowed_urls`` appear in no readable diff, so the action
-   records them in ``inputs.json`` just for this purpose.
+   records them in ``inputs.json`` just for this purpose. That file has only the host of each URL,
+   so the report cannot show a URL's old path.
 
 An old value always comes from the machine's own file, so it stays true after a partial apply, a
 manual edit, or an apply by another release. A value that a diff hides is never shown.

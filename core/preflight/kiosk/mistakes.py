@@ -42,7 +42,11 @@ _RIVALS = {  # what goes wrong, and the kiosk's input for that job
 
 
 def find_mistakes(uses: Sequence[Use]) -> Iterator[Mistake]:
-    """Yield the mistakes among the uses of one machine."""
+    """Yield the mistakes among the uses of one machine.
+
+    A task whose ``when`` reads a registered result may not run, so it is nobody's rival. An app
+    with a command excuses a kiosk without content, although the app may have no window.
+    """
     kiosks = [use for use in uses if use.ref == KIOSK and is_present(use)]
     for kiosk in kiosks:
         if kiosk.tasks:

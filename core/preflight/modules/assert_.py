@@ -16,10 +16,8 @@ The task changes nothing, so it also runs in a dry run and needs no approval in 
 
 ## Assertions in a dry run
 
-A dry run makes no changes, so a condition may be false only because an earlier task has not done
-its work yet. Suppose that an earlier task would change something, and a condition on a `register`
-result, such as `films.isdir`, is false. The dry run then shows `waits` instead of `failed`, which
-means that the task cannot be checked until the earlier change is applied.
+If an earlier task would change something, a false condition on a `register` result does not fail a
+dry run. The task shows as [`waits`](../limits.md#limits-of-a-dry-run) instead.
 """
 
 from __future__ import annotations

@@ -64,14 +64,10 @@ capture fails, the task fails too, and the target's health is reported as unknow
 answer within 30 seconds, or within the task's `timeout` if you set one. If the display does not
 answer in time, the task fails without using its `retries`.
 
-Outside a kiosk's [`screen_hours`](../../guides/opening-hours.md), the task wakes the screen for
-five minutes, without sound. In `preflight watch`, and when the console's home screen refreshes
-automatically, the task
-[leaves the screen
-dark](../../guides/opening-hours.md#tell-a-closed-kiosk-from-a-screen-that-is-off-by-mistake).
+Outside a kiosk's `screen_hours`, the task can
+[wake the screen](../../guides/opening-hours.md#apply-changes-or-take-screenshots-at-night).
 
-A passing check usually transfers one frame, or four with `motion`. To save bandwidth, a frame above
-0.4 MB is sent as a JPEG, and `preflight watch` first tries a small frame on labwc, sway and cage.
+A passing check usually transfers one frame, or four with `motion`.
 """
 
 from __future__ import annotations
@@ -122,8 +118,7 @@ class ScreenParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     like: ControllerPath | _Pictures | None = None
     """A PNG file on the controller that the screen must
     [resemble](#compare-the-screen-with-a-reference-image), or a list of alternatives. The file is
-    looked up like the `src` of [file](file.md). Do not use a file in `.preflight/screenshots`,
-    because the next screenshot replaces it."""
+    looked up like the `src` of [file](file.md)."""
     frames: _Frames = 3
     """How many frames to capture before giving up."""
     interval: Duration = "2s"

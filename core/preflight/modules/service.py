@@ -10,14 +10,6 @@ task has changed something, add
 [`on_change`](../playbooks.md#run-a-handler-only-after-a-change-on_change), which makes the task a
 handler. Both states also start a service that is stopped.
 
-```yaml
-- name: Player settings
-  file: {dest: /etc/player.conf, content: "volume=80"}
-- name: Restart the player
-  on_change: [Player settings]
-  service: {name: player, state: restarted}
-```
-
 Unlike in Ansible, stopping or disabling a service that does not exist is not an error. The task
 changes nothing, and reports `ok`.
 

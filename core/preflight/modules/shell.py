@@ -63,19 +63,8 @@ The task's error begins with one line of the command's output, which is the like
 main.c:2:3: error: 'x' undeclared (first use in this function) (gcc ended with exit code 1)
 ```
 
-preflight searches the last 50 lines of stderr and of stdout, in any letter case, and quotes:
-
-1. the last line of stderr that gives a reason, such as `not found`, `denied` or `timed out`, or
-   that has a label and a quoted name, such as `KeyError: 'url'`, or else the last line with a
-   label, such as `error:`, `fatal:` or `E:`;
-2. otherwise such a line of stdout;
-3. otherwise the first line that complains, with a word such as `failed`, `cannot` or `not`, again
-   from stderr before stdout;
-4. otherwise the last line of stderr.
-
-The searches skip sign-offs, which contain `exit`, `exiting`, `exited` or `***`. They can pick an
-earlier error that the command tolerated, so also read the last lines of output, which follow the
-error.
+preflight picks that line by its words, and can pick an earlier error that the command tolerated.
+Therefore also read the last lines of output, which follow the error.
 
 In the quoted line, a value that looks like a credential is hidden, as in `password=******`,
 `Bearer ******` or `curl -u ******`. The command's output keeps that value unless it is a secret.
@@ -120,11 +109,8 @@ Nothing restarts such a process after a crash or a reboot. For that, make the pr
 
 ## Run scripts and programs on Windows
 
-A `script` runs like a [powershell](powershell.md) task, so it stops at the first
-PowerShell command that fails. A failing `.exe` does not stop the script, and makes the task fail
-only if it was the last program that the script ran. To insert a value into the script as a literal
-string, use the filter `quote('powershell')`. A `#!` line that names another program than PowerShell
-fails the task.
+A `script` runs like a [powershell](powershell.md) task, whose page explains errors and quoting.
+A `#!` line that names another program than PowerShell fails the task.
 
 `cmd` finds a program as PowerShell does. The arguments of a batch file cannot contain `%` or `"`.
 """

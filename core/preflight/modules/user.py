@@ -21,7 +21,7 @@ If an account exists but its home folder under `/home` is missing, the task crea
 does not do so for a system account, which has `system: true` or a user ID below 1000.
 
 The task compares `password` with the account's current password, and the target may need `perl` for
-that. If the target cannot compare them, every apply sets the password, with a warning.
+that.
 
 When you change the primary `group`, the files in the home folder that belonged to the old group get
 the new group. Files elsewhere keep their group.

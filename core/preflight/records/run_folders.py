@@ -256,6 +256,9 @@ def prune(
 
     Applies that changed something, other applies, checks, ad-hoc commands and runs of ``health``
     do not push each other out. The passes of ``watch`` are not counted.
+
+    A later apply may have resolved the failure of an earlier one. So while a failed apply is kept,
+    the latest apply of each playbook to the same targets is kept too.
     """
     with contextlib.suppress(OSError):
         if len(os.listdir(runs_folder(project))) <= keep:

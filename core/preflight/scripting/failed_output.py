@@ -1,5 +1,15 @@
 """Find the cause of a failure in a command's output.
 
+The cause is one of the last lines of stderr and stdout. In order of preference, it is:
+
+1. the last line of stderr that gives a reason, such as "denied", or has a label and a quoted name,
+   such as ``KeyError: 'url'``, or else the last line with a label, such as ``error:``;
+2. such a line of stdout;
+3. the first line that complains, with a word such as "failed", from stderr before stdout;
+4. the last line of stderr.
+
+The searches skip sign-offs, such as "exiting".
+
 The event bus recognises a secret only if it is whole, or if its parts are on adjacent lines.
 Overwriting a line, or quoting one line out of many, can leave just a part. So the output is masked
 before each step that drops text, and again after it, since dropping text can also join a secret.

@@ -2,6 +2,10 @@
 
 Such a line belongs to the event with its first part, and keeps its number. Each later part adds no
 line, but *rewrites* that event. All other lines stay in the record alone.
+
+The console and the reports therefore show the latest state of a progress bar. The log and ``exec``
+cannot change a line that they have printed, so they print each part. A progress bar that moves the
+cursor up becomes many lines.
 """
 
 from __future__ import annotations

@@ -10,6 +10,7 @@ from preflight_tui.command.shared.docs.module_reference import COMMAND, generate
 
 REFERENCE = Path(__file__).parents[3] / "docs/reference"
 HEADER = "| input | default | description |"
+HELPERS = ("preflight/linux-desktop", "preflight/linux-hours", "preflight/windows-launcher")
 
 
 @pytest.mark.parametrize("action", builtin_actions())
@@ -22,6 +23,8 @@ def test_inputs_are_described(action):
 @pytest.mark.parametrize("action", builtin_actions())
 def test_table_is_current(action):
     page = REFERENCE / ("linux-actions.md" if "/linux-" in action else "windows-actions.md")
+    if action in HELPERS:
+        page = REFERENCE.parent / "internals/helper-actions.md"
     section = page.read_text("utf-8").partition(f"## {action}\n")[2].partition("\n## ")[0]
     if action in ("preflight/linux-app", "preflight/windows-app"):
         action, section = "preflight/linux-app", (REFERENCE / "apps.md").read_text("utf-8")

@@ -39,9 +39,8 @@ gives the user a temporary profile.
 If a run is killed, the file may stay loaded. To unload the file, run the playbook again or restart
 the target.
 
-An account that has never logged in may have no profile, and therefore no registry file. The task
-then compares your values with Windows' default profile, from which new profiles are copied. If
-something must change, the task creates the account's profile and makes the change there.
+An account that has never logged in may have no profile. The task creates the profile if your values
+differ from those of Windows' default profile.
 
 Keys under `HKCU:\Software\Classes` may be unavailable until the account has logged in once.
 """

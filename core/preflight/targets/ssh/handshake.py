@@ -3,6 +3,10 @@
 The key that the server accepted last time is tried first, as long as the keys and their order stay
 the same. Servers limit login attempts, so each key is offered once. If the limit is reached, we
 reconnect once with the agent's keys first.
+
+A host's ``timeout`` covers everything up to the end of authentication, and then again the start of
+a session, which can be slow while a machine boots. The shorter limits for the server's banner and
+for the shells (``shell.py``) grow to ``timeout`` only if that is above its default.
 """
 
 from __future__ import annotations

@@ -9,6 +9,8 @@ An update chooses for each file what it can be built from (``bases.py``). The sa
 another name is copied. Otherwise two lists give the ranges that the old file has, and the rest is
 new. A file without an old version is all new, and takes this path only if it compresses.
 A small file is at most copied; see ``small_files.py``.
+Files under 64 kB are sent whole, and so are video, image and audio files under 4 MiB, and the
+source of a ``file`` task under 1 MiB.
 
 An old file has no list if it came another way, or if it rarely changes in part, as a film does.
 If a few samples of it occur in the new file, the target reports checksums of fixed blocks, and the
