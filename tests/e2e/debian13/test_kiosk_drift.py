@@ -20,7 +20,8 @@ LIST_FILES = "find /etc /usr/local /var/lib -type f -path '*preflight*' -printf 
 
 
 def run_today(folder, *arguments):
-    with RunningCommand(folder, list(arguments)) as command:
+    """Damage to the site is an edit on the machine, which is replaced only on request."""
+    with RunningCommand(folder, [*arguments, "--ignore-warning", "app_edits_saved"]) as command:
         command.finish(within_s=2 * TIMEOUT_S)
         return command.end()
 
