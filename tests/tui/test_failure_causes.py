@@ -15,7 +15,7 @@ INVENTORY = "inventory: {hosts: [{name: lobby, transport: local}, {name: hall, t
 PROGRAMS = {
     "curl": ("curl --noproxy '*' -f -o /dev/null {url}", "curl: (22) The requested URL"),
     "gcc": ("gcc -fdiagnostics-color=always -fsyntax-only a.c", "a.c:1:29: error: 'y' undeclared"),
-    "git": ("git ls-remote ./gone", "fatal: Could not read from"),
+    "git": ("git ls-remote ./gone", "fatal: './gone' does not appear"),
 }
 
 

@@ -79,11 +79,9 @@ async def test_a_failed_task_is_edited_until_it_is_right_and_the_run_goes_on(edi
     async with open_app(ConsoleApp(), (120, 35)) as ui:
         await start(ui, "apply")
         await ui.sees("E edit", "error  the script ended with exit code 3", "           exit 3")
-        assert (
-            ui.text.count("exit code 3")
-            == ui.text.replace('"no display"', "").count("no display")
-            == 1
-        )
+        row_and_details, output = ui.text.replace('"no display"', "").split("╭─ Output")
+        assert row_and_details.count("no display") == 2
+        assert output.count("exit code 3") == output.count("no display") == 1
         await ui.press("E")
         await ui.sees("Nothing was changed")
         await ui.press("enter")
