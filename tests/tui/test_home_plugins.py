@@ -81,10 +81,11 @@ async def test_a_task_is_copied_as_action_info_prints_it(tmp_path):
 
 @pytest.mark.tier("full")
 def test_every_snippet_is_a_valid_task_once_filled_in(tmp_path):
-    lines = [line for ref in builtin_actions() for line in snippet(ref, read_action(ref, tmp_path))]
-    Path("site.yml").write_text("\n".join(["tasks:", *lines]).replace(': ""', ": x"))
-    result = preflight(tmp_path, "validate", "site.yml")
-    assert result.code == 0, result.out + result.err
+    for ref in builtin_actions():  # one at a time, because a kiosk refuses the desktop's actions
+        lines = snippet(ref, read_action(ref, tmp_path))
+        Path("site.yml").write_text("\n".join(["tasks:", *lines]).replace(': ""', ": x"))
+        result = preflight(tmp_path, "validate", "site.yml")
+        assert result.code == 0, result.out + result.err
 
 
 @pytest.mark.tier("full")
