@@ -219,7 +219,7 @@ async def test_two_keys_step_through_the_tabs_that_show(console):
     async with console(scene_lines("review"), size=(80, 24)) as ui:
         assert await visited(ui, ">>>><") == ["output", "summary", "review", "run", "review"]
     async with open_app(FixedHome("museum", Options())) as ui:
-        assert await visited(ui, "><<") == ["playbooks", "targets", "actions"]
+        assert await visited(ui, "><<") == ["playbooks", "targets", "changes"]
 
 
 async def test_the_footer_says_how_many_machines_a_check_takes():
