@@ -218,20 +218,25 @@ def refuse_violations(
 ) -> None:
     """Raise :class:`ConfigError` if a plugin's schemas reject its config or one of ``tasks``."""
     problems = schema_violations(prepared, plans, tasks, handshakes)
-    if problems := problems + _path_errors(prepared, plans, handshakes):
+    if problems := problems + _errors_among(prepared, _path_warnings(prepared, plans, handshakes)):
         raise refusal_of_run(prepared, problems)
 
 
 def cached_path_errors(prepared: Prepared) -> list[Problem]:
     """Return the undeclared paths that refuse the run, for the plugins whose schemas are cached."""
+    return _errors_among(prepared, cached_path_warnings(prepared))
+
+
+def cached_path_warnings(prepared: Prepared) -> list[NamedWarning]:
+    """Return those undeclared paths whatever their level, as ``validate`` reports them."""
     cache = DescriptorCache()
     cached = {it.name: found for it in _plugins_to_validate(prepared) if (found := cache.get(it))}
-    return _path_errors(prepared, prepared.plans, cached)
+    return _path_warnings(prepared, prepared.plans, cached)
 
 
-def _path_errors(
+def _path_warnings(
     prepared: Prepared, plans: Sequence[TargetPlan], schemas: Mapping[str, Handshake | Descriptor]
-) -> list[Problem]:
+) -> list[NamedWarning]:
     if not schemas:
         return []
     from preflight.validation.plugin_paths import undeclared_paths  # most runs have no plugin
@@ -242,6 +247,10 @@ def _path_errors(
             warnings += undeclared_paths(
                 prepared.playbook, plans, plugin, of.params_schema, of.config_schema
             )
+    return warnings
+
+
+def _errors_among(prepared: Prepared, warnings: list[NamedWarning]) -> list[Problem]:
     return list(prepared.warning_policy.refusal([], warnings).problems)  # the task shows the rest
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 
 from preflight.advice import Advice
+from preflight.engine.first_schemas import cached_path_warnings
 from preflight.engine.preparation import Prepared
 from preflight.errors import Problem
 from preflight.parsing.source import Source
@@ -117,6 +118,7 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
     finders = _VALIDATE_ONLY.values()
     found = [warning for find in finders for warning in find(prepared)]
     found += _missing_for_first_machine(prepared)
+    found += cached_path_warnings(prepared)
     for source in yaml_sources(prepared.playbook, prepared.project):
         found += misread_values(source, prepared.playbook, prepared.project)
     undefined = [*_undefined_in_optional_templates(prepared), *_undefined_if_enabled(prepared)]

@@ -110,6 +110,8 @@ def test_undeclared_source_is_refused_before_any_change(tmp_path, place):
         outcome = preflight(tmp_path, "apply", "room/site.yml")
         assert (outcome.code, "or write room/videos" in outcome.err) == (2, True), outcome
     assert not (tmp_path / "changed").exists()
+    outcome = preflight(tmp_path, "validate", "room/site.yml")
+    assert (outcome.code, outcome.err.count("or write room/videos")) == (2, 1), outcome
 
 
 @pytest.mark.parametrize("place", ["params", "loop", "config"])
