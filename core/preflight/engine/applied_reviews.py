@@ -36,7 +36,7 @@ def guard_against_repeats(
             end = ends.get(name)
             has_applied = is_live if end is None else end.status == "ok"
             if has_applied:
-                applied_by.setdefault(name, run.run_id)
+                applied_by[name] = run.run_id  # the oldest one stays
             elif end is None or end.counts.changed:
                 begun_by.setdefault(name, run.run_id)
 

@@ -411,6 +411,14 @@ async def test_second_apply_is_refused_unless_the_first_changed_nothing(site):
     assert ["has already applied this review" in shown for shown in reports] == [False, True]
 
 
+async def test_refusal_names_the_first_apply_of_the_review(site):
+    review = await approved(site, {"restart": run("true")})
+    await site.run(review=review)
+    first = list_runs(site.folder)[0].run_id
+    await site.run(review=review, ignored_warnings=["review_already_applied"])
+    assert f"run {first} has already applied" in text(await site.run(review=review), quiet=True)
+
+
 async def test_variable_of_a_health_check_is_named_and_its_secret_is_not_hashed(site):
     health = [run("true"), run("test {{ port }}{{ pin }}")]
     site.playbook({"a": write("a")}, health=health, vars={"port": 1})
