@@ -14,9 +14,9 @@ from preflight.history.changes.rows import SETTINGS_PREFIX, Apply, ChangeRow, Ou
 
 OUTCOME_NOTES: dict[Outcome, str] = {
     "changed": "",
-    "failed": "failed after it began",
-    "cancelled": "cancelled after it began",
-    "interrupted": "its run died after it began",
+    "failed": "failed, so this may not have happened",
+    "cancelled": "cancelled, so this may not have happened",
+    "interrupted": "its run died, so this may not have happened",
     "unknown": "",
 }
 

@@ -104,6 +104,7 @@ tasks:
         (f"Name {MASK}", "changed"),
     ]
     assert rows(project)[0]["summary"] == "ran echo"
+    assert preflight(project, "changes").out.count("(failed, so this may not have happened)") == 1
     for file in database_path(project).parent.iterdir():
         assert b"leak-" not in file.read_bytes()
 
