@@ -126,7 +126,7 @@ def test_resolution_keeps_the_rotation_and_waits_for_the_morning(tmp_path, machi
 def test_volume_is_set_at_night_without_sound_or_drift(tmp_path, machine):
     def start_sound():
         """Do what systemd and the sound cards do when the session begins."""
-        machine.wait_for("pgrep -x labwc")
+        machine.wait_for("pgrep -x -u kiosk labwc")
         machine.start(START_SOUND, "kiosk")
         for name in ("speaker", "tv"):
             plug_in(machine, name, mute=False)
