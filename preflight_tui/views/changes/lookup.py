@@ -120,7 +120,7 @@ def _as_config_error() -> Generator[None]:
         yield
     except ChangeListError as exc:
         raise ConfigError(str(exc)) from exc
-    except ModuleNotFoundError as exc:
+    except ImportError as exc:
         raise ConfigError(NO_SQLITE) from exc
 
 

@@ -80,7 +80,7 @@ def project(tmp_path):
 
 def embeddable_zip(runtime, path):
     """Repack the lab's Python like python.org's: binaries at the top, isolated by a ``._pth``."""
-    libraries = ("ffi", "libssl", "libcrypto", "libbz2", "liblzma", "libexpat")
+    libraries = ("ffi", "libssl", "libcrypto", "libbz2", "liblzma", "libexpat", "sqlite3")
     patterns = ["python.exe", "*.dll", "DLLs/*.pyd", *(f"Library/bin/{n}*.dll" for n in libraries)]
     with zipfile.ZipFile(path, "w", strict_timestamps=False) as archive:
         for pattern in patterns:

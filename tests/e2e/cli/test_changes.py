@@ -129,6 +129,24 @@ def test_a_broken_list_fails_no_run_and_loses_no_record(project, fault):
     assert (records(project), runs(project)) == ({"three"}, ["three", "two", "one"])
 
 
+@pytest.mark.parametrize("error", ["ModuleNotFoundError", "ImportError"])
+def test_python_without_sqlite_still_finishes_an_apply(project, tmp_path_factory, error):
+    """The second error means that the module is there, but the library that it loads is not."""
+    modules = tmp_path_factory.mktemp("modules")
+    (modules / "_sqlite3.py").write_text(f"raise {error}('cannot load SQLite')")
+    env = environment(project, PYTHONPATH=str(modules))
+
+    def run(*args):
+        return subprocess.run(
+            [HEADLESS, *args], cwd=project, env=env, capture_output=True, text=True, timeout=120
+        )
+
+    applied, listed = run("apply", "site.yml", "-etext=one"), run("changes")
+    assert (applied.returncode, "change_list_not_updated" in applied.stdout) == (0, True), applied
+    assert (listed.returncode, "no module sqlite3" in listed.stderr) == (2, True), listed
+    assert len(runs(project)) == 1  # the record waited for a Python that has SQLite
+
+
 def test_a_colleagues_applies_stay_in_the_list(project, tmp_path_factory):
     (project / "site.yml").write_text(PLAYBOOK.replace('"page-', f'"{project}/page-'))
     clone = tmp_path_factory.mktemp("clone")

@@ -65,7 +65,7 @@ def fill_change_list(
             _write_extents(project, extents)
     except ChangeListError as exc:
         return str(exc)
-    except ModuleNotFoundError:
+    except ImportError:
         return NO_SQLITE
     return ""
 
