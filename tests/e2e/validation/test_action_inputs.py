@@ -43,10 +43,11 @@ def kiosk(**inputs):
     return {"uses": "preflight/linux-kiosk", "with": inputs}
 
 
-def test_the_guides_are_valid_and_show_the_real_message(site):
+def test_the_guides_are_valid_and_a_wrong_cell_is_explained(site):
     assert validate(site) == ""
     site.edit("screens.csv", ",90", ",portrait")
-    assert blocks("page-for-each-screen.md")[-1].strip() in validate(site, code=2)
+    problem = "on cafe, the input 'rotate' must be an integer, got 'portrait'"
+    assert f"{problem}: correct rotate in screens.csv" in validate(site, code=2)
     site.write("builds/quiz/server.js", "")
     site.write("site.yml", next(text for text in blocks("own-app.md") if "server.js" in text))
     assert "linux-kiosk" in site.read("site.yml")
