@@ -437,6 +437,7 @@ def test_session_has_one_browser_that_restarts_on_request_and_ends_with_the_disp
         os.kill(int(starts()[0][1]), 0)
         assert "chromum" not in (kiosk.etc / "preflight/browser.sh").read_text()
         apply("new", restart=True)
+        wait_until(lambda: len(starts()) == 2)
         kiosk.write("linux-browser", {"url": "newer", "package": "", "restart": True})
         kiosk.preflight("check", 0, "--save", "review.json")
         kiosk.preflight("apply", 0, "--reviewed", "review.json")
