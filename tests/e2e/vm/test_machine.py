@@ -156,7 +156,10 @@ def test_reboot_happens_once_and_the_run_continues(vm, project):
     boot_id = "cat /proc/sys/kernel/random/boot_id"
     before = vm.run(f"touch /run/reboot-required; {boot_id}")
     setting = {"name": "Boot setting", "file": {"dest": "/etc/panel.conf", "content": "90"}}
-    restart = {"on_change": ["Boot setting"], "reboot": {"condition": "if_needed", "timeout": "10m"}}
+    restart = {
+        "on_change": ["Boot setting"],
+        "reboot": {"condition": "if_needed", "timeout": "10m"},
+    }
     project.write(setting, restart, {"file": {"dest": "/run/after", "content": "up"}})
     with project.start("apply") as process:
         outcome = process.end()
