@@ -191,7 +191,11 @@ async def capture(pilot: Pilot[int], shot: Shot) -> str:
     app = pilot.app
     pilot = DeterministicPilot(app)
     for keys in ((), shot.keys):
-        await pilot.press(*keys)
+        for key in keys:
+            await pilot.press(key)
+            # An arrow does nothing in a list that the previous key has yet to load.
+            await eventually(lambda: not any(map(_is_loading, app.workers)))
+            await pilot.pause()
         if isinstance(app, ConsoleApp) and app.view is not None:
             app.tick()
             app.view.scan(lambda: True)  # finish searching, however long it takes
