@@ -30,7 +30,7 @@ class _Header(msgspec.Struct):
 
 
 class _StoredState(PlaybookState, frozen=True, kw_only=True):
-    """A file also lists the due handlers. Release 0.1 stored this list instead of triggers."""
+    """Release 0.1 stored a list of the due handlers instead of triggers."""
 
     due_handlers: list[str] = msgspec.field(default=[], name="due")
 
@@ -183,8 +183,7 @@ def write_state(path: Path, state: PlaybookState) -> bytes:
 
     Raises ``OSError``.
     """
-    stored = _StoredState(**msgspec.structs.asdict(state), due_handlers=state.due)
-    data = msgspec.json.format(msgspec.json.encode(stored, order="deterministic")) + b"\n"
+    data = msgspec.json.format(msgspec.json.encode(state, order="deterministic")) + b"\n"
     partial = any(task.partial for task in state.tasks.values())
     durable = bool(state.triggers or state.in_progress or partial)
     atomic_write(path, data, durable=durable)
