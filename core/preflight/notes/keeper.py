@@ -129,7 +129,7 @@ class NoteKeeper:
         self._handlers_asked.add(handler)
         return NotedHandler(
             causes=restarts.causes_of(self._settings, self._found, handler),
-            done=[due for due in self._found.done if due.handler == handler],
+            done=restarts.done_by_others(self._settings, self._found, handler),
             has_later_apply=self._has_apply_since_halt(),
         )
 

@@ -39,6 +39,16 @@ def causes_of(settings: NoteSettings, found: Note, handler: str) -> list[str] | 
     return causes if causes or is_current else None
 
 
+def done_by_others(settings: NoteSettings, found: Note, handler: str) -> list[Due]:
+    """Return the restarts that another controller has made with the handler as it is written here.
+
+    Another project can have the same names, and its handler restarts something else.
+    """
+    if found.definitions.get(handler) not in (None, *settings.definitions.values()):
+        return []
+    return [due for due in found.done if due.handler == handler]
+
+
 def with_change(settings: NoteSettings, task: str, note: Note) -> Note:
     """Make the handlers of ``task`` due. If it is a handler itself, note how it is written."""
     added = [Due(handler, task, settings.run.id) for handler in _handlers_of(settings, task)]

@@ -101,6 +101,20 @@ def test_trigger_survives_a_rename(site, tasks):
     assert site.read("log") == "r"
 
 
+@pytest.mark.parametrize(("theirs", "own_log"), [("printf r >>log", None), ("touch log", "r")])
+def test_another_folder_takes_over_a_restart_only_with_the_same_handler(tmp_path, theirs, own_log):
+    own, other = Site(tmp_path / "own"), Site(tmp_path / "other")
+    leave_restart_due(own)
+    (other.folder / "home").symlink_to(own.folder / "home")  # which has the machine's notes
+    other.write("conf", "new")
+    other.playbook(CONF, RESTART | sh(theirs))
+    other.apply()
+    assert other.read("log") is not None
+    own.apply()
+    own.apply()
+    assert own.read("log") == own_log
+
+
 def test_removed_handler_is_reported_once(site):
     leave_restart_due(site)
     site.playbook(CONF)
