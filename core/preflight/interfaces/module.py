@@ -247,6 +247,8 @@ class TaskContext(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     find_secret: Callable[[str], str | bytes | None] = lambda _: None  # their values
     ignored_warnings: Collection[str] = ()  # by the task, or by an action that contains it
     builtin_inputs: Collection[str] | None = None  # see TaskSpec
+    # Gets a param's name and value, and says whether the task last ran with another value.
+    is_param_edited: Callable[[str, object], bool] = lambda _name, _value: False
     pipeline: PipelineHooks = PipelineHooks()
     # From the loop, for each item
     item_index: int = 0

@@ -27,7 +27,8 @@ change, so a signed URL that differs in every run needs a `checksum`.
 
 The target records a digest of the URL in a
 [tracking file](../runs.md#where-the-tracking-files-are-stored-on-a-machine). If `dest` exists and
-has no such record, an apply keeps the file, and records the task's current URL.
+has no such record, an apply keeps the file and records the task's URL, unless your last apply had
+another URL for this task. preflight cannot tell that for a task with `for_each`.
 
 ## Download on the target or through the controller
 
@@ -145,6 +146,7 @@ _PAGE_START = lazy_pattern(
     r"<(!doctype\s+html|html|head|body|meta|script|title|form|div|h1|p|a|br?)[\s>]"
 )
 _MAX_PAGE_BYTES = 4 * 1024 * 1024
+_EARLIER_URL = "0" * 64  # in place of the digest of a URL that is only known to differ
 _Checksum = Annotated[
     str,
     Meta(pattern=r"^(sha256:|SHA256:)?[0-9a-fA-F]{64}$", description="a SHA-256 of 64 hex digits"),
@@ -241,11 +243,16 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
 
     async def inspect(self, params: DownloadParams, ctx: TaskContext) -> PathState:
         guard = params.permissions.guard_script(ctx)
-        note = UrlNote(params.url_digest, "read")
+        # The target's note decides. Without a note, the state may know that the URL has changed.
+        is_new_url = not params.sha256 and ctx.is_param_edited("url", params.url)
+        note = UrlNote(_EARLIER_URL if is_new_url else params.url_digest, "read")
         if ctx.run.is_first_check or not ctx.dry_run:
             # A file that has the checksum is what the URL delivers, wherever it came from.
             note = note._replace(mode="replace" if params.sha256 else "adopt")
-        return await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard, url=note)
+        state = await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard, url=note)
+        if is_new_url and not state.url_digest:
+            return msgspec.structs.replace(state, url_digest=_EARLIER_URL)
+        return state
 
     def unmet(self, params: DownloadParams, state: PathState) -> list[Change]:
         """Leave out the URL, because a note that cannot be written fails nothing."""

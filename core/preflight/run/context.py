@@ -175,6 +175,8 @@ class TargetContext(RunContext, frozen=True, kw_only=True):
     """Gets a task's checked items before any is applied. Returns whether it kept them waiting."""
     results: dict[str, Result] = msgspec.field(default_factory=dict[str, Result])
     """The registered results, by task key."""
+    last_params: dict[str, dict[str, str]] = {}
+    """See :class:`UnfinishedWork`."""
 
     def approval(self, task: str) -> str | None:
         """Return a task's approved fingerprint, which is empty if it could not be bound."""

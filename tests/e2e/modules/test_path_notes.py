@@ -41,6 +41,48 @@ def test_existing_file_is_adopted_and_a_new_url_replaces_it(site, web):
     site.run("check", "site.yml", "--exit-code")
 
 
+def forget_notes(site):
+    """Leave the machine as a release without notes has left it."""
+    shutil.rmtree(site.folder / "home/.local/state/preflight-tui/paths")
+
+
+@pytest.mark.parametrize("flags", [(), ("--waves", "1"), ("--processes", "2")])
+def test_new_url_is_noticed_on_a_machine_without_a_note(site, web, flags):
+    site.targets("a", "b")
+    dest = f"{site.folder}/{{{{ target.name }}}}"
+    site.write("a", "old")
+    site.write("b", "old")
+    first = {"file": {"dest": f"{dest}.conf", "content": ""}}  # whose check brings the next one
+
+    def with_url(path):
+        site.playbook(first, {"name": "film", "download": {"url": web.url + path, "dest": dest}})
+
+    with_url("/1")
+    site.apply()
+    forget_notes(site)
+    site.run("check", "site.yml", "--exit-code")
+    with_url("/missing")
+    site.run("check", "site.yml", "--exit-code", code=4)
+    site.apply(*flags, code=1)
+    site.run("check", "site.yml", "--exit-code", code=4)
+    forget_notes(site)
+    with_url("/2")
+    site.apply(*flags)
+    assert [(site.folder / name).read_bytes() for name in "ab"] == [FILM, FILM]
+    site.run("check", "site.yml", "--exit-code")
+
+
+def test_new_item_of_a_loop_does_not_replace_the_files_without_a_note(site, web):
+    task = {"download": {"url": web.url + "/{{ item }}", "dest": f"{site.folder}/{{{{ item }}}}"}}
+    for name in "abc":
+        site.write(name, "old")
+    for items in ("ab", "abc"):
+        site.playbook(task | {"for_each": list(items)})
+        site.apply()
+        forget_notes(site)
+    assert web.requests == []
+
+
 def test_signed_url_with_a_checksum_is_downloaded_once(site, web):
     for signature in "ab":
         download(site, f"{web.url}/video?{signature}", checksum=CHECKSUM)

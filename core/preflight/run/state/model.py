@@ -30,11 +30,13 @@ class PartialApply(msgspec.Struct, frozen=True, kw_only=True):
 class UnfinishedWork(msgspec.Struct, frozen=True, kw_only=True):
     """What earlier runs have left on a target, by task.
 
-    ``lost_commands`` holds the operation ids of the commands that may still be running.
+    ``lost_commands`` holds the operation ids of the commands that may still be running, and
+    ``last_params`` the digests of the params with which a task last ran.
     """
 
     half_applied: dict[str, PartialApply] = {}
     lost_commands: dict[str, list[str]] = {}
+    last_params: dict[str, dict[str, str]] = {}
 
 
 class TaskState(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -186,11 +186,12 @@ class StateRecorder:
         except ConfigError:  # reported when the state is saved
             return UnfinishedWork()
         lost = {key: task.lost_commands for key, task in state.tasks.items() if task.lost_commands}
+        params = {key: task.given for key, task in state.tasks.items()}
         if not self._half_made.guard_paths:
-            return UnfinishedWork(lost_commands=lost)
+            return UnfinishedWork(lost_commands=lost, last_params=params)
         others = self._files.other_states(target)
         half_applied = self._half_made.load(self._progress[target], state, others)
-        return UnfinishedWork(half_applied=half_applied, lost_commands=lost)
+        return UnfinishedWork(half_applied=half_applied, lost_commands=lost, last_params=params)
 
     async def due_items(self, target: str, handler: str) -> list[str]:
         """Return the digests of a handler's due items, unless all of it is due."""

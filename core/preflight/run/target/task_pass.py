@@ -52,6 +52,7 @@ class TaskPass:
     async def run(self) -> None:
         if self.context.state:
             self._unfinished = await self.context.state.unfinished(self._name)
+            self.context.last_params.update(self._unfinished.last_params)
         await self._run_tasks()
         for warning in self.context.run.warning_gate.policy.visible(self._left_out):
             self.context.emit(warning_event(warning, self._name))

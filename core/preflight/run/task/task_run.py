@@ -352,6 +352,7 @@ class TaskRun:
             find_secret=context.scope.secret,
             ignored_warnings=self._spec.ignored_warnings,
             builtin_inputs=self._spec.builtin_inputs,
+            is_param_edited=self._is_param_edited,
             pipeline=self._pipeline_hooks(),
             render=None if items.is_loop else items.renderer_for_module(0),
             after_failure=not items.is_loop and self._journal.is_half_applied(0),
@@ -359,6 +360,14 @@ class TaskRun:
             on_lost_command=self.report.lost_commands.add,
             on_sent=self.report.record_sent,
         )
+
+    def _is_param_edited(self, name: str, value: object) -> bool:
+        """Compare a param with the state, which does not have the params of each loop item."""
+        digests = self._context.digests
+        last = self._context.last_params.get(self._spec.key, {}).get(name)
+        if digests is None or last is None or self._inputs.items.is_loop:
+            return False
+        return digests.of_value(value) != last
 
     def _run_environment(self) -> RunEnvironment:
         context = self._context
