@@ -41,6 +41,7 @@ from preflight.events import (
     WireFrame,
     decode,
 )
+from preflight.events.old_records import RecordUpgrade
 from preflight_tui.views.changes.differences import Differences
 from preflight_tui.views.changes.own_scripts import OwnScripts
 from preflight_tui.views.changes.uploads import Uploads
@@ -145,6 +146,7 @@ class Store:
         self.unknown = 0
         self.position = 0
         self._logs: set[Key] = set()
+        self._upgrade = RecordUpgrade()
 
     def feed(self, line: bytes) -> None:
         """Apply and index the next record line, given without its newline."""
@@ -153,6 +155,7 @@ class Store:
         if event is None:
             self.unknown += 1
             return
+        event = self._upgrade(event)
         self.events += 1
         if event.ts:
             self.last_ts = event.ts

@@ -26,6 +26,7 @@ COMMITS = {
     "0.15.0": "a2cfbba",
     "0.16.0": "90f352d",
 }
+_ALL_COMMITS = {"0.4.0": "368f33d", **COMMITS}  # the first lacks what most tests need
 PREVIOUS = [*COMMITS][-1]
 _MAIN = "from preflight_tui.__main__ import main_headless; raise SystemExit(main_headless())"
 
@@ -34,7 +35,7 @@ class Release:
     """Unpacks a release into ``root``. Without the history, the test is skipped, or fails in CI."""
 
     def __init__(self, version: str, root: Path) -> None:
-        command = ["git", "archive", COMMITS[version], "core", "plugins", "preflight_tui"]
+        command = ["git", "archive", _ALL_COMMITS[version], "core", "plugins", "preflight_tui"]
         archive = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
         if archive.returncode:
             reason = f"release {version} needs a clone with its history: {archive.stderr.decode()}"

@@ -209,9 +209,10 @@ def test_console_and_engine_agree_after_a_review(reasons: list[str], unfinished:
         for index, reason in enumerate(reasons)
     ]
     store = Store(EngineClock())
-    store.feed_all([encode(event) for event in events])
+    lines = [encode(event) for event in events]
+    store.feed_all(lines)
     assert by_row(store).get(0, []) == unfinished
-    done = done_tasks(events)["a"]
+    done = done_tasks(map(decode, lines))["a"]
     assert [index for index in range(len(reasons)) if str(index) not in done] == unfinished
 
 

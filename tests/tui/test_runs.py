@@ -99,7 +99,7 @@ async def test_run_actions_are_refused_while_another_run_is_selected(
 def test_a_target_that_differed_from_its_review_is_not_counted_as_ok(tmp_path: Path) -> None:
     statuses = {"fine": "ok", "differs": "ok", "also_failed": "failed"}
     events = [
-        RunStarted(mode="apply", playbook="", path="", targets=list(statuses), version=""),
+        RunStarted(mode="apply", playbook="", path="", targets=list(statuses), version="0.4.0"),
         *(
             TaskFinished(target=target, task=task, status="skipped", reason=Reason.NOT_AS_REVIEWED)
             for target in ("differs", "also_failed")
@@ -118,7 +118,7 @@ def test_a_target_that_differed_from_its_review_is_not_counted_as_ok(tmp_path: P
     ]
     (tmp_path / RECORD_NAME).write_bytes(b"".join(map(encode, events)))
     _, line = runs.run_table([with_liveness(read_run(tmp_path))], 80, None)
-    assert "1 ok, 1 failed, 1 not as reviewed" in text_of(line)
+    assert "1 ok, 1 failed, 1 refused" in text_of(line)
 
 
 @pytest.mark.parametrize(

@@ -7,11 +7,16 @@ and never hold an event back.
 from __future__ import annotations
 
 import re
+from collections import Counter
+from pathlib import Path
+from typing import TypeVar
 
 from msgspec.structs import replace
 
 from preflight.errors import Reason
+from preflight.events.codec import decode
 from preflight.events.types import (
+    Counts,
     Event,
     ItemFinished,
     NotedHalts,
@@ -21,42 +26,71 @@ from preflight.events.types import (
     TaskFinished,
 )
 
-_OLD_VERSION = re.compile(r"0\.[0-8]\.")
+E = TypeVar("E", bound=Event)
+
+_BEFORE_HALT_NOTICES = re.compile(r"0\.[0-8]\.")
+_SKIPS_REFUSED_TASKS = re.compile(r"0\.[0-4]\.")
+_RESULTS = (b'{"type":"task_finished"', b'{"type":"target_finished"')
 
 
 class RecordUpgrade:
     """Returns each event of one record as today's engine would have written it.
 
     Pass ``started`` if the reading begins after the record's first event.
+
+    Releases up to 0.4 skipped a task that differed from its review, and called its target ok.
+    ``codec.decode`` turns such a task into a failure, and this class corrects the totals.
     """
 
     def __init__(self, started: RunStarted | None = None) -> None:
         self._started = started
-        self._differing: set[str] = set()  # from their review
-        self.refused_but_ok = 0
-        """The number of targets that were recorded as ok, although the review refused a task.
+        self._refused_tasks = Counter[str]()  # by target
+        self._refused_targets = 0  # that were recorded as ok
 
-        Earlier releases skipped such a task. Today it fails, and so its target is never ok.
-        """
-
-    def __call__(self, event: Event) -> Event:
-        if isinstance(event, TaskFinished | ItemFinished):
-            if event.reason == Reason.NOT_AS_REVIEWED and isinstance(event, TaskFinished):
-                self._differing.add(event.target)
-            if self._started and self._started.format == 1 and event.needs_restart is None:
+    def __call__(self, event: E) -> E:
+        if isinstance(event, RunStarted):
+            self._started = event
+        elif self._started and isinstance(event, TaskFinished | ItemFinished):
+            is_refused = isinstance(event, TaskFinished) and event.reason == Reason.NOT_AS_REVIEWED
+            if is_refused and _SKIPS_REFUSED_TASKS.match(self._started.version):
+                self._refused_tasks[event.target] += 1
+            if self._started.format == 1 and event.needs_restart is None:
                 from preflight.events.from_text.messages import restart_in_format_1  # rarely needed
 
                 return replace(event, needs_restart=restart_in_format_1(event, self._started.mode))
-        elif isinstance(event, RunStarted):
-            self._started = event
-        elif isinstance(event, TargetFinished):
-            if event.status == "ok" and event.target in self._differing:
-                self.refused_but_ok += 1
-        elif isinstance(event, RunFinished) and (count := self.refused_but_ok):
-            stored = event.targets
-            targets = replace(stored, ok=stored.ok - count, refused=stored.refused + count)
-            return replace(event, targets=targets)
+        elif isinstance(event, TargetFinished) and event.target in self._refused_tasks:
+            counts = _counted_as_failed(event.counts, self._refused_tasks[event.target])
+            if event.status != "ok":
+                return replace(event, counts=counts)
+            self._refused_targets += 1
+            return replace(event, counts=counts, status="failed", reason=Reason.NOT_AS_REVIEWED)
+        elif isinstance(event, RunFinished) and self._refused_tasks:
+            stored, moved = event.targets, self._refused_targets
+            return replace(
+                event,
+                tasks=_counted_as_failed(event.tasks, self._refused_tasks.total()),
+                targets=replace(stored, ok=stored.ok - moved, refused=stored.refused + moved),
+            )
         return event
+
+
+def _counted_as_failed(counts: Counts, skipped: int) -> Counts:
+    return replace(counts, skipped=counts.skipped - skipped, failed=counts.failed + skipped)
+
+
+def upgraded_end(record: Path, started: RunStarted, finished: RunFinished) -> RunFinished:
+    """Return a record's last event with today's totals. Raises ``OSError``.
+
+    The record is read only if a review may have refused one of its tasks.
+    """
+    if finished.status == "ok" or not _SKIPS_REFUSED_TASKS.match(started.version):
+        return finished
+    upgrade = RecordUpgrade(started)
+    with record.open("rb") as lines:
+        for line in lines:
+            if line.startswith(_RESULTS) and (event := decode(line)):
+                upgrade(event)
+    return upgrade(finished)
 
 
 class OldHalts:
@@ -73,7 +107,7 @@ class OldHalts:
 
     def __call__(self, event: Event) -> None:
         if isinstance(event, RunStarted):
-            if event.mode == "check" and _OLD_VERSION.match(event.version):
+            if event.mode == "check" and _BEFORE_HALT_NOTICES.match(event.version):
                 self._run = event
         elif self._run and isinstance(event, TargetFinished):
             self._stopped_at = None

@@ -50,7 +50,6 @@ from preflight.events.types import timestamp
 from preflight.events.warning_gate import LEAVING_ALONE, was_left_alone
 from preflight.history.changes.filling import fill_change_list
 from preflight.history.evidence import (
-    WITHHELD,
     Attempt,
     Ledger,
     Run,
@@ -579,7 +578,7 @@ class _Summary:
                 message = _first_line(f"{task.name}: {summarize_error(task)}")
             result = replace(result, at=task.ts, changed=changed, message=message)
             self._set_result(task.target, run, result)
-        elif task.reason in WITHHELD:
+        elif task.reason == Reason.NOT_APPROVED:
             result = self._result(task, run)
             if result.reason != Reason.NOT_AS_REVIEWED:
                 self._set_result(task.target, run, replace(result, reason=task.reason))

@@ -165,7 +165,7 @@ def is_done(status: str, reason: str, *, has_refusal: bool = False) -> bool:
         return status in _DONE
     if reason == Reason.NOT_APPROVED:
         return not has_refusal
-    return reason not in (Reason.DEPENDENCY_FAILED, Reason.NOT_AS_REVIEWED)
+    return reason != Reason.DEPENDENCY_FAILED
 
 
 def done_tasks(events: Iterable[Event]) -> dict[str, list[str]]:

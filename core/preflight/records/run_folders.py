@@ -19,6 +19,7 @@ import msgspec
 
 from preflight.errors import ConfigError
 from preflight.events import Event, RunFinished, RunStarted, decode, encode
+from preflight.events.old_records import upgraded_end
 from preflight.events.types import timestamp
 from preflight.system.atomic import BINARY
 from preflight.system.paths import make_private_directory
@@ -240,6 +241,8 @@ def read_run(folder: Path) -> PastRun:
             start = file.seek(max(0, size - tail_bytes))
             tail_bytes, lines = tail_bytes * 4, file.read().splitlines()
     last = decode(lines[-1]) if lines else None
+    if isinstance(first, RunStarted) and isinstance(last, RunFinished):
+        last = upgraded_end(path, first, last)
     return PastRun(
         run_id=folder.name,
         folder=folder,

@@ -92,7 +92,7 @@ def ask(app: Console) -> None:
 
 
 def warn_unapproved(app: Console) -> None:
-    """Warn if any task was skipped because its change differed from the review."""
+    """Warn if any task was refused because its change differed from the review."""
     if app.store.grid.counts[State.NOT_AS_APPROVED]:
         text = ("Some changes differ from what you approved: press ", "")
         hint = key_hint(app, "screen.review", "to review.")

@@ -3,22 +3,18 @@
 from __future__ import annotations
 
 import contextlib
-import mmap
 from collections.abc import Iterator
-from functools import cache
 from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from preflight.errors import ConfigError, Reason
+from preflight.errors import ConfigError
 from preflight.events import (
     Event,
-    RunFinished,
     RunStarted,
     TargetStarted,
     decode,
 )
-from preflight.events.old_records import RecordUpgrade
 from preflight.plan.completed_tasks import Retry, covers, done_tasks
 from preflight.project.playbook.ad_hoc import script_of
 from preflight.records.run_folders import (
@@ -59,33 +55,6 @@ def reload_run(known: KnownRun) -> KnownRun:
 def with_liveness(run: PastRun) -> KnownRun:
     """Check whether a recorded run's engine is still running."""
     return KnownRun(run, run.finished is None and is_listening(run.folder))
-
-
-def not_as_reviewed_count(folder: Path, finished: RunFinished) -> int:
-    """Count the targets that differed from their review, and had no other problem.
-
-    Earlier releases report those as ok, and give the reason only with the skipped task.
-    """
-    return 0 if finished.status == "ok" else _count_not_as_reviewed(folder, finished.ts)
-
-
-@cache
-def _count_not_as_reviewed(folder: Path, _finished_at: str) -> int:
-    upgrade = RecordUpgrade()
-    with contextlib.suppress(OSError, ValueError):
-        if _record_contains(folder, Reason.NOT_AS_REVIEWED):
-            for event in _read_events(folder, "task_finished", "target_finished"):
-                upgrade(event)
-    return upgrade.refused_but_ok
-
-
-def _record_contains(folder: Path, text: str) -> bool:
-    """Search a record without decoding it, which would be slow for a list of runs."""
-    with (
-        (folder / RECORD_NAME).open("rb") as file,
-        mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as record,
-    ):
-        return record.find(text.encode()) >= 0
 
 
 def partly_retried_run(folder: Path) -> str:

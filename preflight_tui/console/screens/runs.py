@@ -10,7 +10,6 @@ from textual.widget import Widget
 from preflight.events import RunStarted
 from preflight_tui.console.feed.history import (
     KnownRun,
-    not_as_reviewed_count,
     project_runs,
     reload_run,
 )
@@ -173,7 +172,7 @@ def _result(known: KnownRun, width: int) -> Parts:
     """Return a run's result. If it exceeds ``width``, the problems are the last to be cut."""
     if (finished := known.run.finished) is None:
         return [("running", "applying") if known.is_live else ("incomplete", "warning")]
-    result = run_result(finished, not_as_reviewed=not_as_reviewed_count(known.run.folder, finished))
+    result = run_result(finished)
     for whole in ([*result, (change_note(known.run), "would")], result):
         if cell_width(text_of(whole)) <= width:
             return whole

@@ -400,7 +400,7 @@ class Differences:
             done = msgspec.structs.replace(event, status="changed", message="done", error="")
             self._add(done, changes, [], [])  # the error came after the change
         errors = self._errors.pop((event.target, event.task), [])
-        if event.status == "failed" or event.reason == Reason.NOT_AS_REVIEWED:
+        if event.status == "failed":
             return
         if event.status in ("changed", "ignored") or is_conditional(event):
             if event.error and not (errors or is_waiting(event)):

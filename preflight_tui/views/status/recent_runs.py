@@ -9,8 +9,6 @@ from itertools import islice
 from pathlib import Path
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from preflight.events import RunFinished, RunStarted, status_word
 from preflight.history.target_history import Result
 from preflight.records.run_folders import PastRun
@@ -20,7 +18,6 @@ from preflight_tui.views.results.outcomes import (
     FAILED,
     LEFT_ALONE,
     NO_LOGIN,
-    NOT_AS_REVIEWED,
     OFFLINE,
     OK,
     REFUSED,
@@ -37,7 +34,7 @@ _LAUNCHER = re.compile(r"^! \S*preflight-app (?=(restart|stop|start|health) [\w.
 _FOLLOW_UP_S = 120  # a restart waits for the app to stay up
 _IMPLIED_BY = {
     "ok": (OK,),
-    "failed": (FAILED, UNHEALTHY, REFUSED, NO_LOGIN, OFFLINE, NOT_AS_REVIEWED, LEFT_ALONE),
+    "failed": (FAILED, UNHEALTHY, REFUSED, NO_LOGIN, OFFLINE, LEFT_ALONE),
     "refused": (REFUSED,),
     "cancelled": (CANCELLED,),
 }
@@ -59,15 +56,12 @@ def run_name(started: RunStarted) -> str:
     return _LAUNCHER.sub("", started.playbook)
 
 
-def run_result(finished: RunFinished, *, not_as_reviewed: int = 0) -> Parts:
-    """Count a past run's machines, as in "9 ok, 1 offline". Its status leads if that adds anything.
+def run_result(finished: RunFinished) -> Parts:
+    """Count a past run's machines, as in "9 ok, 1 offline".
 
-    ``not_as_reviewed`` is how many of those that the engine calls ok differed from their review.
+    The run's status comes first if the counts do not imply it.
     """
-    totals = replace(finished.targets, ok=finished.targets.ok - not_as_reviewed)
-    counts = counted_outcomes(replace(finished, targets=totals))
-    if not_as_reviewed:
-        counts[NOT_AS_REVIEWED] = not_as_reviewed
+    counts = counted_outcomes(finished)
     parts: Parts = []
     for outcome, count in counts.items():
         parts += [(", ", "muted"), (f"{count} {outcome.word}", outcome.style)]

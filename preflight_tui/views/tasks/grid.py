@@ -431,9 +431,9 @@ class Grid:
             state = State.WOULD_CHANGE
         elif state is State.CHANGED and event.error:  # a loop, in which another item failed
             state = State.IGNORED
-        elif state is State.SKIPPED and event.reason == Reason.NOT_AS_REVIEWED:
+        elif state is State.FAILED and event.reason == Reason.NOT_AS_REVIEWED:
             state = State.NOT_AS_APPROVED
-        if cell.started_at or state is State.FAILED:
+        if cell.started_at or event.status == "failed":
             self.rows[number].latest = column
         self.set_state(number, column, state)
 

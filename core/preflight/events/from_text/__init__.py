@@ -7,10 +7,24 @@ wrote, so they stay as they are when today's wording changes.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
+from preflight.errors import Reason
 from preflight.events.from_text import changes, failures, messages
-from preflight.events.types import AnyEvent
+from preflight.events.types import AnyEvent, ItemFinished, TaskFinished
 
 
 def with_facts(event: AnyEvent) -> AnyEvent:
     """Return an event of an older release with the fields that today's engine would have set."""
-    return messages.fill(failures.fill(changes.fill(event)))
+    return messages.fill(failures.fill(changes.fill(_refusal_as_failure(event))))
+
+
+def _refusal_as_failure(event: AnyEvent) -> AnyEvent:
+    """Releases up to 0.4 skipped a task that differed from its review. Today it fails."""
+    match event:
+        case TaskFinished(status="skipped") | ItemFinished(status="skipped"):
+            if event.reason == Reason.NOT_AS_REVIEWED:
+                return replace(event, status="failed", error=event.message, message="")
+        case _:
+            pass
+    return event

@@ -6,7 +6,6 @@ from collections import Counter
 
 import msgspec
 
-from preflight.errors import Reason
 from preflight.events import Event, TargetStarted, TaskFinished
 from preflight_tui.views.changes.outlook import is_waiting
 from preflight_tui.views.tasks.task_keys import builtin_action_of, enclosing_actions
@@ -71,7 +70,7 @@ class ActionTotals:
 
 
 def _is_quiet(event: TaskFinished, folds_steps: bool) -> bool:
-    if event.needs_restart or event.held_back or event.reason == Reason.NOT_AS_REVIEWED:
+    if event.needs_restart or event.held_back:
         return False
     if folds_steps and event.status in ("changed", "ignored"):  # the report describes the changes
         return is_waiting(event) or (event.status == "changed" and not event.error)

@@ -441,8 +441,7 @@ class TextView:
         failed = event.status in ("failed", "ignored")
         has_preview = bool(event.changes or outlook.intent)
         would_change = self._results.is_check and event.status == "changed" and not has_preview
-        was_stopped = event.status == "cancelled" or event.reason == Reason.NOT_AS_REVIEWED
-        show_message = failed or would_change or was_stopped or self._verbose
+        show_message = failed or would_change or event.status == "cancelled" or self._verbose
         printed = self._last_output.pop((event.target, event.task), "")
         if message and show_message and message != printed:
             self._write_detail(message)
@@ -469,9 +468,6 @@ class TextView:
             first = next(iter(plain_lines(summary or event.reason)), "no reason given")
             self._explained.add(event.target)
             self._failures.append(("failed", f"{event.target}: ", name, ": ", first))
-        elif event.reason == Reason.NOT_AS_REVIEWED:
-            first = next(iter(plain_lines(message)), event.reason)
-            self._failures.append(("refused", f"{event.target}: ", name, ": ", first))
 
     def _forget_output(self, event: TaskFinished) -> None:
         self._last_output.pop((event.target, event.task), None)

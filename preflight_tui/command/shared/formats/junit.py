@@ -170,8 +170,6 @@ class _Report:
             cause = event.error or event.message
             reason = event.reason or event.status
             self._fail(event, case, "failure", reason, cause, event.output_tail)
-        elif event.reason == Reason.NOT_AS_REVIEWED:  # an earlier release skipped such a task
-            self._fail(event, case, "error", event.reason, event.message)
         elif event.status == "skipped":
             message = "; ".join([event.message or event.reason, *self._consequences(event)])
             SubElement(case, "skipped", message=_xml_text(message))

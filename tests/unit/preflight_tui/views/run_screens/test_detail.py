@@ -60,12 +60,13 @@ def test_task_names_align_past_number_99() -> None:
     assert {text_of(lines[at]).index("step") for at in (0, 98, 99)} == {6}
 
 
-def test_finished_target_reports_an_unapproved_change() -> None:
+@pytest.mark.parametrize("status", ["failed", "skipped"])  # the second in an old record
+def test_finished_target_reports_an_unapproved_change(status) -> None:
     scene = Scene()
     scene.start(["web"], [("a", "file"), ("b", "file")])
     scene.contact("web")
     scene.begin("web", 0)
-    scene.end("web", 0, "skipped", reason="not-as-reviewed")
+    scene.end("web", 0, status, reason="not-as-reviewed")
     scene.run("web", 1)
     scene.close("web")
     store = store_from(scene.lines)

@@ -191,9 +191,9 @@ def test_a_verdict_stored_by_an_earlier_release_keeps_its_reason():
     assert fleet.reason_for(status, NOW) == "Hall: Screen: blank"
 
 
-def status_after(project, *events, rollout=None):
+def status_after(project, *events, rollout=None, version=""):
     started = RunStarted(
-        mode="apply", playbook="", path="site.yml", targets=["a"], version="", rollout=rollout
+        mode="apply", playbook="", path="site.yml", targets=["a"], version=version, rollout=rollout
     )
     record = create_run_folder(project, "1") / RECORD_NAME
     record.write_bytes(b"".join(map(encode, [started, *events])))
@@ -217,16 +217,27 @@ def test_a_rollout_that_waits_is_not_running(tmp_path, monkeypatch, changes, sta
 
 
 @pytest.mark.parametrize(("other", "word"), [("ok", "not applied"), ("changed", "partly applied")])
-def test_a_refused_review_is_not_called_applied(tmp_path, other, word):
+def test_an_unapproved_change_is_not_called_applied(tmp_path, other, word):
     status = status_after(
         tmp_path,
-        TaskFinished(target="a", task="one", status="skipped", reason="not-as-reviewed"),
+        TaskFinished(target="a", task="one", status="skipped", reason="not-approved"),
         TaskFinished(target="a", task="two", status=other),
         TargetFinished(target="a", status="ok", counts=Counts()),
     )
     assert fleet.describe_outcome(status.last_result)[0] == word
+
+
+def test_a_refusal_that_an_old_record_calls_ok_is_a_failure(tmp_path):
+    refusal = {"status": "skipped", "reason": "not-as-reviewed", "message": "it differs"}
+    status = status_after(
+        tmp_path,
+        TaskFinished(target="a", task="one", name="One", **refusal),
+        TargetFinished(target="a", status="ok", counts=Counts(skipped=1)),
+        version="0.4.0",
+    )
+    assert fleet.describe_outcome(status.last_result)[0] == "failed"
     reason = fleet.reason_for(replace(status, assessment=DRIFT), NOW)
-    assert reason == "it differed from the review; 1 change: Page"
+    assert reason == "One: it differs; it differed from the review; still to do: Page"
 
 
 def test_an_invalid_playbook_is_named_without_the_projects_folder(tmp_path):

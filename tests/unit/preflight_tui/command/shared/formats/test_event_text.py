@@ -34,6 +34,8 @@ from preflight.events import (
     TaskStarted,
     Violation,
     WaveChanged,
+    decode,
+    encode,
 )
 from preflight.events.old_records import RecordUpgrade
 from preflight_tui.command.shared.formats.event_text import TextView
@@ -399,7 +401,7 @@ OK, CHANGED, SKIPPED = ("ok", ""), ("changed", ""), ("skipped", "when-condition-
         ([OK, OK, SKIPPED, OK, OK], ["[1-4/5] Set up: 3 ok, 1 skipped", "[5/5] last ok"]),
         ([OK, CHANGED, OK, OK], ["[2/5] Set up: Accounts: user changed", "[1-4/5] Set up: 3 ok"]),
         ([OK, OK], ["[1-4/5] Set up: 2 ok"]),  # the others never report
-        ([("skipped", "not-as-reviewed")], ["[1/5] Set up: folder skipped not-as-reviewed"]),
+        ([("failed", "not-as-reviewed")], ["[1/5] Set up: folder FAILED not-as-reviewed"]),
     ],
 )
 def test_an_actions_tasks_that_were_in_order_share_a_line(results, expected) -> None:
@@ -473,15 +475,15 @@ def test_quiet_summary_names_and_counts_what_a_review_refused() -> None:
     text, upgrade = TextView(written.append, quiet=True), RecordUpgrade()
 
     def view(event) -> None:
-        text(upgrade(event))
+        text(upgrade(decode(encode(event))))
 
     refusal = {"status": "skipped", "reason": "not-as-reviewed", "message": "it differs"}
-    view(started())
+    view(replace(started(), version="0.4.0"))
     for target, status in (("a", "ok"), ("b", "failed")):
         view(TaskFinished(ts=TS, target=target, task="pics", name="Pictures", **refusal))
-        view(TargetFinished(ts=TS, target=target, status=status, counts=Counts()))
+        view(TargetFinished(ts=TS, target=target, status=status, counts=Counts(skipped=1)))
     view(TargetFinished(ts=TS, target="c", status="ok", counts=Counts()))
     targets = TargetCounts(ok=2, failed=1)
     view(RunFinished(ts=TS, status="failed", exit_code=1, targets=targets, tasks=Counts(skipped=2)))
-    assert written[:2] == ["refused  a: Pictures: it differs", "refused  b: Pictures: it differs"]
-    assert "targets 1 ok, 1 failed, 1 refused;" in written[2]
+    assert written[:2] == ["failed  a: Pictures: it differs", "failed  b: Pictures: it differs"]
+    assert "targets 1 ok, 1 failed, 1 refused; tasks 2 failed;" in written[2]
