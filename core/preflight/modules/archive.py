@@ -31,8 +31,7 @@ links in `exclude`.
   them, and the setuid and setgid bits are dropped. An existing file
   [keeps its mode](sync.md#permissions-of-synced-files), even if a new archive has a different mode
   for it. To change the mode of an existing file, add a `file` task with a `mode`.
-- The task [fails](../warnings.md#private_source) instead of making a private file public, unless
-  all files in the archive are private.
+- The task [fails](../warnings.md#private_source) instead of making a private file public.
 - Hard links become copies. Owners and modification times are not copied.
 - A zip file from macOS may contain a folder `__MACOSX`, and a tar file from macOS may contain files
   whose names start with `._`. To leave these files out, set `exclude: [__MACOSX, "._*"]`.

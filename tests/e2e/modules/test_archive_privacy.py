@@ -47,12 +47,27 @@ def test_private_file_does_not_replace_a_public_one(tmp_path, dest, command):
     assert (dest / ".env").read_bytes() == OLD
 
 
-@pytest.mark.parametrize(("old_mode", "page_mode"), [(0o600, 0o644), (0o644, 0o600)])
-def test_private_copy_and_a_packers_umask_are_not_refused(tmp_path, dest, old_mode, page_mode):
-    (dest / ".env").chmod(old_mode)
-    assert update(tmp_path, dest, page_mode=page_mode).code == 0
+def test_archive_of_only_private_files_does_not_replace_public_ones(tmp_path, dest):
+    done = update(tmp_path, dest, page_mode=0o600)
+    assert (done.code, (dest / ".env").read_bytes()) == (1, OLD)
+    assert "private_source" in done.out + done.err
+
+
+def test_private_copy_is_not_refused(tmp_path, dest):
+    (dest / ".env").chmod(0o600)
+    assert update(tmp_path, dest).code == 0
     assert (dest / ".env").read_bytes() == b""
-    assert (dest / ".env").stat().st_mode & 0o777 == old_mode
+    assert (dest / ".env").stat().st_mode & 0o777 == 0o600
+
+
+def test_archive_of_only_private_files_is_installed_and_updated(tmp_path, dest):
+    for file in dest.iterdir():
+        file.unlink()
+    assert update(tmp_path, dest, page_mode=0o600).code == 0
+    (dest / ".env").write_bytes(OLD)
+    assert update(tmp_path, dest, page_mode=0o600).code == 0
+    assert (dest / ".env").read_bytes() == b""
+    assert (dest / ".env").stat().st_mode & 0o777 == 0o600
 
 
 @pytest.mark.parametrize(

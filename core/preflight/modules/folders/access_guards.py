@@ -56,18 +56,17 @@ async def _private_sources(
     goal: Goal, dest: Tree, copies: Collection[str], ctx: TaskContext
 ) -> list[str]:
     items = goal.select(dest)
-    closed, has_public_file = set[str](), False
+    closed = set[str]()
     for name, (entry, _, _) in items.items():
         needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
         is_closed = entry.mode and not entry.mode & needed  # an archive may store no modes
         if is_closed or goal.is_source_closed or parent_of(name) in closed:
             closed.add(name)
-        has_public_file |= entry.kind == "file" and not is_closed
     names = [name for name in copies if name in closed]
     published = published_by_others(goal, names, ctx)
     names = [name for name in names if name not in published]
     if goal.is_archive or not names:
-        return names if has_public_file else []  # else, that is the umask of whoever packed it
+        return names
     sources = [items[name].source for name in names]
     private = set(await run_in_thread(partial(private_among, sources, ctx.transfers)))
     return [name for name in names if items[name].source in private]
