@@ -4,6 +4,8 @@ import pytest
 
 from preflight.records.run_folders import list_runs
 from preflight_tui.views.status.recent_runs import run_result
+from preflight_tui.views.store import Store
+from preflight_tui.views.text.clock import EngineClock
 from preflight_tui.views.text.parts import text_of
 from tests.support.releases import Release
 from tests.support.site import Site
@@ -22,6 +24,9 @@ def test_skipped_task_is_read_as_a_failure(tmp_path, tmp_path_factory):
     stored = run.record.read_text()
 
     assert text_of(run_result(run.finished)) == "1 ok, 1 refused"
+    console = Store(EngineClock())
+    console.feed_all(stored.encode().splitlines())
+    assert console.outcomes.statuses == {"a": "failed", "b": "ok"}
     text = site.run("replay", "r", "--output", "text", code=3)
     assert "Sign FAILED not-as-reviewed" in text
     assert "targets 1 ok, 1 refused; tasks 1 changed, 1 failed;" in text
