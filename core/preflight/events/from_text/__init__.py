@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from preflight.errors import Reason
 from preflight.events.from_text import changes, failures, messages
-from preflight.events.types import AnyEvent, ItemFinished, TaskFinished
+from preflight.events.types import AnyEvent, TaskFinished
 
 
 def with_facts(event: AnyEvent) -> AnyEvent:
@@ -21,10 +21,10 @@ def with_facts(event: AnyEvent) -> AnyEvent:
 
 def _refusal_as_failure(event: AnyEvent) -> AnyEvent:
     """Releases up to 0.4 skipped a task that differed from its review. Today it fails."""
-    match event:
-        case TaskFinished(status="skipped") | ItemFinished(status="skipped"):
-            if event.reason == Reason.NOT_AS_REVIEWED:
-                return replace(event, status="failed", error=event.message, message="")
-        case _:
-            pass
+    if (
+        isinstance(event, TaskFinished)
+        and event.status == "skipped"
+        and event.reason == Reason.NOT_AS_REVIEWED
+    ):
+        return replace(event, status="failed", error=event.message, message="")
     return event
