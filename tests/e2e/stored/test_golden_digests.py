@@ -66,6 +66,8 @@ def comparable(event, expected):
             key: {field: value for field, value in task.items() if field != "read_only"}
             for key, task in found["tasks"].items()
         }
+        if "due" in expected and "due" not in found:  # today, only the triggers say so
+            found["due"] = sorted({trigger["handler"] for trigger in found["triggers"]})
         for task in found["tasks"].values():
             if "partial" in task:  # its incomplete_paths make the positions unnecessary
                 task["partial"] = task["partial"] | {"finished_items": []}
