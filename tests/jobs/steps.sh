@@ -1,0 +1,84 @@
+# shellcheck shell=bash
+# The commands that a job.sh can use. A job fails at its first command that fails.
+set -Eeuo pipefail
+trap 'echo "${BASH_SOURCE[0]##*/}, line $LINENO failed: $BASH_COMMAND" >&2' ERR
+SANDBOX=$(dirname "${BASH_SOURCE[0]}")/sandbox.sh
+
+fail() {
+    echo "job.sh, line ${BASH_LINENO[-2]}: $*" >&2
+    exit 1
+}
+
+# apply ARGUMENT...: run "preflight apply", and then a second apply, which must change nothing.
+apply() {
+    local summary
+    preflight apply "$@" || fail "the apply exited with $?"
+    preflight apply "$@" --output json >/run/second-apply.json ||
+        fail "the second apply exited with $?: $(tail -n 5 /run/second-apply.json)"
+    summary=$(grep '^{"type":"run_finished"' /run/second-apply.json)
+    [[ $summary =~ \"changed\":0[,}] ]] ||
+        fail "the second apply changed: $(grep '"status":"changed"' /run/second-apply.json)"
+    echo "job: the second apply changed nothing"
+}
+
+# refused TEXT COMMAND...: the command must fail, and print TEXT, such as the name of a warning.
+refused() {
+    local output
+    if output=$("${@:2}" 2>&1); then fail "not refused: ${*:2}"$'\n'"$output"; fi
+    [[ $output == *"$1"* ]] || fail "the refusal does not mention $1:"$'\n'"$output"
+    echo "$output"
+}
+
+# prints TEXT COMMAND...: the command must succeed, and print exactly TEXT.
+prints() {
+    local output
+    output=$("${@:2}") || fail "exit code $? from: ${*:2}"
+    [[ $output == "$1" ]] || fail "${*:2} printed '$output' instead of '$1'"
+}
+
+# mentions TEXT COMMAND...: the command must succeed, and its output must contain TEXT.
+mentions() {
+    local output
+    output=$("${@:2}" 2>&1) || fail "exit code $? from: ${*:2}"$'\n'"$output"
+    [[ $output == *"$1"* ]] || fail "${*:2} does not mention '$1':"$'\n'"$output"
+}
+
+# not COMMAND...: the command must fail. Bash would ignore the result of "! COMMAND".
+not() {
+    if "$@"; then fail "succeeded, but should not: $*"; fi
+}
+
+# eventually COMMAND...: repeat the command until it succeeds, as for a server that is starting.
+eventually() {
+    local deadline=$((SECONDS + 60))
+    until "$@" >/dev/null 2>&1; do
+        ((SECONDS < deadline)) || fail "never succeeded: $*"
+        sleep 0.05
+    done
+}
+
+# machine NAME PORT: start a Debian machine with an SSH server on 127.0.0.1:PORT. Its account
+# "deploy" accepts the operator's default key, and may use sudo without a password.
+machine() {
+    mkdir -p "/run/machines/$1"
+    unshare --mount --uts bash "$SANDBOX" machine "$1" "$2" &>"/run/machines/$1/log" &
+    echo $! >"/run/machines/$1/pid"
+    eventually grep 'Server listening' "/run/machines/$1/log"
+}
+
+# on NAME COMMAND...: run a command as root on a machine, without using preflight.
+on() {
+    HOME=/root nsenter --target "$(<"/run/machines/$1/pid")" --mount --uts "${@:2}"
+}
+
+# commit MESSAGE: commit everything in the current folder, in a new repository if there is none.
+commit() {
+    [[ -e .git ]] || git init --quiet
+    git add --all
+    git commit --quiet --message "$1"
+}
+
+# serve FOLDER PORT: serve a folder at http://127.0.0.1:PORT/, to the controller and all machines.
+serve() {
+    busybox httpd -p "127.0.0.1:$2" -h "$1"
+}
