@@ -50,7 +50,7 @@ class _NumberedMap(dict[object, object]):
         return self[number]
 
     def get(self, key: object, default: object = None) -> object:
-        return self[key] if key in self else default  # noqa: SIM401 - this is get()
+        return self[key] if key in self else default
 
 
 def numbered(fields: Mapping[str, object]) -> Mapping[str, object]:

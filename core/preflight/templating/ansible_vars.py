@@ -102,7 +102,7 @@ class WithAnsibleNames(Mapping[str, object]):
         if name == MANAGED:
             return MANAGED_TEXT
         # Offline, for no target in particular. Reading its name marks the value as unknown.
-        return target["name"] if "name" in target else None  # noqa: SIM401 - get() marks nothing
+        return target["name"] if "name" in target else None  # get() would mark nothing
 
 
 class _Facts(LazyMap):

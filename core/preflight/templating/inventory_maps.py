@@ -70,7 +70,7 @@ class InventoryMap(Mapping[str, object]):
         return self._has(key) and not self._is_implied(key)
 
     def get(self, key: str, default: object = None) -> object:
-        return self[key] if key in self else default  # noqa: SIM401 - this is get()
+        return self[key] if key in self else default
 
     def _is_implied(self, key: object) -> bool:
         is_login = len(self.key_path) == 2 and key in LOGIN_NAMES
