@@ -1,10 +1,14 @@
 """Import asyncssh without warnings, and isolate the uses of its undocumented API.
 
+Any release may change that API, so pyproject.toml allows only one minor release of asyncssh, and
+each use has a test against OpenSSH in tests/e2e/ssh/test_asyncssh_adapter.py.
+
 The import is slow, so import this module only when SSH is needed.
 """
 
 from __future__ import annotations
 
+import copy
 import gc
 import warnings
 from collections.abc import Callable
@@ -22,11 +26,11 @@ gc.freeze()
 
 __all__ = [
     "OPEN_ADMINISTRATIVELY_PROHIBITED",
+    "adapt_to_old_server",
     "asyncssh",
     "authority_of",
     "inspect_host_key",
     "ping",
-    "prefer_rsa_sha512",
     "send_window",
 ]
 
@@ -46,9 +50,9 @@ def inspect_host_key(
     """
     validate = connection.validate_server_host_key
 
-    def inspect_and_validate(key_data: bytes) -> asyncssh.SSHKey:
+    def inspect_and_validate(key_data: bytes, sig: bytes) -> asyncssh.SSHKey:
         inspect(key_data)
-        return validate(key_data)
+        return validate(key_data, sig)
 
     connection.validate_server_host_key = inspect_and_validate
 
@@ -66,10 +70,14 @@ def send_window(channel: asyncssh.SSHTCPChannel[bytes]) -> int:
     return channel._send_window  # pyright: ignore[reportPrivateUsage]
 
 
-def prefer_rsa_sha512(key: asyncssh.SSHKeyPair) -> None:
-    """Make an RSA key sign with SHA-512 if the server offers it, as OpenSSH does.
+def adapt_to_old_server(
+    key: asyncssh.SSHKeyPair, connection: asyncssh.SSHClientConnection
+) -> asyncssh.SSHKeyPair:
+    """Return the key, but make RSA sign with SHA-1 if the server lists no signature algorithms.
 
-    Some servers advertise SHA-256 but reject it. The ``signature_algs`` option can remove an
-    algorithm, but not change the order.
+    OpenSSH before 7.2 and Dropbear before 2020.79 send no such list, and know no other algorithm.
     """
-    key.sig_algorithms = sorted(key.sig_algorithms, key=lambda name: name != b"rsa-sha2-512")
+    if b"ssh-rsa" in key.sig_algorithms and not connection._server_sig_algs:  # pyright: ignore[reportPrivateUsage]
+        key = copy.copy(key)  # other connections use the same key
+        key.sig_algorithms = (b"ssh-rsa",)
+    return key

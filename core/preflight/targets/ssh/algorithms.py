@@ -22,6 +22,9 @@ _OPTIONS = {"kexalgorithms": "kex_algs", "ciphers": "encryption_algs", "macs": "
 _DEFAULT_SPECS = {"ciphers": "^aes256-gcm@openssh.com,aes128-gcm@openssh.com"}
 _HOST_KEYS = "server_host_key_algs"
 _RSA = ("rsa-sha2-512", "rsa-sha2-256", "ssh-rsa")
+# How the operator's key may sign. As in OpenSSH, RSA tries SHA-512 first, because some servers list
+# SHA-256 but reject it. Whether an old algorithm is good enough is the server's decision.
+_SIGNATURES = "rsa-sha2-512*,rsa-sha2-256*,*"
 
 # asyncssh's default always asks for a certificate first, which is useless without a known
 # authority. This is OpenSSH's order, so that ssh prefers the key that we add to known_hosts.
@@ -36,7 +39,10 @@ def algorithm_options(endpoint: Endpoint, *, certificates: bool) -> dict[str, An
 
     Raises :class:`TargetUnreachable` if a configured list leaves no supported algorithm.
     """
-    options: dict[str, Any] = {_HOST_KEYS: _host_key_algorithms(endpoint, certificates)}
+    options: dict[str, Any] = {
+        _HOST_KEYS: _host_key_algorithms(endpoint, certificates),
+        "pubkey_signature_algs": _SIGNATURES,
+    }
     for name, option in _OPTIONS.items():
         if spec := endpoint.algorithms.get(name) or _DEFAULT_SPECS.get(name):
             # asyncssh understands the same syntax, but rejects names that only OpenSSH knows.

@@ -30,9 +30,9 @@ from preflight.interfaces.target import Notice
 from preflight.project.untemplated import password_hint
 from preflight.system.asyncssh_adapter import (
     OPEN_ADMINISTRATIVELY_PROHIBITED,
+    adapt_to_old_server,
     asyncssh,
     inspect_host_key,
-    prefer_rsa_sha512,
 )
 from preflight.targets.connect_steps import begin_step
 from preflight.targets.ssh.algorithms import algorithm_options
@@ -436,8 +436,7 @@ class Client(asyncssh.SSHClient):
         self._last_key = next(self._keys, None)
         if self._last_key is None:
             return None
-        prefer_rsa_sha512(self._last_key)
-        return [self._last_key]
+        return [adapt_to_old_server(self._last_key, self.ssh)]
 
     def validate_host_public_key(
         self, host: str, addr: str, port: int, key: asyncssh.SSHKey
