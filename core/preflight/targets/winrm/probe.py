@@ -8,8 +8,8 @@ import ssl
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 
+import certifi
 from requests.exceptions import RequestException, SSLError
-from requests.utils import DEFAULT_CA_BUNDLE_PATH
 
 from preflight.errors import PreflightError
 from preflight.project.inventory.hosts import Host
@@ -53,7 +53,7 @@ async def probed_login(host: Host) -> AsyncGenerator[None]:
 async def _test_tls(sock: socket.socket, config: WinrmConfig, timeout_s: float) -> None:
     """Complete a handshake under the same rules as the client, and close the socket."""
     try:
-        context = ssl.create_default_context(cafile=config.ca_file or DEFAULT_CA_BUNDLE_PATH)
+        context = ssl.create_default_context(cafile=config.ca_file or certifi.where())
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         if not config.verify_tls:
             context.check_hostname = False
