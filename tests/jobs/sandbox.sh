@@ -62,6 +62,7 @@ run_controller() {
 
     export HOME=/home/operator
     mkdir -p "$HOME/.ssh" /run/bin
+    sed -i "/^root:/s|:/root:|:$HOME:|" /etc/passwd # ssh ignores $HOME
     ssh-keygen -q -t ed25519 -N '' -C operator -f "$HOME/.ssh/id_ed25519"
     git config --global user.name Operator
     git config --global user.email operator@example.org

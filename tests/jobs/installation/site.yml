@@ -1,0 +1,7 @@
+become: true
+tasks:
+  - name: Greet
+    module: greeting
+    params:
+      path: /etc/motd
+      name: "{{ target.name }}"

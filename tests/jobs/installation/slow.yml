@@ -1,0 +1,4 @@
+tasks:
+  - name: Wait
+    shell:
+      script: sleep 4711

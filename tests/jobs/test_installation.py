@@ -1,0 +1,27 @@
+"""What users install works: the wheel, outside the checkout, with unpinned dependencies."""
+
+import shlex
+import subprocess
+import sys
+
+from tests.support.isolation import with_package_registry
+from tests.support.jobs import JOBS, needs_sandbox, run_job
+from tests.support.preloaded import ROOT
+
+pytestmark = needs_sandbox
+
+
+def test_installed_wheel_runs_the_demo_a_login_a_plugin_and_a_cancel(tmp_path_factory, tmp_path):
+    folder = tmp_path_factory.mktemp("installation")
+
+    def uv(*args):
+        """Outside the checkout, uv does not see the project's pinned versions."""
+        subprocess.run(with_package_registry(["uv", "--quiet", *args]), cwd=folder, check=True)
+
+    uv("build", "--wheel", "--out-dir", folder, ROOT)
+    (wheel,) = folder.glob("*.whl")
+    uv("venv", "--python", sys.executable, "venv")
+    uv("pip", "install", "--python", "venv", "--upgrade", wheel)
+
+    command = shlex.quote(str(folder / "venv/bin/preflight"))
+    run_job(JOBS / "installation", tmp_path, command, [folder])
