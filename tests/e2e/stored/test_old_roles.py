@@ -1,14 +1,15 @@
-"""What releases 0.7.0 to 0.16.0 stored for a playbook with two roles and a plugin still holds.
+"""What releases 0.7.0 to 0.17.0 stored for a playbook with two roles and a plugin still holds.
 
 Each commit wrote these files in a copy of PROJECT, as root and with KEY. Never regenerate
 them, and do not edit the project.
 
-- ``seen.json``, a review of version 7 to 10: ``check plays/site.yml --save seen.json``
-- ``format-6.zip`` or ``format-7.zip``: ``stage plays/site.yml``
+- ``seen.json``, a review of version 7 to 11: ``check plays/site.yml --save seen.json``
+- ``format-6.zip`` to ``format-9.zip``: ``stage plays/site.yml``
 - ``state.json`` and ``targets/``: ``apply plays/site.yml --skip-tags late``
 
 The plugin opens its sources itself. They lie in a role's ``files/``, beside the playbook and in the
-project's folder, and only one of them is declared as a path.
+project's folder, and only one of them is declared as a path. Since 0.17.0, all of them must be
+declared, so those releases ran after ``declare_sources``.
 """
 
 import json
@@ -56,12 +57,25 @@ def stored(request):
     return Path(__file__).with_name(f"roles_{request.param}")
 
 
+def declare_sources(site):
+    """Follow the upgrade step of 0.17.0 for the plugin."""
+    declared = 'source: str = field(default="", metadata={"format": "controller-path"})'
+    site.edit("plugins/preflight-plugin-slide", 'source: str = ""', declared)
+
+
+def has_declared_sources(stored):
+    commits = [*COMMITS.values()]
+    return commits.index(stored.name.removeprefix("roles_")) >= commits.index(COMMITS["0.17.0"])
+
+
 @pytest.fixture
 def site(tmp_path, stored):
     site = Site(tmp_path)
     shutil.copytree(PROJECT, tmp_path, dirs_exist_ok=True)
     shutil.copy(stored / "seen.json", tmp_path)
     site.write(".preflight/state/key", KEY)
+    if has_declared_sources(stored):
+        declare_sources(site)
     return site
 
 
@@ -95,11 +109,11 @@ def test_review_refuses_an_edit(site, task):
 
 
 @as_root
-def test_state_is_up_to_date_except_for_its_due_handler_which_runs(applied):
+def test_state_is_up_to_date_except_for_its_due_handler_which_runs(applied, stored):
     assert outdated_tasks(applied) == {"Restart"}
-    assert "plugin_path_undeclared" in applied.run("apply", PLAYBOOK, code=2)
-    declared = 'source: str = field(default="", metadata={"format": "controller-path"})'
-    applied.edit("plugins/preflight-plugin-slide", 'source: str = ""', declared)  # the upgrade step
+    if not has_declared_sources(stored):
+        assert "plugin_path_undeclared" in applied.run("apply", PLAYBOOK, code=2)
+        declare_sources(applied)
     assert "tasks 8 ok, 1 changed" in applied.run("apply", PLAYBOOK)
     assert read_tree(applied.folder / "out") == RESTARTED
 
