@@ -139,6 +139,7 @@ def plan(
     ``known`` classifies a module as ``builtin`` or ``plugin``, or returns ``None``. ``tags``
     selects among the health checks only in a run without tasks. A run that may change a machine
     evaluates all of them, except those in ``skip_tags`` and unrequested ones with ``never``.
+    A handler follows the tasks that can trigger it, with the same two exceptions.
     """
     kinds = {task.module: known(task.module) for task in playbook.tasks}
     problems: list[Problem] = []
@@ -155,15 +156,20 @@ def plan(
     has_tag_all = any(ALL in task.tags for task in playbook.tasks)
     with_usual = not tags or (ALL in tags and not has_tag_all)
 
-    def runs(task: TaskSpec) -> bool:
-        is_check_of_tasks = task.is_health and with_tasks
-        return is_selected(task.tags, tags, skip_tags, with_usual=with_usual or is_check_of_tasks)
+    def selected_keys(tasks: Sequence[TaskSpec]) -> set[str]:
+        keys: set[str] = set()
+        for task in tasks:  # a handler comes after its triggers, which may be handlers too
+            follows_others = with_tasks if task.is_health else not keys.isdisjoint(task.on_change)
+            if is_selected(task.tags, tags, skip_tags, with_usual=with_usual or follows_others):
+                keys.add(task.key)
+        return keys
 
     def common_plan(host: Host, tasks: list[TaskSpec]) -> TargetPlan:
         """Return the part of a plan that all hosts with these tasks share."""
-        checks = [task for task in tasks if task.is_health and runs(task)]
+        selected = selected_keys(tasks)
+        checks = [task for task in tasks if task.is_health and task.key in selected]
         tasks = [task for task in tasks if (with_health if task.is_health else with_tasks)]
-        skipped = frozenset(task.key for task in tasks if not runs(task))
+        skipped = frozenset(task.key for task in tasks if task.key not in selected)
         usual = {task.key for task in tasks if is_selected(task.tags, (), (), with_usual=True)}
         running = [task for task in tasks if task.key not in skipped]
         needs_facts = _tasks_use_facts(_evaluated(tasks, skipped), playbook.plugins)

@@ -154,9 +154,10 @@ def test_tags_cause_a_warning_only_for_handlers_whose_condition_may_hold(tmp_pat
         assert "tasks 'on-variable', 'on-fact', 'on-item' and 1 more: pending" in output
 
 
-def test_handler_with_the_tags_of_its_cause_follows_it(tmp_path: Path) -> None:
+@pytest.mark.parametrize("tags", [[], ["late", "conf"]])
+def test_handler_follows_a_selected_task(tmp_path: Path, tags: list[str]) -> None:
     site = Site(tmp_path)
-    site.playbook(CONFIGURE | {"tags": "conf"}, RESTART | {"tags": ["late", "conf"]})
+    site.playbook(CONFIGURE | {"tags": "conf"}, RESTART | {"tags": tags})
     for command in ("check", "apply", "apply"):
         assert NOT_RUN not in site.run(command, "site.yml", "--tags", "conf")
     assert site.read("log") == "restarted\n"

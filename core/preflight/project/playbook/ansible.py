@@ -139,8 +139,7 @@ KEYWORD_HINTS = by_name(
         ),
         "gather_facts": "remove it: facts are gathered automatically, such as facts.os.family",
         "handlers notify listen": (
-            "list the handler as a later task, whose 'on_change' names the tasks that trigger it; "
-            "give it their tags too, or a run by tags leaves it out"
+            "list the handler as a later task, whose 'on_change' names the tasks that trigger it"
         ),
         "hosts": "write 'targets' above 'tasks'; preflight.yml lists the groups and hosts",
         "loop with_list": "write `for_each: [a, b]`",

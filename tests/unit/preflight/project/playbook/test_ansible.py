@@ -144,7 +144,7 @@ def test_hints_for_variables_have_values(tmp_path):
         ("directory: {path: /a, recurse: true}", "chown -R"),
         ("directory: {path: /a, recurse: true}", "'unless'"),
         ("debug: {msg: \"{{ lookup('env', 'A') }}\"}", '-e NAME="$NAME"'),
-        ("debug: {msg: a}, notify: b", "give it their tags"),
+        ("debug: {msg: a}, notify: b", "list the handler as a later task"),
         ("file: {path: /a, owner: a}", "for a folder, use the module 'directory'"),
         ("ufw: {state: reloaded}", "[reload]"),
         ("ufw: {state: enabled}", "args: [--force, enable]"),

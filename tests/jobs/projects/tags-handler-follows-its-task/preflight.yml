@@ -1,0 +1,4 @@
+inventory:
+  vars: {volume: 1}
+  hosts:
+    - {name: here, transport: local}
