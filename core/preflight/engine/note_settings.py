@@ -142,6 +142,7 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         own_runs=_recorded_runs(prepared),
         runs_all_tasks=not (request.tags or request.skip_tags or request.retry),
         is_bundle=request.bundle,
+        only_checks=request.dry_run and not prepared.saves_review,
         project_folder=str(project.folder) if checkout.committed_at and not request.bundle else "",
     )
 

@@ -76,6 +76,7 @@ class ChangeSettings(msgspec.Struct, frozen=True, kw_only=True):
     own_runs: frozenset[str] = frozenset()  # the ids of the runs that this checkout has recorded
     runs_all_tasks: bool = True
     is_bundle: bool = False
+    only_checks: bool = False  # and saves no review, so that nothing can be undone
     project_folder: str = ""  # empty if Git cannot be asked about it again
     places: dict[str, Place] = {}  # of the inventory's remote hosts, by name
 

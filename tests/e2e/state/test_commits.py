@@ -125,6 +125,19 @@ def test_it_stops_every_change_but_going_back_on_purpose(team, flags):
     assert "newer_commit" not in office.apply(*flags)
 
 
+def test_a_check_shows_the_changes_and_that_an_apply_would_be_refused(team):
+    _, laptop, newer = team()
+    output = laptop.run("check", "site.yml", "-v")
+    assert "an apply would be refused" in output
+    assert newer[:7] in output
+    assert "+one" in output
+    assert "Next, after updating this checkout" in output
+    laptop.run("check", "site.yml", "--exit-code", code=4)
+    assert "Left alone" in laptop.run("check", "site.yml", "--save", "review.json", code=1)
+    laptop.git("pull")
+    assert "refused" not in laptop.run("check", "site.yml")
+
+
 @pytest.mark.tier("quick")
 def test_going_back_is_offered_if_all_newer_commits_are_ones_own(team):
     office, laptop, _ = team()
@@ -188,7 +201,7 @@ def test_an_edit_that_is_saved_during_the_run_counts_if_it_is_sent(team, saved, 
     office.apply(*flags)
     assert office.json("runs")[0]["has_edits"] == is_sent
     assert [each["last_change"]["has_edits"] for each in office.json("status")] == [is_sent] * 2
-    output = laptop.run("check", "site.yml", code=int(is_sent))
+    output = laptop.run("check", "site.yml")
     assert (f"with uncommitted edits (such as {saved})" in output) == is_sent
 
 
@@ -266,7 +279,7 @@ def test_an_unfinished_upload_stops_no_colleague(team, module, source):
     change = laptop.json("status")[0]["last_change"]
     assert (change["commit"], change["has_edits"]) == (newer, False)
     office.apply()
-    assert "with uncommitted edits" in laptop.run("check", "site.yml", code=1)
+    assert "with uncommitted edits" in laptop.run("check", "site.yml")
 
 
 @pytest.mark.tier("full")
@@ -314,7 +327,7 @@ def test_a_clean_apply_of_all_tasks_ends_the_warning_of_harmless_edits(team):
     office.git("reset", "--hard")
     office.run("apply", "site.yml", "--tags", "page")
     laptop.write("site.yml", laptop.read("site.yml").replace("three", "four"))
-    assert "(such as site.yml)" in laptop.run("check", "site.yml", code=1)
+    assert "(such as site.yml)" in laptop.run("check", "site.yml")
     office.apply()
     assert "newer_commit" not in laptop.run("check", "site.yml")
 
@@ -363,10 +376,10 @@ def test_a_shallow_clone_names_the_commit_that_it_replaces(team, tmp_path, depth
 
 
 @pytest.mark.tier("full")
-@pytest.mark.parametrize(("level", "code"), [({"newer_commit": "warn"}, 0), ({}, 1)])
-def test_status_names_the_newer_commit_until_the_pull(team, level, code):
-    _, laptop, newer = team(warnings=level)
-    laptop.run("check", "site.yml", code=code)
+@pytest.mark.parametrize(("flags", "code"), [([], 0), (["--save", "review.json"], 1)])
+def test_status_names_the_newer_commit_until_the_pull(team, flags, code):
+    _, laptop, newer = team()
+    laptop.run("check", "site.yml", *flags, code=code)
     laptop.run("exec", "-t", "a", "--", "true")
     output = laptop.run("status", "--exit-code", code=1)
     assert "playbooks: 2 newer" in output
@@ -474,7 +487,7 @@ def test_a_bundle_leaves_the_commit_from_which_it_was_staged(team):
     office.run("stage", "site.yml", "-t", "a")
     (bundle,) = office.folder.rglob("*.zip")
     office.run("apply", "--bundle", str(bundle), "-t", "a")
-    assert newest[:7] in laptop.run("check", "site.yml", "-t", "a", code=1)
+    assert newest[:7] in laptop.run("check", "site.yml", "-t", "a")
     assert f"a bundle of site.yml at commit {newest[:7]}" in laptop.run("status", "a")
 
 

@@ -58,6 +58,7 @@ class TargetReport:
         self.change_tracker = ChangeTracker(context.change_settings, self._tell_once)
         self.objection: NamedWarning | None = None
         """A warning that is an error, and stops the target at its first change."""
+        self._objection_to_apply: NamedWarning | None = None  # in a check, which it does not stop
         self.noted_halts: NotedHalts | None = None
         self.halts: list[HaltNotice] = []
         self.has_unreviewed_change = False
@@ -129,11 +130,14 @@ class TargetReport:
             )
         )
         self.objection = None
+        settings = self._context.change_settings
         for warning in self._reasons_not_to_change(target, overtaking_run):
-            if self._context.run.warning_gate.policy.is_error(warning.name):
-                self.objection = self.objection or warning
-            else:
+            if not self._context.run.warning_gate.policy.is_error(warning.name):
                 self._warn_once(warning)
+            elif warning.name is Warn.NEWER_COMMIT and settings and settings.only_checks:
+                self._objection_to_apply = warning
+            else:
+                self.objection = self.objection or warning
         self.emit_notices(target)
 
     def _reasons_not_to_change(self, target: Target, overtaking_run: str) -> Iterator[NamedWarning]:
@@ -152,6 +156,12 @@ class TargetReport:
                 f"run {run} has already applied this review here, so its commands would run "
                 f"twice: to repeat them, {Advice.REVIEW_AGAIN}"
             )
+
+    def warn_of_refusal(self) -> None:
+        """In a check that has found a change, tell the operator if an apply would be refused."""
+        if warning := self._objection_to_apply:
+            text = f"an apply would be refused, because {warning.text}"
+            self.warn(type(warning)(warning.name, text, is_advisory=True))
 
     def objected(self) -> str:
         """Report the objection, because the target needs a change."""

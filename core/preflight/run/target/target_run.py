@@ -243,8 +243,10 @@ class TargetRun:
     async def _run_tasks(self, tasks: ReportedPass, context: TargetContext) -> Ending:
         report = self.report
         await self._run_pass(tasks)
-        if report.objection and (self.counts.changed or self.counts.failed):
-            return report.objected
+        if self.counts.changed or self.counts.failed:
+            report.warn_of_refusal()
+            if report.objection:
+                return report.objected
         await self._settle_notes(context)
         if tasks.may_have_changed:
             await self._unless_cancelled(partial(self._announce_change, context.target))
