@@ -205,16 +205,17 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         bad change would find them up to date, and break one more.
         """
         options, retry = self.request.rollout.over(self.playbook.rollout), self.request.retry
-        options = options.with_default_soak(has_health=any(p.health_of_apply for p in self.plans))
+        has_health = any(plan.health_of_apply for plan in self.plans)
         targets = [plan.host.name for plan in self.plans]
         unproven = set(retry.unproven if retry else ())
         without_tasks = {plan.host.name for plan in self.plans if not plan.tasks}
         passed = without_tasks.intersection(retry.passed if retry else ())
-        rollout = plan_waves(options, self.project, targets, unproven, passed)
+        in_waves = partial(plan_waves, options, self.project, targets, has_health=has_health)
+        rollout = in_waves(unproven, passed)
         if rollout is None or not with_history or is_all_at_once(rollout):
             return rollout
         unproven |= self._to_resume(targets)
-        return plan_waves(options, self.project, targets, unproven, passed)
+        return in_waves(unproven, passed)
 
     @cached_property
     def unselected_hosts(self) -> list[Host]:

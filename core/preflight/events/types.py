@@ -718,11 +718,13 @@ class RolloutPlan(msgspec.Struct, frozen=True, kw_only=True):
     """The waves of a run, the time that each must stay healthy, and how many targets may fail.
 
     The waves are those that would run if every target needed a change. Only records of 0.5 have
-    ``earlier_versions`` and ``earlier_faults``.
+    ``earlier_versions`` and ``earlier_faults``. Unless the plan ``soaks_last``, targets soak only
+    while others wait for them.
     """
 
     waves: list[PlannedWave]
     soak_ms: int = 0
+    soaks_last: bool = True
     max_failed: int = 0
     earlier_versions: dict[str, str] = {}
     earlier_faults: dict[str, list[str]] = {}

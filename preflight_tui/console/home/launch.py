@@ -130,9 +130,11 @@ def cautions(home: Session, names: Sequence[str]) -> list[Parts]:
     return lines
 
 
-def _waves_line(home: Session, options: RolloutOptions, names: Sequence[str]) -> list[Parts]:
+def _waves_line(
+    home: Session, options: RolloutOptions, names: Sequence[str], *, has_health: bool
+) -> list[Parts]:
     try:
-        plan = plan_waves(options, home.overview.project, names, unproven=())
+        plan = plan_waves(options, home.overview.project, names, unproven=(), has_health=has_health)
     except ConfigError as exc:
         return [[(one_line(str(exc)), "error")]]
     if plan is not None and not is_all_at_once(plan):
@@ -210,11 +212,13 @@ def _start(
     scope = [scope_line(home, home.playbook_label(playbook), names)]
     report = home.reports.get(playbook, Report())
     own = report.rollout
-    usual = (halted.over(own) if halted else own).with_default_soak(has_health=report.has_health)
+    asked = halted.over(own) if halted else own
+    usual = asked.with_default_soak(has_health=report.has_health)
     rollout = waves.over(own) if waves else usual
     halts = (halt for status in home.statuses(names) for halt in status.halts)
     scope += [[(text, "warning")] for text in halt_lines(halts)[:_MAX_HALTS]]
-    scope += [*_waves_line(home, rollout, names), *cautions(home, names)]
+    scope += _waves_line(home, rollout if waves else asked, names, has_health=report.has_health)
+    scope += cautions(home, names)
     variables = home.choices.variables.get(playbook, ())
     scope += variable_notes(home.folder, Path(playbook), names, variables)
     if errors := report.errors:  # they may concern other machines

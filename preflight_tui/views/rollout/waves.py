@@ -356,6 +356,7 @@ def _describe_rules(plan: RolloutPlan) -> str:
     soak = "no wait between waves"
     if plan.soak_ms:
         soak = f"each must stay healthy for {format_duration(plan.soak_ms / 1000)}"
+        soak += "" if plan.soaks_last else " if others wait"
     limit = "stops if a machine fails"
     if plan.max_failed:
         limit = f"stops if {plan.max_failed + 1} machines fail"

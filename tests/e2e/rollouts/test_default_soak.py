@@ -47,6 +47,35 @@ def test_the_second_machine_waits_for_the_default_soak_also_in_a_retry(site):
         assert (site.read("a"), site.read("b")) == ("new", None)
 
 
+def soaking(output):
+    events = map(json.loads, output.splitlines())
+    return [each["targets"] for each in events if each.get("state") == "soaking"]
+
+
+def test_no_default_soak_follows_the_last_machine(site):
+    site.playbook(WRITE, health=[PLAYS], rollout={"waves": [1, "rest"]})
+    for name in "ab":  # nor does the first apply leave a soak for the second one to finish
+        flags = ["-t", "a"] if name == "a" else []
+        assert soaking(site.apply(*flags, "--output", "json")) == []
+        assert site.read(name) == "new"
+    assert "halt" not in site.run("status")
+
+
+def test_a_soak_that_is_asked_for_follows_the_last_machine(site):
+    site.playbook(WRITE, health=[PLAYS], rollout={"waves": [1, "rest"]})
+    assert soaking(site.apply("--soak", "1ms", "--output", "json")) == [["a"], ["b"]]
+
+
+def test_a_repaired_machine_soaks_while_its_halt_holds_others_back(site):
+    site.playbook(sh("touch crashed", creates="crashed"), health=[PLAYS], rollout={"waves": 1})
+    site.apply(code=1)
+    site.playbook(sh("rm -f crashed"), health=[PLAYS], rollout={"waves": 1})
+    with RunningCommand(site.folder, ["apply", "site.yml", "-t", "a"], events=True) as command:
+        command.wait_for("wave_changed", state="soaking", targets=["a"])
+        command.send(signal.SIGINT)
+        assert command.finish() == 130
+
+
 def test_an_emergency_notice_does_not_soak(site):
     site.playbook(WRITE, health=[PLAYS], rollout={"waves": [1, "rest"]})
     assert "soaks" not in site.apply("--waves", "rest", "--soak", "0")

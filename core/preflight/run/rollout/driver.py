@@ -320,10 +320,20 @@ class Rollout:
         members = self._members
         is_running = await self._until(lambda: not members.count(*IN_ROUND, State.IN_DOUBT))
         if is_running and self._plan.soak_ms and members.count(State.SOAKING):
-            self._emit_wave(wave, "soaking", members.having(State.SOAKING))
-            await self._soak()
+            if self._plan.soaks_last or self._do_others_wait():
+                self._emit_wave(wave, "soaking", members.having(State.SOAKING))
+                await self._soak(self._plan.soak_ms / 1000)
+            else:  # the last check still has to end the soak in each target's note
+                await self._soak(0)
         if not self._is_over:
             self._pass_round()
+
+    def _do_others_wait(self) -> bool:
+        """Return whether other machines wait for this round, in this run or behind a halt."""
+        soaking = self._members.having(State.SOAKING)
+        may_close_halt = any(member.is_resumed or member.is_awaited for member in soaking)
+        others = self._settings.awaitable.difference(member.name for member in soaking)
+        return self._members.count(*WAITING) > 0 or (may_close_halt and bool(others))
 
     def _call(self, wave: PlannedWave, called: Sequence[Member]) -> None:
         if self._head_start:
@@ -339,9 +349,9 @@ class Rollout:
             self._members.move(member, State.PASSED)
             self._proof.passed(member)
 
-    async def _soak(self) -> None:
+    async def _soak(self, soak_s: float) -> None:
         """Check the round about ten times, then all changed targets. A pause prolongs the soak."""
-        members, soak_s = self._members, self._plan.soak_ms / 1000
+        members = self._members
         interval_s = max(soak_s / _CHECKS_PER_SOAK, _MIN_SOAK_INTERVAL_S)
         deadline = time.monotonic() + soak_s
         while (remaining_s := deadline - time.monotonic()) > 0:

@@ -33,6 +33,8 @@ def plan_waves(
     targets: Sequence[str],
     unproven: Collection[str],
     passed: Collection[str] = (),
+    *,
+    has_health: bool = False,
 ) -> RolloutPlan | None:
     """Return the rollout, or ``None`` if no option asks for one. Raises :class:`ConfigError`.
 
@@ -44,7 +46,7 @@ def plan_waves(
         return None
     try:
         entries = parse_waves(REST if options.waves is None else options.waves)
-        soak_s = parse_soak(options.soak or 0)
+        soak_s = parse_soak(options.with_default_soak(has_health=has_health).soak or 0)
         max_failed = parse_max_failed(options.max_failed or 0, len(targets))
     except ValueError as exc:
         raise ConfigError(f"rollout: {exc}") from exc
@@ -57,6 +59,7 @@ def plan_waves(
     return RolloutPlan(
         waves=[first, *waves] if resumed else waves,
         soak_ms=round(soak_s * 1000),
+        soaks_last=options.soak is not None or not soak_s,
         max_failed=max_failed,
     )
 
