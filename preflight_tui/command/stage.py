@@ -294,6 +294,7 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
     asking = with_config_paths(prepared, plugins_with_config_files(prepared), warn_of_config)
     asked = run_until_signal(asking).discovery.plugins
     interrupt_on_termination()  # the event loop has reset the signal handlers
+    request = prepared.request
     return StageConfig(
         playbook=prepared.playbook,
         project=replace(prepared.project, warning_levels=dict(prepared.warning_policy.levels)),
@@ -305,6 +306,7 @@ def _stage_config(prepared: Prepared, args: Namespace, scratch: Path, python: st
         plaintext_secrets=args.plaintext_secrets,
         sign=partial(sign, key=args.sign) if args.sign else None,
         warn=warn,
+        choices=(request.tags, request.skip_tags, request.overrides),
     )
 
 

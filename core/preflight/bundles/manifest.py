@@ -92,6 +92,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     committed_at: int = 0  # in Unix time; stored since 0.17.0, like the next two fields
     folder: str = ""  # of the project, inside its repository
     roots: list[str] = []  # the repository's first commits
+    variant: str = (
+        ""  # without a commit, a digest of the flags that chose the content; since 0.18.0
+    )
     modules: list[BundledModule] = []
     secrets: dict[str, str] = {}
     secrets_in_clear: bool = False

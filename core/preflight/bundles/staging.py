@@ -15,7 +15,6 @@ import os
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext, suppress
-from datetime import UTC, datetime
 from functools import partial
 from itertools import product
 from pathlib import Path
@@ -35,6 +34,7 @@ from preflight.bundles.manifest import (
 from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, encode_plan
 from preflight.bundles.plugins import StagedPlugin
 from preflight.bundles.private_sources import add_private_sources
+from preflight.bundles.provenance import defining_files, provenance, variant
 from preflight.bundles.writer import BundleWriter, Sign, write_bundle
 from preflight.errors import ConfigError, PreflightError
 from preflight.events.masking.names import is_plaintext_password
@@ -55,7 +55,6 @@ from preflight.secrets.usage import secret_files
 from preflight.secrets.vault import Vault
 from preflight.sources.digests import BUNDLED_LINKS
 from preflight.sources.sync_memory import BUNDLED_ORIGIN, SyncMemory
-from preflight.system.git import NoAnswerError, ask_git
 from preflight.system.listing import first_few
 from preflight.templating.inventory import Answers
 from preflight.transfers.excludes import Excludes
@@ -84,6 +83,7 @@ class StageConfig(msgspec.Struct, frozen=True, kw_only=True):
     sign: Sign | None
     warn: Callable[[NamedWarning], None]
     config_paths: Mapping[str, tuple[str, ...]] = {}  # the declared keys, by plugin
+    choices: Sequence[Sequence[str]] = ()  # the values of --tags, --skip-tags and -e
 
 
 def bundle_name(playbook: str, machine: Machine) -> str:
@@ -163,7 +163,8 @@ def stage(
     # Describe the bundle. The writer adds the checksums to the manifest.
     files = _list_files(dependencies, layout, playbook, Path(os.path.abspath(path)))
     secrets = _secrets(plan, config, dependencies.secrets)
-    commit, modified, timestamp = _provenance(config.project.folder, [playbook, *files.values()])
+    inputs = [*defining_files(config.playbook, config.project), *map(config.vault.path, secrets)]
+    commit, modified, timestamp = provenance(config.project.folder, [*inputs, *files.values()])
     checkout = read_checkout(config.project.folder, "")
     manifest = Manifest(
         format_version=FORMAT_VERSION,
@@ -176,6 +177,7 @@ def stage(
         committed_at=checkout.committed_at,
         folder=checkout.folder,
         roots=sorted(checkout.roots),
+        variant="" if checkout.committed_at else variant(config.project, config.choices),
         files={},
         secrets={name: f"secrets/{slug(name)}-{number}" for number, name in enumerate(secrets)},
         secrets_in_clear=config.plaintext_secrets and bool(secrets),
@@ -390,24 +392,3 @@ def _add_module(
             mode = 0o755 if file.stat().st_mode & 0o100 or file == root / module.path else 0o644
             writer.add(file.relative_to(root).as_posix(), file, mode=mode)
     return module
-
-
-def _provenance(project: Path, files: Iterable[Path]) -> tuple[str, bool, str]:
-    """Return the project's commit, whether it has uncommitted changes, and a timestamp.
-
-    To keep bundles reproducible, the timestamp is that of the commit, or else of the newest file.
-    """
-    commit = _git(project, "rev-parse", "HEAD")
-    modified = bool(commit and _git(project, "status", "--porcelain"))
-    epoch = os.environ.get("SOURCE_DATE_EPOCH", "")
-    if not epoch.isdigit() and commit and not modified:
-        epoch = _git(project, "log", "-1", "--format=%ct")
-    seconds = int(epoch) if epoch.isdigit() else max(file.stat().st_mtime for file in files)
-    return commit, modified, datetime.fromtimestamp(seconds, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def _git(directory: Path, *args: str) -> str:
-    try:
-        return ask_git(directory, *args).decode(errors="replace").strip()
-    except NoAnswerError:
-        return ""

@@ -106,10 +106,11 @@ def _plan_bundle(request: Request, bundle: UnpackedBundle, ask: Ask, interactive
 
 
 def _staged_from(manifest: Manifest) -> Checkout:
-    committed_at = manifest.committed_at
-    if not committed_at and manifest.commit and not manifest.modified:
-        with suppress(ValueError):  # before 0.17.0, such a bundle had its commit's date only here
-            committed_at = int(datetime.fromisoformat(manifest.made).timestamp())
+    committed_at, made_at = manifest.committed_at, 0
+    with suppress(ValueError):
+        made_at = int(datetime.fromisoformat(manifest.made).timestamp())
+    if not (committed_at or manifest.variant) and manifest.commit and not manifest.modified:
+        committed_at = made_at  # before 0.17.0, such a bundle had its commit's date only here
     return Checkout(
         commit=manifest.commit,
         has_edits=manifest.modified,
@@ -118,6 +119,8 @@ def _staged_from(manifest: Manifest) -> Checkout:
         included=frozenset([manifest.commit]),
         folder=manifest.folder,
         roots=frozenset(manifest.roots),
+        files_at=0 if committed_at else made_at,
+        variant=manifest.variant,
     )
 
 

@@ -132,6 +132,8 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         authorship=checkout.authorship,
         folder=checkout.folder,
         roots=checkout.roots,
+        files_at=checkout.files_at,
+        variant=checkout.variant,
     )
     changing = [task for task in prepared.playbook.main_tasks if not task.read_only]
     return ChangeSettings(

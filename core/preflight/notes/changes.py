@@ -54,6 +54,8 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
     authorship: str = ""
     folder: str = ""
     roots: frozenset[str] = frozenset()
+    files_at: int = 0  # since 0.18.0, like the next field; see Checkout
+    variant: str = ""
 
     def summary(self) -> LastChange:
         return LastChange(
@@ -246,6 +248,8 @@ def _warning(account: Account, settings: ChangeSettings) -> NamedWarning | None:
     checkout = settings.checkout
     if checkout.refusal:
         return _warning_without_git(account, settings)
+    if checkout.files_at:
+        return _warning_for_bundle_without_commit(account, settings)
     notes = _notes_to_compare(account, settings)
     if settings.is_bundle:
         return _warning_for_bundle(notes, checkout)
@@ -294,6 +298,24 @@ def _warning_for_bundle(notes: list[ChangeNote], checkout: Checkout) -> NamedWar
         f"{newer.user or 'somebody'} has applied {_playbook_and_commit(newer)}, which is newer "
         f"than this bundle: stage a new bundle, {_GO_BACK}"
     )
+
+
+def _warning_for_bundle_without_commit(
+    account: Account, settings: ChangeSettings
+) -> NamedWarning | None:
+    """Compare the times of the newest files, unless other flags may have chosen older files.
+
+    A bundle from before 0.18.0 has no variant, and is compared with all.
+    """
+    own = settings.note
+    for note in _of_playbook(list(_notes(account)), settings):
+        is_comparable = note.project == own.project and own.variant in ("", note.variant)
+        if is_comparable and note.files_at > own.files_at:
+            return Warn.NEWER_COMMIT.saying(
+                f"{note.user or 'somebody'} has applied {note.playbook} with newer files than this "
+                f"bundle has: save the playbook again and stage a new bundle, {_GO_BACK}"
+            )
+    return None
 
 
 def _notes_to_compare(account: Account, settings: ChangeSettings) -> list[ChangeNote]:

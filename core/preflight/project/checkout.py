@@ -29,7 +29,7 @@ _ORIGIN = "refs/remotes/origin/"
 
 
 class Checkout(msgspec.Struct, frozen=True, kw_only=True):
-    """A project's place in Git's history. Outside Git, all fields are empty."""
+    """A project's place in Git's history. Outside Git, only a bundle has any field set."""
 
     commit: str = ""
     branch: str = ""  # empty if HEAD is detached
@@ -49,6 +49,8 @@ class Checkout(msgspec.Struct, frozen=True, kw_only=True):
     incoming: frozenset[str] = frozenset()  # fetched from the upstream, and not merged yet
     unmerged: frozenset[str] = frozenset()  # of the default branch, if this is another one
     refusal: str = ""  # why Git cannot read the checkout; then only ``folder`` is known besides
+    files_at: int = 0  # of a bundle without a commit: the Unix time of its newest file
+    variant: str = ""  # see Manifest.variant
 
     def is_behind(self, commit: str, committed_at: int) -> bool:
         """Return whether a commit of this project has work that an apply from here could undo.
