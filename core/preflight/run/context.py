@@ -13,6 +13,7 @@ from preflight.control import RunControl
 from preflight.events import Event, Line, TaskOutput
 from preflight.events.bus import MoreOutput
 from preflight.interfaces.module import ItemResult, Module, Requirements, RunEnvironment
+from preflight.interfaces.neighbours import AppliedItem
 from preflight.interfaces.target import Target
 from preflight.interfaces.transfers import Transfers
 from preflight.notes.answers import NotedHandler
@@ -107,6 +108,10 @@ class StateStore(Protocol):
 
     async def due_items(self, target: str, handler: str) -> list[str]:
         """After :meth:`adopt`, return the digests of the due items, unless all of them are due."""
+        ...
+
+    async def applied_by_others(self, target: str, task: str) -> list[AppliedItem]:
+        """Return what other playbooks have applied with the module of ``task``."""
         ...
 
     async def triggers(self, target: str) -> list[Due]:

@@ -38,6 +38,7 @@ Method: TypeAlias = Literal[
     "due_items",
     "triggers",
     "unfinished",
+    "applied_by_others",
     "withdraw",
 ]
 

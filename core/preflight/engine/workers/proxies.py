@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.engine.workers.messages import Call, Reply
+from preflight.interfaces.neighbours import AppliedItem
 from preflight.notes.answers import NotedHandler
 from preflight.notes.storage import Due
 from preflight.run.rollout.gate import Answer, FirstCheckResult, Sources, Stage, TaskChange
@@ -80,6 +81,10 @@ class RemoteState:
 
     async def due_items(self, target: str, handler: str) -> list[str]:
         return cast("list[str]", await self._main.ask(Call("due_items", target, handler)))
+
+    async def applied_by_others(self, target: str, task: str) -> list[AppliedItem]:
+        items = await self._main.ask(Call("applied_by_others", target, task))
+        return msgspec.convert(items, list[AppliedItem])
 
     async def triggers(self, target: str) -> list[Due]:
         left = await self._main.ask(Call("triggers", target))

@@ -156,6 +156,8 @@ class RemoteTargetRun(TargetRun):
                 return await state.found_done(self.name, call.task, call.items)
             case "adopt" if state:
                 return await state.adopt(self.name, call.task, call.noted)
+            case "applied_by_others" if state:
+                return await state.applied_by_others(self.name, call.task)
             case "triggers" if state:
                 return await state.triggers(self.name)
             case "unfinished" if state:

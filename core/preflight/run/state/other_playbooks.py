@@ -5,8 +5,8 @@ belongs to the target and the task: whichever playbook has that task finishes it
 
 Two playbooks have the *same task* on a target if both get it from the same place in one file, and
 give the same values to the variables that it uses. To tell, the other playbook is loaded as it is
-today, so nothing about this is stored. A run loads it only if its state has unfinished work, or if
-the run's playbook imports it (``removed_tasks.py``).
+today, so nothing about this is stored. A run loads it only if its state has unfinished work, if the
+run's playbook imports it (``removed_tasks.py``), or if a task may be about to erase its work.
 
 All state files of a target are in one folder, and share its lock. A run takes work over by saving
 it in its own file first, and then removing it from the other, so a crash cannot lose it.
@@ -17,6 +17,7 @@ from __future__ import annotations
 import os
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
@@ -24,6 +25,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from preflight.errors import ConfigError, PreflightError
+from preflight.interfaces.neighbours import AppliedItem
+from preflight.plan.offline import OfflineRenderer
 from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec
@@ -31,7 +34,7 @@ from preflight.project.playbook.targets import PlaybookTargets
 from preflight.project.playbook.used_vars import task_vars, texts_of
 from preflight.run.state.digests import Digests, canonical_json
 from preflight.run.state.files import StatePaths, read_state, write_state
-from preflight.run.state.model import PartialApply, PlaybookState, Trigger
+from preflight.run.state.model import PartialApply, PlaybookState, TaskState, Trigger
 from preflight.run.state.triggers import Handlers
 
 IsAlive = Callable[[str], bool]
@@ -182,6 +185,38 @@ class OtherPlaybooks:
         }
         return self._states(target, imported, only_unfinished=False)
 
+    def applied_items(
+        self, target: str, ours: TaskSpec, our_result: TaskState | None
+    ) -> Iterator[AppliedItem]:
+        """Yield the items with the module of ``ours`` that only other playbooks have applied."""
+        host = self._hosts[target]
+        for name, state in self._read(target, self._stored(target)):
+            uses_module = any(task.module == ours.module for task in state.tasks.values())
+            if not uses_module or (other := self._other(name)) is None:
+                continue
+            share, our_places = other.targets.share(host), set(self._own.places.values())
+            variables = merge_vars(self._project, host, share.vars, self._overrides)
+            renderer = OfflineRenderer(variables, host.names())
+            for task in share.tasks:
+                if task.module != ours.module or task.is_health or task.builtin_action:
+                    continue
+                if other.places[task.key] in our_places:
+                    continue
+                is_latest = _success_time(state.tasks.get(task.key)) > _success_time(our_result)
+                for args in _known_args(task, renderer, has_run=task.key in state.tasks):
+                    yield AppliedItem(
+                        playbook=name,
+                        name=task.name,
+                        args=args,
+                        is_written_alike=task.params == ours.params,
+                        is_latest=is_latest,
+                    )
+
+    def _read(self, target: str, paths: Mapping[str, Path]) -> Iterator[tuple[str, PlaybookState]]:
+        for name, path in paths.items():
+            with suppress(ConfigError):  # `status` and that playbook's own runs report it
+                yield name, read_state(path, target, self._digests)
+
     def _stored(self, target: str) -> dict[str, Path]:
         if self._paths.file is not None or not self._playbook.files:  # --state-file, or a bundle
             return {}
@@ -191,16 +226,12 @@ class OtherPlaybooks:
     def _states(
         self, target: str, paths: Mapping[str, Path], *, only_unfinished: bool
     ) -> Iterator[OtherState]:
-        for name, path in paths.items():
-            try:
-                state = read_state(path, target, self._digests)
-            except ConfigError:  # `status` and that playbook's own runs report it
-                continue
+        for name, state in self._read(target, paths):
             if only_unfinished and not (state.triggers or state.half_applied()):
                 continue
             other = self._other(name)
             if other is not None and not self._files.isdisjoint(other.files):
-                yield self._match(other, self._hosts[target], path, state)
+                yield self._match(other, self._hosts[target], paths[name], state)
 
     @cached_property
     def _files(self) -> set[str]:
@@ -235,6 +266,26 @@ class OtherPlaybooks:
                 if has_same_vars or _values(task, our_vars) == _values(task, their_vars)
             },
         )
+
+
+def _success_time(result: TaskState | None) -> str:
+    return result.at if result and result.status in ("ok", "changed") else ""
+
+
+def _known_args(
+    task: TaskSpec, renderer: OfflineRenderer, *, has_run: bool
+) -> Iterator[dict[str, str | None]]:
+    """Yield each item's params. If only a run knows its condition, ``has_run`` decides."""
+    items = renderer.for_each(task)
+    for scope in renderer.item_scopes(task, items.value if items.is_known else None):
+        runs = renderer.runs(task, scope)
+        if runs.value if runs.is_known else has_run:
+            params = {name: renderer.value(value, scope) for name, value in task.params.items()}
+            yield {
+                name: str(param.value) if param.is_known else None
+                for name, param in params.items()
+                if param.value is not None or not param.is_known
+            }
 
 
 def _values(task: TaskSpec, variables: dict[str, object]) -> Mapping[str, object]:

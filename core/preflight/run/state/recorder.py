@@ -42,6 +42,7 @@ from preflight.events import (
 )
 from preflight.events.warning_gate import warning_event
 from preflight.interfaces.effects import GuardPath
+from preflight.interfaces.neighbours import AppliedItem
 from preflight.notes.answers import NotedHandler
 from preflight.notes.storage import Due
 from preflight.plan.review import Review
@@ -116,6 +117,7 @@ class StateRecorder:
             others=others,
             definitions=definitions,
         )
+        self._others = others
         self._is_active = is_active
         self._run_id = run_id
         self._emit = emit
@@ -192,6 +194,16 @@ class StateRecorder:
         others = self._files.other_states(target)
         half_applied = self._half_made.load(self._progress[target], state, others)
         return UnfinishedWork(half_applied=half_applied, lost_commands=lost, last_params=params)
+
+    async def applied_by_others(self, target: str, task: str) -> list[AppliedItem]:
+        """Return what other playbooks have applied with the module of ``task``."""
+        if self._others is None or task not in self._tasks:
+            return []
+        try:
+            last = self._files.read(target).tasks.get(task)
+        except ConfigError:  # reported when the state is saved
+            last = None
+        return list(self._others.applied_items(target, self._tasks[task], last))
 
     async def due_items(self, target: str, handler: str) -> list[str]:
         """Return the digests of a handler's due items, unless all of it is due."""
