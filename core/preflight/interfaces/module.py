@@ -31,6 +31,7 @@ from preflight.events import (
 )
 from preflight.events.warning_gate import WarningGate, warning_event
 from preflight.interfaces.effects import CHANGES_ANYTHING, Effects, Touch
+from preflight.interfaces.neighbours import Neighbours
 from preflight.interfaces.resources import Resource
 from preflight.interfaces.target import (
     DEFAULT_KEEP_BYTES,
@@ -195,6 +196,7 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     is_first_check: bool = False  # a rollout's dry run, which is all that an unchanged target gets
     has_secrets: bool = False
     planned_effects: Callable[[], Sequence[Effects]] = tuple  # of all tasks; it renders them
+    neighbours: Neighbours = msgspec.field(default_factory=Neighbours)
     warning_gate: WarningGate = msgspec.field(default_factory=WarningGate)
     gallery: Gallery | None = None  # keeps the latest picture of each screen
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted

@@ -61,6 +61,7 @@ from preflight.run.task.item_scheduler import ItemScheduler
 from preflight.run.task.journal import TaskJournal
 from preflight.run.task.locks import lock_resources, machine_id
 from preflight.run.task.lost_commands import require_ended
+from preflight.run.task.neighbours import TaskNeighbours
 from preflight.run.task.pipeline import Pipeline
 from preflight.run.task.results import CommandModule, HealthCheckPlugin, ReadingModule, TaskResults
 from preflight.run.task.retries import RetryingModule
@@ -376,6 +377,7 @@ class TaskRun:
             machine=machine_id(context.target, str(context.scope.target.get("address", ""))),
             is_first_check=context.only_checks and not context.dry_run,
             planned_effects=partial(_planned_effects, context),
+            neighbours=TaskNeighbours(context, self._spec.key, partial(resolve_task, context)),
             call_builtin=partial(_run_builtin, context.modules, self.report.waits),
         )
 
