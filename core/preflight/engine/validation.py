@@ -27,7 +27,7 @@ from preflight.validation.tasks import (
     sources_left_to_the_run,
     unsupported_tasks,
 )
-from preflight.validation.template_files import selected_files, template_problems
+from preflight.validation.template_files import template_problems
 from preflight.validation.variables import items_in_names, undefined_vars
 from preflight.warnings import NamedWarning, Warn
 
@@ -42,12 +42,14 @@ def blocking_errors(prepared: Prepared, *, may_start_plugins: bool = True) -> li
     A run that has not claimed its targets yet must not start a plugin, which can take seconds.
     Without ``may_start_plugins``, this raises :class:`PluginStartNeededError` instead.
     """
-    files = selected_files(prepared.templates, only_warns=False)
-    undefined = undefined_vars(
-        prepared.playbook, prepared.plans, on_all=True, files=files, project=prepared.project
-    )
-    undefined += items_in_names(prepared.playbook, prepared.plans)
-    in_templates = [*undefined, *template_problems(files)]
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    in_templates = [
+        *undefined_vars(
+            playbook, plans, on_all=True, reads=reads, use="certain", project=prepared.project
+        ),
+        *items_in_names(playbook, plans),
+        *template_problems(playbook, plans, reads, "certain", on_all=True),
+    ]
     placeholder = _unasked_placeholder(prepared)
     if in_templates or placeholder:  # the run is refused anyway, and will never need a claim
         may_start_plugins = True
@@ -96,17 +98,18 @@ def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin, may_start: bool) ->
 
 def all_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that affect at least one target."""
-    files = selected_files(prepared.templates, only_warns=False)
-    undefined = undefined_vars(
-        prepared.playbook, prepared.plans, files=files, project=prepared.project
-    )
-    undefined += items_in_names(prepared.playbook, prepared.plans)
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    in_templates = [
+        *undefined_vars(playbook, plans, reads=reads, use="certain", project=prepared.project),
+        *items_in_names(playbook, plans),
+        *template_problems(playbook, plans, reads, "certain"),
+    ]
     secrets, _ = validate_secrets(prepared.plans, prepared.vault, prepared.playbook)
     # Without an inventory, the platforms that the playbook is meant for are unknown.
     plans = prepared.plans if prepared.project.has_inventory else []
     unsupported = unsupported_tasks(prepared.playbook, prepared.discovery, plans)
     keys = missing_keys(prepared.plans)
-    invalid = [*undefined, *template_problems(files), *param_errors(prepared)]
+    invalid = [*in_templates, *param_errors(prepared)]
     return [*prepared.bad_inputs.errors, *invalid, *unsupported, *keys, *secrets]
 
 
@@ -127,18 +130,20 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
 
 def _undefined_if_enabled(prepared: Prepared) -> Iterator[NamedWarning]:
     """Yield the undefined variables behind a true condition, which a run's ``-e`` may change."""
-    playbook, plans, files = prepared.playbook, prepared.plans, prepared.templates
-    found = undefined_vars(playbook, plans, conditional=True, files=files, project=prepared.project)
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    found = undefined_vars(playbook, plans, conditional=True, reads=reads, project=prepared.project)
     for problem in found:
         yield playbook.as_warning(Warn.UNDEFINED_NAME, problem, is_advisory=True)
 
 
 def _undefined_in_optional_templates(prepared: Prepared) -> Iterator[NamedWarning]:
     """Yield the undefined variables that are no error, because their template may not be needed."""
-    playbook, files = prepared.playbook, selected_files(prepared.templates, only_warns=True)
-    if paths := {str(file.path) for group in files.values() for file in group}:
-        plans, project = prepared.plans, prepared.project
-        for problem in undefined_vars(playbook, plans, files=files, each_use=True, project=project):
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    found = (files for task in playbook.tasks for files in reads.on_any_target(task))
+    if paths := {str(f.path) for files in found for f in files.rendered if f.use == "possible"}:
+        for problem in undefined_vars(
+            playbook, plans, reads=reads, use="possible", each_use=True, project=prepared.project
+        ):
             if problem.file in paths:
                 yield playbook.as_warning(Warn.UNDEFINED_NAME, problem, is_advisory=True)
 
@@ -200,7 +205,7 @@ def _invalid_params(prepared: Prepared) -> Iterator[NamedWarning]:
     playbook = prepared.playbook
     for problem in conditional_param_problems(playbook, prepared.discovery, prepared.plans):
         yield playbook.as_warning(Warn.INVALID_PARAM, problem)
-    for problem in template_problems(selected_files(prepared.templates, only_warns=True)):
+    for problem in template_problems(playbook, prepared.plans, prepared.templates, "possible"):
         yield playbook.as_warning(Warn.INVALID_PARAM, problem)
 
 

@@ -87,11 +87,11 @@ class _Scope:
 
     def _steps_that_read(self, path: Path) -> Sequence[TaskSpec | Action]:
         """Return the steps that render a template, or whose action has a file of variables."""
-        templates = self._prepared.templates
+        reads = self._prepared.templates
         return [
             step
             for step in self._steps
-            if any(file.path == path for file in templates.get(step.key, ()))
+            if (isinstance(step, TaskSpec) and any(file.path == path for file in reads.files(step)))
             or (
                 any(step.actions)
                 and any(path.is_relative_to(step.file.parent / it) for it in ("defaults", "vars"))

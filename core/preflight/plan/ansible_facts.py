@@ -2,35 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 
 from preflight.errors import Reason
-from preflight.parsing.text_file import decode, read_limited
-from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import TaskSpec, resolve_source
+from preflight.plan.template_files import TemplateFinder
 from preflight.templating.ansible_names import FACTS, mentioned_facts
 from preflight.templating.results import Unavailable
-from preflight.templating.scope import has_template
 
 _OF_ACCOUNT = ("user_id", "user_dir")
 
 
 def wanted_facts(plan: TargetPlan, playbook: Path) -> frozenset[str]:
     """Return the facts that a target's tasks, variables and template files may read."""
-    wanted = set(plan.ansible_facts)
+    wanted, finder = set(plan.ansible_facts), TemplateFinder(playbook)
     for task in plan.tasks_of_run:
-        if "content_template" not in task.params:
-            continue
-        for name in _template_names(task, plan):
-            if name is None:
-                return frozenset(FACTS)
-            try:
-                text = decode(read_limited(resolve_source(name, task.folders(playbook))))
-            except (OSError, ValueError):  # an earlier task may write it
-                return frozenset(FACTS)
-            wanted |= mentioned_facts(text, plan.vars)
+        files = finder.files(task, plan)
+        if not files.is_complete:
+            return frozenset(FACTS)
+        wanted.update(*(mentioned_facts(file.text, plan.vars) for file in files.named))
     return frozenset(wanted)
 
 
@@ -44,17 +35,3 @@ def usable_facts(gathered: Mapping[str, object], plan: TargetPlan) -> dict[str, 
         return dict(gathered)
     unknown = Unavailable(Reason.TEMPLATE_ERROR, f"is not known, since {cause}")
     return {name: unknown if name in _OF_ACCOUNT else value for name, value in gathered.items()}
-
-
-def _template_names(task: TaskSpec, plan: TargetPlan) -> Iterator[str | None]:
-    """Yield the name of each template file of a task, or ``None`` if only the run knows it."""
-    written = task.params["content_template"]
-    if not has_template(written):
-        if written:
-            yield str(written)
-        return
-    for name in OfflineRenderer(plan.vars, plan.names()).template_names(task):
-        if not name.is_exact:
-            yield None
-        elif name.value:
-            yield str(name.value)

@@ -133,17 +133,6 @@ class OfflineRenderer:
         """Render a task's ``for_each``, and return its :meth:`item_scopes`."""
         return self.item_scopes(task, self.for_each(task).value)
 
-    def template_names(self, task: TaskSpec) -> Iterator[Rendered]:
-        """Render a task's ``content_template`` for each item.
-
-        If a run may have other items, it may read other files, so one more name is unknown.
-        """
-        items = self.for_each(task)
-        if not items.is_exact:
-            yield items._replace(value=None, error=None)
-        for scope in self.item_scopes(task, items.value):
-            yield self.value(task.params["content_template"], scope)
-
     def item_scopes(self, task: TaskSpec, items: object) -> Iterator[Scope]:
         """Yield a scope for each of ``items``, the rendered ``for_each``.
 

@@ -23,9 +23,9 @@ from preflight.errors import ConfigError, PreflightError, Problem
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.task_texts import TaskTexts
-from preflight.project.playbook.used_vars import Text, texts_of
+from preflight.project.playbook.used_vars import Text
 from preflight.secrets.hosts import names_in_host, resolve_credentials
 from preflight.secrets.vault import Vault
 from preflight.templating.scope import REFERENCE, SECRET_NAME, Scope
@@ -73,16 +73,16 @@ def used_names(
     Inventory secrets come first and map to ``None``. Names that depend on facts are missing.
     """
     users: dict[str, TaskSpec | None] = {}
-    texts = TaskTexts(playbook)
+    reads = TaskReads(playbook)
     joiner = TextJoiner()
-    scanners = [UsageScanner(plan, entries, texts, joiner) for plan in plans]
+    scanners = [UsageScanner(plan, entries, reads, joiner) for plan in plans]
     for scanner in scanners:
         users.update(dict.fromkeys(names_in_host(scanner.plan.host)))
 
     # The tasks that may use a secret are mostly the same for all targets, so they are cached.
     candidates: dict[tuple[object, ...], list[TaskSpec]] = {}
     for scanner in scanners:
-        key = (id(scanner.plan.tasks), scanner.secret_vars, scanner.has_computed_variable)
+        key = (reads.kind_of(scanner.plan), scanner.secret_vars, scanner.has_computed_variable)
         if key not in candidates:
             tasks = scanner.plan.all_tasks
             candidates[key] = [task for task in tasks if scanner.may_use_secret(task)]
@@ -115,12 +115,12 @@ class UsageScanner:
     """
 
     def __init__(
-        self, plan: TargetPlan, entries: Collection[str], texts: TaskTexts, joiner: TextJoiner
+        self, plan: TargetPlan, entries: Collection[str], reads: TaskReads, joiner: TextJoiner
     ) -> None:
         self.plan = plan
         self._entries = entries
-        self._texts = texts
-        variables = texts.with_role_values(plan.vars)
+        self._reads = reads
+        variables = reads.with_role_values(plan.vars)
         self.secret_vars = secret_vars_pattern(variables, joiner)
         self.has_computed_variable = self.secret_vars is not None and any(
             _has_computed_name(joiner.of(value)) for value in variables.values()
@@ -132,14 +132,12 @@ class UsageScanner:
 
     def may_use_secret(self, task: TaskSpec) -> bool:
         """Return whether any text of a task could refer to a secret."""
-        joined = self._texts.of(task)
+        joined = self._reads.joined(task, self.plan)
         if self._names_secret_variable(joined):
             return True
         if _SECRET_WORD not in joined:
             return False
-        texts = [*texts_of(task), *map(Text, texts_in(self._texts.config(task)))]
-        texts.append(Text(self._texts.template(task), task.item_names, file=True))
-        return any(self._word_counts(task, text) for text in texts)
+        return any(self._word_counts(task, text) for text in self._reads.texts(task, self.plan))
 
     def of(self, task: TaskSpec) -> Iterator[str]:
         """Yield the names of the secrets that a task reads."""
@@ -155,8 +153,9 @@ class UsageScanner:
         if not self.may_use_secret(task) or not self._may_run_on_posix(task):
             return False
         content = next(filter(None, map(task.params.get, _CONTENT_PARAMS)), None)
-        template = self._texts.template(task)
+        files = self._reads.on_target(task, self.plan)
         for scope in self._item_scopes(task):
+            template = files.text_of_item(scope)
             for source, rendered in (
                 (content, self._renderer.value(content, scope)),
                 (template, self._renderer.file(template, scope)),
@@ -170,7 +169,7 @@ class UsageScanner:
     def _templates(self, task: TaskSpec) -> Iterator[tuple[_Kind, str, Scope]]:
         """Yield each template of a task, with its kind and the scope that renders it."""
         renderer, scopes = self._renderer, self._renderer.scopes
-        for text in texts_in(self._texts.config(task)):
+        for text in texts_in(self._reads.config(task)):
             yield "value", text, renderer.root
         for action in task.actions:
             inputs = action.inputs
@@ -184,11 +183,22 @@ class UsageScanner:
             yield "value", text, scope
         for text in texts_in([task.when, *task.result_conditions]):
             yield "condition", text, scope
-        yield "file", self._texts.template(task), scope
+        yield from (("file", text, scope) for text, scope in self._files(task))
         if params := [text for text in texts_in(task.params) if self._may_reference(task, text)]:
             for item_scope in self._item_scopes(task):
                 for text in params:
                     yield "value", text, item_scope
+
+    def _files(self, task: TaskSpec) -> Iterator[tuple[str, Scope]]:
+        """Yield the template file of each item. One that reads no item is yielded only once."""
+        files = self._reads.on_target(task, self.plan)
+        texts = {f.text: None for f in files.rendered if self._may_reference(task, f.text, "file")}
+        by_item = {text for text in texts if any(name in text for name in task.item_names)}
+        for scope in self._item_scopes(task) if by_item else ():
+            if (text := files.text_of_item(scope)) in by_item:
+                texts.pop(text, None)
+                yield text, scope
+        yield from ((text, self._renderer.scopes.of(task)) for text in texts)
 
     def _may_run_on_posix(self, task: TaskSpec) -> bool:
         """Return whether a task's conditions may hold on a system that has file modes."""
@@ -227,7 +237,7 @@ class UsageScanner:
             return False
         if text.startswith(REFERENCE) or secret_names([text]) or self.has_computed_variable:
             return True
-        if self.secret_vars is not None and _has_computed_name(self._texts.of(task)):
+        if self.secret_vars is not None and _has_computed_name(self._reads.joined(task, self.plan)):
             return True
         return has_secret_function(
             text, condition=template.condition, names=template.names, file=template.file

@@ -13,7 +13,7 @@ needs no passphrase, and so are the former values of all (:mod:`preflight.secret
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from msgspec.structs import replace
@@ -22,18 +22,16 @@ from preflight.errors import ConfigError, PreflightError
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.task_texts import TaskTexts, read_template
-from preflight.project.playbook.used_vars import Text, texts_of, used_vars
+from preflight.plan.task_reads import TaskReads
+from preflight.project.playbook.model import Playbook
+from preflight.project.playbook.used_vars import Text, all_texts, used_vars
 from preflight.secrets import former
 from preflight.secrets.usage import UsageScanner, secret_vars_pattern, used_names
 from preflight.secrets.vault import Vault
 from preflight.system.paths import ensure_private_directory
 from preflight.templating.derived import DerivedSecrets
-from preflight.templating.scope import has_template
 from preflight.templating.secret_names import secret_names
 
-_TEMPLATE_PARAM = "content_template"
 _ANY_SECRET = Text("{{ secret(name) }}")  # stands for a template file that cannot be identified
 
 
@@ -54,7 +52,8 @@ def mask_playbook_secrets(
     """
     if not vault.has_secrets:
         return ""
-    named = secret_names(_strings(plans, playbook), vault.names)
+    reads = TaskReads(playbook, whole_plans(plans, playbook))
+    named = secret_names(_strings(plans, playbook, reads), vault.names)
     values: dict[str, str | bytes | None] = {}
     failures: dict[str, str] = {}
     for name in sorted((named & vault.names) | vault.variable_names):
@@ -64,7 +63,7 @@ def mask_playbook_secrets(
             failures[name] = str(exc)
     if values:
         derived = DerivedSecrets(lambda name: values.get(name, UNKNOWN), hide)
-        _render_tasks(plans, playbook, derived)
+        _render_tasks(plans, playbook, reads, derived)
     if failures:
         for name in used_names(plans, vault.names, playbook):  # reported if their task runs
             failures.pop(name, None)
@@ -99,37 +98,42 @@ def remember_secrets(vault: Vault) -> None:
                 former.keep_copy(file, folder)
 
 
-def _render_tasks(plans: Sequence[TargetPlan], playbook: Playbook, derived: DerivedSecrets) -> None:
+def _render_tasks(
+    plans: Sequence[TargetPlan], playbook: Playbook, reads: TaskReads, derived: DerivedSecrets
+) -> None:
     """Render the tasks that may use a secret, so that ``derived`` sees what filters make of it."""
-    texts, joiner = TaskTexts(playbook), TextJoiner()
+    joiner = TextJoiner()
     for plan in plans:
-        scanner = UsageScanner(plan, (), texts, joiner)
+        scanner = UsageScanner(plan, (), reads, joiner)
         renderer = OfflineRenderer(
             plan.vars, plan.names(), find_secret=derived.find, on_derived=derived.mask_derived
         )
         for task in playbook.tasks:
-            if not scanner.may_use_secret(task):
+            files = reads.on_target(task, plan)
+            has_disabled_file = len(files.named) > len(files.rendered)
+            if not (has_disabled_file or scanner.may_use_secret(task)):
                 continue
-            template = texts.template(task)
             for scope in renderer.each_item(task):
-                renderer.file(template, scope)
-                for text in texts_in([task.params, texts.config(task)]):
+                if file := files.of_item(scope):
+                    renderer.file(file.text, scope)
+                for text in texts_in([task.params, reads.config(task)]):
                     renderer.value(text, scope)
 
 
-def _strings(plans: Sequence[TargetPlan], playbook: Playbook) -> set[str]:
+def _strings(plans: Sequence[TargetPlan], playbook: Playbook, reads: TaskReads) -> set[str]:
     """Return the playbook's templates, and the values of the secret variables that they mention."""
     texts: set[Text] = set()
     for task in playbook.tasks:
-        texts.update(texts_of(task))
-        texts.update(map(Text, texts_in(playbook.plugins.get(task.module))))
-        if _TEMPLATE_PARAM in task.params:
-            texts.update(_template_files(task, plans, playbook))
+        found = reads.on_any_target(task)
+        named = (file.text for files in found for file in files.named)
+        texts.update(all_texts(task, reads.config(task), named))
+        if not all(files.has_all_names for files in found):
+            texts.add(_ANY_SECRET)
     strings = {text.text for text in texts}
-    task_texts, joiner = TaskTexts(playbook), TextJoiner()
+    joiner = TextJoiner()
     mentioning: dict[re.Pattern[str], list[Text]] = {}  # mostly the same for all targets
     for plan in plans:
-        variables = task_texts.with_role_values(plan.vars)
+        variables = reads.with_role_values(plan.vars)
         pattern = secret_vars_pattern(variables, joiner)
         if pattern is None:
             continue
@@ -140,24 +144,3 @@ def _strings(plans: Sequence[TargetPlan], playbook: Playbook) -> set[str]:
         except PreflightError:  # a template is invalid, so it could mean any variable
             strings.update(texts_in(variables))
     return strings
-
-
-def _template_files(
-    task: TaskSpec, plans: Sequence[TargetPlan], playbook: Playbook
-) -> Iterator[Text]:
-    """Yield the template files that a task renders on any of the targets."""
-    written = task.params[_TEMPLATE_PARAM]
-    names = {str(written)}
-    if has_template(written):
-        names.clear()
-        for plan in plans:
-            for name in OfflineRenderer(plan.vars, plan.names()).template_names(task):
-                if name.depends_on_target or has_template(name.value):
-                    yield _ANY_SECRET
-                    return
-                if isinstance(name.value, str):
-                    names.add(name.value)
-    for name in names:
-        template = read_template(replace(task, params={_TEMPLATE_PARAM: name}), playbook)
-        if template is not None:
-            yield Text(template[1], task.item_names, file=True)

@@ -22,12 +22,12 @@ from preflight.parsing.addresses import hide_login
 from preflight.plan.action_calls import Call, calls_of_each
 from preflight.plan.action_mistakes import mistakes_in, warning_of
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.system.listing import first_few
 from preflight.templating.scope import has_template
 from preflight.validation.places import Places
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _MAX_LISTED = 8
@@ -59,13 +59,13 @@ def mistake_warnings(project: Project, plans: Sequence[TargetPlan]) -> list[Name
     ]
 
 
-def bad_inputs(project: Project, plans: Sequence[TargetPlan], files: TemplateFiles) -> BadInputs:
+def bad_inputs(project: Project, plans: Sequence[TargetPlan], reads: TaskReads) -> BadInputs:
     """Report the values that an action refuses. One that may never be read is only a warning."""
-    places, checker = Places(project), _Checker(files)
+    places, checker = Places(project), _Checker(reads)
     found: dict[tuple[str, _Fault, str], tuple[Action, list[str]]] = {}
     for plan, calls in calls_of_each(plans):
         for call in calls:
-            for fault in checker.faults(call):
+            for fault in checker.faults(call, plan):
                 key = (call.action.key, fault, places.of_inputs(call.action, fault.inputs, plan))
                 found.setdefault(key, (call.action, []))[1].append(plan.host.name)
     result = BadInputs([], [])
@@ -88,11 +88,11 @@ class _Checker:
     machine.
     """
 
-    def __init__(self, files: TemplateFiles) -> None:
-        self._files = files
+    def __init__(self, reads: TaskReads) -> None:
+        self._reads = reads
         self._readers: dict[tuple[str, str], list[TaskSpec]] = {}
 
-    def faults(self, call: Call) -> Iterator[_Fault]:
+    def faults(self, call: Call, plan: TargetPlan) -> Iterator[_Fault]:
         """Yield the inputs of the wrong type, and then those that break the action's rules."""
         if not call.tasks or call.runs is False:
             return
@@ -104,21 +104,22 @@ class _Checker:
                     values[name] = inputs.coerce(name, given.value)
             except ValueError as exc:
                 if has_template(inputs.given[name]):  # the loader reports the others
-                    yield _Fault((name,), str(exc), self._is_read(call, name, str(exc)))
+                    yield _Fault((name,), str(exc), self._is_read(call, plan, name, str(exc)))
         yield from _declared_faults(call, values)
 
-    def _is_read(self, call: Call, name: str, error: str) -> bool:
+    def _is_read(self, call: Call, plan: TargetPlan, name: str, error: str) -> bool:
         """An input is converted when a task reads it, so look for a task that gets the error."""
         key = (call.action.key, name)
         for task in (*self._readers.get(key, ()), *call.tasks):
-            if _counts(call, task) and any(error in each for each in self._errors(call, task)):
+            errors = self._errors(call, plan, task)
+            if _counts(call, task) and any(error in each for each in errors):
                 self._readers[key] = [task]
                 return True
         return False
 
-    def _errors(self, call: Call, task: TaskSpec) -> Iterator[str]:
+    def _errors(self, call: Call, plan: TargetPlan, task: TaskSpec) -> Iterator[str]:
         """Yield the errors that rendering a task is certain to raise, for each of its items."""
-        renderer = call.renderer
+        renderer, files = call.renderer, self._reads.on_target(task, plan)
         items = renderer.for_each(task)
         for scope in renderer.item_scopes(task, items.value):
             runs = renderer.runs(task, scope)
@@ -126,9 +127,8 @@ class _Checker:
             if runs.is_known and runs.value:
                 outcomes.append(items)
                 if items.is_known:
-                    files = self._files.get(task.key, ())
                     outcomes += [renderer.value(value, scope) for value in task.params.values()]
-                    outcomes += [renderer.file(file.text, scope) for file in files]
+                    outcomes.append(renderer.file(files.text_of_item(scope), scope))
             yield from (each.error.message for each in outcomes if each.error and each.is_exact)
 
 

@@ -23,16 +23,18 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
 from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.plan.offline import OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
+from preflight.plan.template_files import TaskFiles, TemplateFile
 from preflight.project.playbook.model import TaskSpec
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import Scope
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _WORDS = ("no", "off", "false")
@@ -40,30 +42,37 @@ _WORDS = ("no", "off", "false")
 _BRANCH = lazy_pattern(r"(?s)(\{%\W*(?:el)?if\b.*?%\})\s*(.*?)(?=\{%)")
 # A whole "for" loop, or a {{ }} that chooses with "if" or "ternary".
 _LOOP_OR_CHOICE = lazy_pattern(r"(?s)\{%\W*for\b.*?endfor.*?%\}|\{\{[^}]*\b(?:if|ternary)\b.*?\}\}")
+_Renders = Callable[[Scope], bool]  # whether an item renders the template
 _Swap = Callable[[str, str], object]  # from a variable's name and word to its replacement
 
 
-def false_words(plans: Sequence[TargetPlan], files: TemplateFiles) -> Iterator[NamedWarning]:
+def false_words(plans: Sequence[TargetPlan], reads: TaskReads) -> Iterator[NamedWarning]:
     """Warn about each such variable, under the name that holds the word."""
     seen: set[object] = set()
     for plan in plans:
         for task in plan.all_tasks:
-            if not (files.get(task.key) and task.action and task.action.in_roles):
+            if not (task.action and task.action.in_roles and reads.files(task, plan)):
                 continue
             values = [plan.vars, task.for_each, *(each.inputs.given for each in task.actions)]
             if task.key in plan.skipped_by_tag or not any(map(_is_false_word, texts_in(values))):
                 continue
             # To stay quick in a fleet, one target stands for all with its groups and switches.
             switches = {name: value for name, value in plan.vars.items() if _has_switch(value)}
-            if (kind := (task.key, *plan.host.groups, repr(switches))) in seen:
+            files = reads.on_target(task, plan)
+            if (kind := (task.key, files, *plan.host.groups, repr(switches))) in seen:
                 continue
             seen.add(kind)
-            for file in files[task.key]:
-                for name, word in _taken_for_true(file.text, task, plan):
+            for file in files.rendered:
+                renders = partial(_renders, files, file)
+                for name, word in _taken_for_true(file.text, task, plan, renders):
                     text = f"{name} is the text {word!r}, which {file.path.name} takes for true"
                     fix = "write false without quotes, or add '| bool' to the template's test"
                     warning = Warn.VALUE_IS_TEXT.saying(f"{text}: {fix}", is_advisory=True)
                     yield task.warning(warning)
+
+
+def _renders(files: TaskFiles, file: TemplateFile, item: Scope) -> bool:
+    return files.text_of_item(item) == file.text
 
 
 def _is_false_word(text: str) -> bool:
@@ -76,7 +85,7 @@ def _has_switch(value: object) -> bool:
 
 
 def _taken_for_true(
-    text: str, task: TaskSpec, plan: TargetPlan, *, is_part: bool = False
+    text: str, task: TaskSpec, plan: TargetPlan, renders: _Renders, *, is_part: bool = False
 ) -> Iterator[tuple[str, str]]:
     """Yield the name and word of each variable that ``text`` takes for true."""
     tested: dict[str, str] = {}
@@ -95,10 +104,12 @@ def _taken_for_true(
         return Word(word)
 
     def lines_with(name: str, value: object) -> Counter[str]:
-        outputs = _render(text, task, plan, lambda each, word: value if each == name else word)
+        outputs = _render(
+            text, task, plan, renders, lambda each, word: value if each == name else word
+        )
         return Counter(line for output in outputs for line in str(output.value).splitlines())
 
-    outputs = list(_render(text, task, plan, recording_word))
+    outputs = list(_render(text, task, plan, renders, recording_word))
     for name, word in tested.items():
         actual, if_yes, if_false = (lines_with(name, value) for value in (word, "yes", False))
         is_same_as_yes = actual == if_yes and actual != if_false
@@ -108,7 +119,7 @@ def _taken_for_true(
             yield name, word
     if not is_part and not all(output.is_known for output in outputs):
         for part in _single_tests(text):
-            yield from _taken_for_true(part, task, plan, is_part=True)
+            yield from _taken_for_true(part, task, plan, renders, is_part=True)
 
 
 def _single_tests(text: str) -> Iterator[str]:
@@ -120,7 +131,9 @@ def _single_tests(text: str) -> Iterator[str]:
     yield from _LOOP_OR_CHOICE.findall(text)
 
 
-def _render(text: str, task: TaskSpec, plan: TargetPlan, swap: _Swap) -> Iterator[Rendered]:
+def _render(
+    text: str, task: TaskSpec, plan: TargetPlan, renders: _Renders, swap: _Swap
+) -> Iterator[Rendered]:
     """Render ``text`` for each item that may run, with the user's words swapped."""
 
     def swapped(name: str, value: object) -> object:
@@ -142,5 +155,5 @@ def _render(text: str, task: TaskSpec, plan: TargetPlan, swap: _Swap) -> Iterato
     items = renderer.value(swapped("for_each", task.for_each), scope)
     for item_scope in renderer.item_scopes(task, items.value):
         runs = renderer.runs(task, item_scope)
-        if runs.value or not runs.is_known:
+        if renders(item_scope) and (runs.value or not runs.is_known):
             yield renderer.file(text, replace(scope, item=item_scope.item))

@@ -9,13 +9,13 @@ from preflight.errors import PreflightError, Problem
 from preflight.parsing.ansible_vault import is_encrypted
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook
-from preflight.project.playbook.used_vars import Text, task_vars, texts_of
+from preflight.project.playbook.used_vars import Text, task_vars
 from preflight.project.variables import merge_into
 from preflight.system.listing import first_few
 from preflight.templating.scope import REFERENCE
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _Path = tuple[str, ...]
@@ -27,7 +27,7 @@ def overridden_host_vars(
     playbook: Playbook,
     project: Project,
     plans: Sequence[TargetPlan],
-    files: TemplateFiles,
+    reads: TaskReads,
     overrides: Sequence[str],
 ) -> Iterator[NamedWarning]:
     """Warn once about each such variable that a task reads. Values may be secret, so none shows."""
@@ -36,7 +36,7 @@ def overridden_host_vars(
     losers: dict[tuple[str, _Path], list[str]] = {}
     for plan in plans:
         lost = list(_lost(playbook, project, plan, overrides))
-        read = _read(plan, files) if lost else {}
+        read = _read(plan, reads) if lost else {}
         for file, path in lost:
             if _at(read, path) is not _MISSING:
                 losers.setdefault((file, path), []).append(plan.host.name)
@@ -77,23 +77,25 @@ def _has_secret(value: object) -> bool:
     return any(text.startswith(REFERENCE) for text in texts_in(value))
 
 
-def _read(plan: TargetPlan, files: TemplateFiles) -> dict[str, object]:
+def _read(plan: TargetPlan, reads: TaskReads) -> dict[str, object]:
     """Return the variables that the machine's selected tasks read."""
     read: dict[str, object] = {}
     for task in plan.all_tasks:
         if task.key not in plan.skipped_by_tag:
-            templates = (Text(file.text, file.names, file=True) for file in files.get(task.key, ()))
-            lookups = (lookup for template in templates for lookup in _lookups(template))
+            texts = [each for text in reads.texts(task, plan) for each in _lookups(text)]
             with suppress(PreflightError):  # a broken template has its own error
-                merge_into(read, task_vars(plan.vars, task, [*texts_of(task), *lookups]))
+                merge_into(read, task_vars(plan.vars, task, texts))
     return read
 
 
-def _lookups(file: Text) -> Iterator[Text]:
+def _lookups(text: Text) -> Iterator[Text]:
     """Spell out what a template file reads, or its bare ``a.b`` would count as all of ``a``."""
+    if not text.file:
+        yield text
+        return
     from preflight.validation.conditions import variable_paths  # deferred: imports Jinja
 
-    for path in variable_paths(file):
+    for path in variable_paths(text):
         yield Text("vars" + "".join(f"[{key!r}]" for key in path), condition=True)
 
 

@@ -9,13 +9,13 @@ from contextlib import suppress
 from preflight.errors import PreflightError
 from preflight.parsing.nested import texts_in
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project, layers_of
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.used_vars import Text, texts_of
+from preflight.project.playbook.used_vars import Text
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.template import mentioned_vars
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 # Ansible does not split a template or a quoted string either.
@@ -27,7 +27,7 @@ def joined_overrides(
     playbook: Playbook,
     project: Project,
     plans: Sequence[TargetPlan],
-    files: TemplateFiles,
+    reads: TaskReads,
     overrides: Sequence[str],
 ) -> Iterator[NamedWarning]:
     """Warn about each ``-e`` whose value assigns another variable. Values may be secret."""
@@ -38,7 +38,7 @@ def joined_overrides(
         if not assigned:
             continue
         if known is None:
-            known = _known_names(playbook, project, plans, files)
+            known = _known_names(playbook, project, plans, reads)
         if others := [other for other in assigned if other.partition(".")[0] in known]:
             flags = " ".join(f"-e {each}=…" for each in (name.strip(), *others))
             yield Warn.JOINED_OVERRIDES.saying(
@@ -48,7 +48,7 @@ def joined_overrides(
 
 
 def _known_names(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> set[str]:
     """Return the variables that the project defines for any host, or that the playbook reads."""
     layers = [project.vars, playbook.vars, every_value({}, playbook.tasks)]
@@ -56,9 +56,8 @@ def _known_names(
     layers += (dict(values) for host in project.hosts for _, values in layers_of(project, host))
     names = {name for layer in layers for name in layer}
 
-    texts = {text for task in playbook.tasks for text in texts_of(task)}
-    texts.update(Text(f.text, f.names, file=True) for group in files.values() for f in group)
-    texts.update(Text(text) for text in texts_in([playbook.plugins, *layers]) if "{{" in text)
+    texts = {text for task in playbook.tasks for text in reads.texts(task)}
+    texts.update(Text(text) for text in texts_in(layers) if "{{" in text)
     for text in texts:
         with suppress(PreflightError):  # reported as an error
             chains = mentioned_vars(

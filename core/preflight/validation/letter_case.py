@@ -7,25 +7,24 @@ from collections.abc import Iterator, Sequence
 from preflight.errors import Problem
 from preflight.parsing.nested import texts_in
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
-from preflight.validation.template_files import TemplateFiles
+from preflight.project.playbook.used_vars import Text, mentioned_names
 from preflight.warnings import NamedWarning, Warn
 
 
 def miscased_vars(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> Iterator[NamedWarning]:
     """Warn once about each unused name, such as a column ``Volume`` where tasks read ``volume``."""
     layers = (layer for plan in plans for layer in project.variables.layers_of(plan.host))
     defined = {name: layer for layer in layers for name in layer.values}
-    if not defined:
+    if not defined or not reads.is_complete:
         return
-    texts = {text for task in playbook.tasks for text in texts_of(task)}
-    texts.update(Text(f.text, f.names, file=True) for group in files.values() for f in group)
-    values = [playbook.plugins, every_value({}, playbook.tasks), *(plan.vars for plan in plans)]
+    texts = {text for task in playbook.tasks for text in reads.texts(task)}
+    values = [every_value({}, playbook.tasks), *(plan.vars for plan in plans)]
     texts.update(Text(text) for text in texts_in(values) if "{{" in text)
     used = mentioned_names({}, texts) or set[str]()
     spellings = {name.lower(): name for name in sorted(used)}

@@ -11,9 +11,10 @@ from preflight.module_support.effects import is_absent
 from preflight.parsing.nested import as_list
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
+from preflight.plan.template_files import failure_counts
 from preflight.project.playbook.model import TaskSpec
 from preflight.templating.template import has_template
-from preflight.validation.prerender import failure_counts, prerender_item
+from preflight.validation.prerender import prerender_item
 
 _GUARDS = ("creates", "check_script", "check_file")  # with these, a source may never be read
 

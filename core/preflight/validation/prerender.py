@@ -8,7 +8,8 @@ from itertools import islice
 from msgspec.structs import replace
 
 from preflight.plan.offline import OfflineRenderer, Rendered
-from preflight.project.playbook.model import TaskSpec, is_builtin_action
+from preflight.plan.template_files import failure_counts as failure_counts
+from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.loop_items import loop_values
 from preflight.templating.scope import Scope
 
@@ -55,13 +56,6 @@ def prerender_item(task: TaskSpec, renderer: OfflineRenderer, scope: Scope) -> T
         if rendered.is_known:
             params[name] = rendered.value
     return replace(task, params=params)
-
-
-def failure_counts(task: TaskSpec) -> bool:
-    """Return whether a fault in an enabled task is a reason to refuse the run."""
-    if is_builtin_action(task.file.parent):  # it checks its inputs, and names them as the user does
-        return False
-    return not (task.tolerates_failure or task.on_change)
 
 
 def _fails_everywhere(rendered: Rendered) -> bool:

@@ -17,8 +17,8 @@ from preflight.parsing.modes import fixed_bits, leaves_reading_open
 from preflight.parsing.nested import TextJoiner
 from preflight.plan.offline import OfflineRenderer, Rendered
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.task_texts import TaskTexts
 from preflight.secrets.usage import UsageScanner
 from preflight.warnings import NamedWarning, Warn
 
@@ -55,17 +55,17 @@ def world_readable_warnings(
         if _has_default_mode(new, with_mode) and not new.path.startswith(private)
     ]
     warnings: list[NamedWarning] = []
-    texts, joiner = TaskTexts(playbook), TextJoiner()
+    reads, joiner = TaskReads(playbook), TextJoiner()
     for plan in plans:
         if plan.host.transport == "winrm" or not remaining:
             continue
-        scanner = UsageScanner(plan, entries, texts, joiner)
+        scanner = UsageScanner(plan, entries, reads, joiner)
         for task, new in list(remaining):
             if task.key not in plan.skipped_by_tag and scanner.writes_secret(task):
                 message = _WORLD_READABLE + ("" if new.can_set_mode else _OTHER_TASK_HINT) + hint
                 action = task.builtin_action
                 if action:
-                    if not _changes_with_secrets(task, plan, texts):
+                    if not _changes_with_secrets(task, plan, reads):
                         continue
                     message = rules_of(action.ref).readable_secret or _IN_ACTION
                 warning = Warn.READABLE_SECRET.saying(message, is_advisory=not action)
@@ -74,13 +74,14 @@ def world_readable_warnings(
     return warnings
 
 
-def _changes_with_secrets(task: TaskSpec, plan: TargetPlan, texts: TaskTexts) -> bool:
+def _changes_with_secrets(task: TaskSpec, plan: TargetPlan, reads: TaskReads) -> bool:
     """Return whether a secret reaches the file. An action may read one only to take it out."""
 
     def render(secret: str) -> list[Rendered]:
         renderer = OfflineRenderer(plan.vars, find_secret=lambda _name: secret)
         scope = renderer.scopes.of(task)
-        return [renderer.value(task.params, scope), renderer.file(texts.template(task), scope)]
+        files = (renderer.file(file.text, scope) for file in reads.files(task, plan))
+        return [renderer.value(task.params, scope), *files]
 
     return render("one") != render("other")
 

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from msgspec.structs import replace
-
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.playbook.model import Playbook
-from preflight.project.playbook.used_vars import reads_variable
 from preflight.warnings import NamedWarning
 
 
@@ -19,15 +17,15 @@ def about_variable(
 
     It can refuse the run only if a selected task reads that value, and does not ignore the warning.
     """
-    value = playbook.vars[name]
+    value, reads = playbook.vars[name], TaskReads(playbook)
     # A map is merged with others, so it may be in use without being equal.
     using = (plan for plan in plans if isinstance(value, dict) or plan.vars.get(name) == value)
 
     def is_read(plan: TargetPlan) -> bool:
         tasks = [task for task in plan.tasks_of_run if warning.name not in task.ignored_warnings]
-        return reads_variable(replace(playbook, tasks=tasks), plan.vars, name)
+        return reads.reads_variable(name, plan.vars, tasks, plan)
 
     located = playbook.warning(warning, key)
-    if not located.is_advisory:  # most targets share one list of tasks
-        located.is_advisory = not any(map(is_read, {id(p.tasks): p for p in using}.values()))
+    if not located.is_advisory:  # most targets read the same texts
+        located.is_advisory = not any(map(is_read, {reads.kind_of(p): p for p in using}.values()))
     return located

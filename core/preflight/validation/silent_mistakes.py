@@ -14,14 +14,14 @@ from preflight.parsing.nested import texts_in, texts_with_paths
 from preflight.parsing.source import PLAIN, read_source
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.roles import visible_in
-from preflight.project.playbook.used_vars import Text, texts_of
+from preflight.project.playbook.used_vars import Text
 from preflight.project.root import CONFIG_NAME
 from preflight.project.variables import value_at
 from preflight.validation.selected import about_variable
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _SUSPECT = re.compile(r"\|\s*(default|d|join)\b|defined\b|\*")
@@ -37,19 +37,16 @@ class _Mistake(NamedTuple):
 
 
 def silent_mistakes(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> Iterator[NamedWarning]:
     """Yield the mistakes in the tasks, their template files, and the playbook's variables."""
     finder = _Finder(playbook, project, plans)
     for task in playbook.tasks:
-        texts = list(texts_of(task))
-        for file in files.get(task.key, ()):
-            texts.append(Text(file.text, file.names, texts[0].inputs, file=True))
-        for text in texts:
+        for text in reads.texts(task):
             for mistake in finder.mistakes(text):
                 warning = task.warning(mistake.warning)
                 if mistake.path and not warning.is_advisory:
-                    warning.is_advisory = not _gets_the_string(task, mistake)
+                    warning.is_advisory = not _gets_the_string(task, text, mistake, reads)
                 yield warning
     for name, value in playbook.vars.items():
         for text in texts_in(value):
@@ -57,11 +54,12 @@ def silent_mistakes(
                 yield about_variable(mistake.warning, name, playbook, plans, key="vars")
 
 
-def _gets_the_string(task: TaskSpec, mistake: _Mistake) -> bool:
-    """Return whether a task may run on a target on which the variable is that string."""
+def _gets_the_string(task: TaskSpec, text: Text, mistake: _Mistake, reads: TaskReads) -> bool:
+    """Return whether a task may render a text on a target on which the variable is that string."""
     name = mistake.path[0]
     return name not in task.reads.values() and any(
         any(each.key == task.key for each in plan.all_tasks)
+        and (not text.file or any(file.text == text.text for file in reads.files(task, plan)))
         and visible_in(task.action, plan.vars).vars.get(name) == plan.vars[name]
         and not OfflineRenderer(plan.vars, plan.names()).is_disabled(task)
         for plan in mistake.plans

@@ -15,8 +15,8 @@ from preflight.modules import BUILTINS
 from preflight.parsing.nested import TextJoiner, texts_in
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.task_texts import TaskTexts
 from preflight.scripting.quoting import STAND_IN, occurrences
 from preflight.secrets.usage import UsageScanner
 from preflight.templating.scope import Scope
@@ -43,10 +43,10 @@ def unquoted_secrets(
     ]
     if not entries or not remaining:
         return
-    texts, joiner = TaskTexts(playbook), TextJoiner()
+    reads, joiner = TaskReads(playbook), TextJoiner()
     for plan in plans:
-        scanner = UsageScanner(plan, entries, texts, joiner)
-        finder = _Finder(plan, texts)
+        scanner = UsageScanner(plan, entries, reads, joiner)
+        finder = _Finder(plan, reads)
         for task, param in list(remaining):
             if task.key in plan.skipped_by_tag or not scanner.may_use_secret(task):
                 continue
@@ -59,8 +59,8 @@ def unquoted_secrets(
 class _Finder:
     """Renders one target's scripts with the stand-in."""
 
-    def __init__(self, plan: TargetPlan, texts: TaskTexts) -> None:
-        self._variables = texts.with_role_values(plan.vars)
+    def __init__(self, plan: TargetPlan, reads: TaskReads) -> None:
+        self._variables = reads.with_role_values(plan.vars)
         self._renderer = OfflineRenderer(
             plan.vars, plan.names(), find_secret=lambda _name: STAND_IN
         )

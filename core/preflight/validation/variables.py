@@ -39,6 +39,8 @@ from preflight.parsing.nested import as_dict, texts_in
 from preflight.parsing.suggest import did_you_mean
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
+from preflight.plan.template_files import TemplateFile, Use
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import (
     HEALTH_PREFIX,
@@ -50,6 +52,7 @@ from preflight.project.playbook.model import (
 )
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
+from preflight.project.playbook.task_texts import has_computed_template
 from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
 from preflight.project.variables import value_at
 from preflight.system.listing import first_few
@@ -62,7 +65,6 @@ from preflight.validation.enabled import is_enabled, role_values_read
 from preflight.validation.inventory_names import explain_undefined, inventory_outline
 from preflight.validation.lint import condition_params
 from preflight.validation.places import Places
-from preflight.validation.template_files import TemplateFile, TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 _MISSING = object()
@@ -77,6 +79,7 @@ class _UndefinedUse:
 
     step: TaskSpec | Action
     name: str  # a path, joined with dots
+    file: TemplateFile | None = None  # the template file that needs it
     hosts: list[str] = field(default_factory=list[str])
     is_encrypted: bool = False  # on one of the hosts, its value is from Ansible Vault
 
@@ -88,7 +91,8 @@ def undefined_vars(
     on_all: bool = False,
     each_use: bool = False,
     conditional: bool = False,
-    files: Mapping[str, Sequence[TemplateFile]] = {},
+    reads: TaskReads | None = None,
+    use: Use | None = None,
     project: Project | None = None,
 ) -> list[Problem]:
     """Report the variables that a step needs and a target does not define.
@@ -100,7 +104,7 @@ def undefined_vars(
     - ``each_use``: report every use of a variable, instead of only the first.
     - ``conditional``: look instead at the steps that have a condition, on the targets whose
       variables alone make that condition true.
-    - ``files``: the template files of each task, by its key.
+    - ``use``: of the template files in ``reads``, look only at those that have this use.
     - ``project``: lets the advice refer to the inventory, and to its files from Ansible Vault.
     """
     if playbook.is_partial:
@@ -108,17 +112,19 @@ def undefined_vars(
 
     # The uses of one variable usually have the same message, and then count as one mistake.
     by_mistake: dict[str, list[Problem]] = {}
-    for use in _find_undefined_uses(playbook, plans, files, conditional=conditional):
-        step, name = use.step, use.name
-        if on_all and len(use.hosts) < len(plans):
+    reads = reads or TaskReads(playbook, plans)
+    for found in _find_undefined_uses(playbook, plans, reads, use, conditional=conditional):
+        step, name = found.step, found.name
+        if on_all and len(found.hosts) < len(plans):
             continue
         if name.partition(".")[0] in playbook.omitted_results:
             continue  # the task that registers this result is invalid, and has its own error
 
-        message = _undefined_message(use, playbook, plans, project)
-        path = tuple(name.split("."))
-        file = next((file for file in files.get(step.key, ()) if path in file.needs), None)
-        problem = file.problem(message, file.line_of(name)) if file else step.problem(message)
+        message = _undefined_message(found, playbook, plans, project)
+        if file := found.file:
+            problem = Problem(message, file=str(file.path), line=file.line_of(name))
+        else:
+            problem = step.problem(message)
 
         mistake = message
         broken = _unread_files(playbook, step, Warn.VARS_FILE_IGNORED)
@@ -134,12 +140,23 @@ def undefined_vars(
 
 
 def _find_undefined_uses(
-    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles, *, conditional: bool
+    playbook: Playbook,
+    plans: Sequence[TargetPlan],
+    reads: TaskReads,
+    use: Use | None,
+    *,
+    conditional: bool,
 ) -> list[_UndefinedUse]:
     """Return one entry for each step and variable that is undefined on at least one target."""
     steps = {step.key: step for step in (*playbook.tasks, *actions_of(playbook.tasks))}
     find_needed = _needed_if_enabled if conditional else _needed
-    needed = {key: find_needed(step, files) for key, step in steps.items()}
+
+    def files_of(step: TaskSpec | Action, plan: TargetPlan | None) -> list[TemplateFile]:
+        if isinstance(step, Action) or (plan is None and has_computed_template(step)):
+            return []
+        return [file for file in reads.files(step, plan) if use in (None, file.use)]
+
+    needed_by_all = {key: find_needed(step, files_of(step, None)) for key, step in steps.items()}
 
     # A step in a role also sees the role's variables. Group the steps by the variables that they
     # see: the name of a scope is the key of that action, or "" outside roles.
@@ -151,19 +168,26 @@ def _find_undefined_uses(
         scope = action.key if action else ""
         scope_of_step[key] = scope
         action_of_scope[scope] = action
-        needed_in_scope.setdefault(scope, set()).update(needed[key])
+        needed_in_scope.setdefault(scope, set()).update(needed_by_all[key])
 
-    def lacks_any(visible: Mapping[str, dict[str, object]]) -> bool:
-        return any(any(_undefined(visible[name], paths)) for name, paths in needed_in_scope.items())
+    def lacks_any(visible: Mapping[str, dict[str, object]], own: Mapping[str, _Paths]) -> bool:
+        needs = [*needed_in_scope.items(), *((scope_of_step[key], own[key]) for key in own)]
+        return any(any(_undefined(visible[scope], paths)) for scope, paths in needs)
 
     uses: dict[tuple[str, str], _UndefinedUse] = {}
+    needed_by_kind: dict[object, dict[str, _Paths]] = {}  # by the tasks whose files may differ
     for plan in plans:
+        if (kind := reads.kind_of(plan)) not in needed_by_kind:
+            tasks = (task for task in reads.computed(plan) if task.key in steps)
+            needed_by_kind[kind] = {t.key: find_needed(t, files_of(t, plan)) for t in tasks}
+        needed_here = needed_by_kind[kind]
+
         # Two fast paths for most targets of a fleet. The first one needs none of Ansible's names.
         own = {scope: _inside(each, plan.vars) for scope, each in action_of_scope.items()}
-        if not lacks_any(own):
+        if not lacks_any(own, needed_here):
             continue
         visible = {scope: _visible(each, plan) for scope, each in action_of_scope.items()}
-        if not lacks_any(visible):
+        if not lacks_any(visible, needed_here):
             continue
 
         # An action is checked once, together with the last of its tasks that the tags select.
@@ -173,14 +197,16 @@ def _find_undefined_uses(
             defined = visible[scope_of_step[key]]
             if task.reads:  # the results of earlier tasks
                 defined = defined | dict.fromkeys(task.reads.values())
-            for name in _undefined(defined, needed[key]):
+            for name in _undefined(defined, needed_here.get(key, needed_by_all[key])):
                 path = tuple(name.split("."))
                 if conditional and _lacking_name(path):
                     continue  # guarded_ansible_vars warns about it
                 if conditional and not is_enabled(steps[key], task, plan):
                     continue
                 if (key, name) not in uses:
-                    uses[key, name] = _UndefinedUse(steps[key], name)
+                    files = files_of(steps[key], plan)
+                    file = next((f for f in files if path in _required_by_file(f, task)), None)
+                    uses[key, name] = _UndefinedUse(steps[key], name, file)
                 uses[key, name].hosts.append(plan.host.name)
                 if _value(defined, path) == ENCRYPTED:
                     uses[key, name].is_encrypted = True
@@ -326,10 +352,10 @@ def _vault_hint(files: Sequence[str], other_hint: str) -> str:
 
 
 def undefined_on_some(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> list[NamedWarning]:
     """Warn before an apply about undefined variables that will fail some of its targets."""
-    problems = undefined_vars(playbook, plans, files=files, each_use=True, project=project)
+    problems = undefined_vars(playbook, plans, reads=reads, each_use=True, project=project)
     return [
         playbook.as_warning(Warn.UNDEFINED_NAME, problem, is_advisory=True) for problem in problems
     ]
@@ -428,7 +454,7 @@ def _undefined_operands(task: TaskSpec, plans: Sequence[TargetPlan]) -> Iterator
             if any(_value(variables, path) is not _MISSING for variables in seen):
                 continue
             is_guarded = any(guarded_names(other).intersection(path) for other in conditions)
-            is_error = any(path in _needed(step, {}) for step in (task, *task.actions))
+            is_error = any(path in _needed(step, ()) for step in (task, *task.actions))
             if not is_guarded and not is_error:
                 yield text.text, ".".join(path)
 
@@ -448,7 +474,7 @@ def _may_evaluate(condition: str, task: TaskSpec, plan: TargetPlan) -> bool:
 
 
 def guarded_ansible_vars(
-    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> Iterator[NamedWarning]:
     """Warn about Ansible's own variables where a default or a condition hides their absence."""
     registered = {task.register for task in playbook.tasks} | set(every_value({}, playbook.tasks))
@@ -464,10 +490,9 @@ def guarded_ansible_vars(
         return sorted(n for n in names if not any(n.split(".")[0] in plan.vars for plan in plans))
 
     for task in playbook.tasks:
-        texts = list(texts_of(task))
-        texts += [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
+        texts = reads.texts(task)
         if any(_ANSIBLE_NAME.search(text.text) for text in texts):
-            for name in unset(texts, _needed(task, files)):
+            for name in unset(texts, _needed(task, reads.files(task))):
                 yield task.warning(_ansible_variable(name))
     for text in texts_in(playbook.vars):
         if _ANSIBLE_NAME.search(text):
@@ -476,7 +501,7 @@ def guarded_ansible_vars(
 
 
 def ansible_vars_in_roles(
-    playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
+    playbook: Playbook, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> Iterator[NamedWarning]:
     """Warn about Ansible's own variables in the ``defaults`` and ``vars`` that a task reads."""
     role_values = every_value({}, playbook.tasks)
@@ -492,32 +517,27 @@ def ansible_vars_in_roles(
     for task in playbook.tasks:
         if not (pending and roles_around(task.action)):
             continue
-        texts = list(texts_of(task))
-        inputs = texts[0].inputs
-        texts += [Text(f.text, f.names, inputs, file=True) for f in files.get(task.key, ())]
-        mentioned = mentioned_names(role_values, texts) or ()
+        mentioned = mentioned_names(role_values, reads.texts(task)) or ()
         for plan in plans:
             if not any(variable in mentioned for variable, _ in pending):
                 break
-            for variable, name in sorted(pending & _hidden_by_role(task, texts, plan, files)):
+            for variable, name in sorted(pending & _hidden_by_role(task, plan, reads)):
                 warning = task.warning(_ansible_variable(name, f"vars.{variable}: "))
                 if not warning.is_waived:
                     pending.remove((variable, name))
                     yield warning
 
 
-def _hidden_by_role(
-    task: TaskSpec, texts: Sequence[Text], plan: TargetPlan, files: TemplateFiles
-) -> set[tuple[str, str]]:
+def _hidden_by_role(task: TaskSpec, plan: TargetPlan, reads: TaskReads) -> set[tuple[str, str]]:
     """Return each variable of a role that a task reads, with a name of Ansible in its value."""
     if all(task.key != each.key for each in plan.tasks_of_run):
         return set()
     found = {
         (variable, name)
-        for variable, value in role_values_read(task, texts, plan)
+        for variable, value in role_values_read(task, reads.texts(task, plan), plan)
         for name in _lacking_names(value)
     }
-    undefined = _undefined(_visible(task.action, plan), _needed(task, files))
+    undefined = _undefined(_visible(task.action, plan), _needed(task, reads.files(task, plan)))
     errors = {_lacking_name(name.split(".")) for name in undefined}
     return {(variable, name) for variable, name in found if name not in errors}
 
@@ -596,7 +616,7 @@ def _spelling_hint(plans: Sequence[TargetPlan], name: str, local_names: Iterable
     return did_you_mean(last, sorted(candidates - {last})) or ansible_hint
 
 
-def _needed(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
+def _needed(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _Paths:
     """Return the paths that a step is certain to read, whatever its conditions turn out to be."""
     outer = step.action if isinstance(step, TaskSpec) else step.outer
     if step.when is False or any(action.when not in (None, True) for action in step.actions):
@@ -607,7 +627,7 @@ def _needed(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
     return _needed_to_run(step, files)
 
 
-def _needed_if_enabled(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
+def _needed_if_enabled(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _Paths:
     """Return what a conditional step needs, except in conditions, which have their own warning."""
     if all(each.when in (None, True) for each in (step, *step.actions)):
         return frozenset()
@@ -620,7 +640,7 @@ def _needed_if_enabled(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
     return paths
 
 
-def _needed_to_run(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
+def _needed_to_run(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _Paths:
     """Return the variables that a step needs once its conditions hold."""
     outer = step.action if isinstance(step, TaskSpec) else step.outer
     required = required_vars(step.name)
@@ -633,7 +653,7 @@ def _needed_to_run(step: TaskSpec | Action, files: TemplateFiles) -> _Paths:
     required |= _required_by(step.become)
     for text in step.result_conditions:
         required |= required_vars(text, condition=True, names=(*step.item_names, step.result_name))
-    required = required.union(*(file.needs for file in files.get(step.key, ())))
+    required = required.union(*(_required_by_file(file, step) for file in files))
     return _without_inputs(required, outer)
 
 
@@ -643,6 +663,10 @@ def _without_inputs(paths: _Paths, action: Action | None) -> _Paths:
         local_names = {*level.inputs.known, *level.inputs.given}
         paths = frozenset(path for path in paths if path and path[0] not in local_names)
     return paths
+
+
+def _required_by_file(file: TemplateFile, task: TaskSpec) -> _Paths:
+    return required_vars(file.text, names=task.item_names, file=True)
 
 
 def _required_by(value: object, names: tuple[str, ...] = ()) -> _Paths:

@@ -215,6 +215,16 @@ def texts_of(task: TaskSpec) -> Iterator[Text]:
             yield Text(action.when, (), outside, condition=True, levels_out=level + 1)
 
 
+def all_texts(task: TaskSpec, config: object, files: Iterable[str] = ()) -> list[Text]:
+    """Return a task's own templates, those in its plugin's ``config``, and its ``files``."""
+    outermost = sum(1 for _ in task.actions)  # a config sees no inputs and no role
+    return [
+        *texts_of(task),
+        *(Text(text, levels_out=outermost) for text in texts_in(config)),
+        *(Text(text, task.item_names, _input_names(task.action), file=True) for text in files),
+    ]
+
+
 def _input_names(action: Action | None) -> frozenset[str]:
     """Return the input names of an action and of those that enclose it."""
     layers = (level.inputs for level in action_chain(action))

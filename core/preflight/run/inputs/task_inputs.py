@@ -19,7 +19,6 @@ from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
 from preflight.interfaces.module import Args, TaskContext
 from preflight.parsing.nested import texts_in
-from preflight.parsing.text_file import decode, read_limited
 from preflight.plan.inventory_reads import InventoryReads
 from preflight.project.playbook.model import TaskSpec, playbook_folders, resolve_source
 from preflight.project.playbook.plugin_sources import (
@@ -29,6 +28,7 @@ from preflight.project.playbook.plugin_sources import (
     SourceLookup,
     may_be_path,
 )
+from preflight.project.playbook.task_texts import read_template_file
 from preflight.run.inputs.plugin_logins import logins_of_run
 from preflight.run.inputs.source_watch import SourceWatch
 from preflight.run.inputs.task_items import TaskItems
@@ -310,9 +310,8 @@ class TaskInputs:
 
     def read_template(self, name: str) -> str | None:
         """Return the text that a template file has now, or ``None`` if it cannot be read."""
-        with suppress(OSError, ValueError):
-            if packed.isfile(path := self.resolve(name)):
-                return decode(read_limited(path))
+        with suppress(OSError, ValueError):  # the name is no valid path
+            return read_template_file(self.resolve(name))
         return None
 
     def rendered_template(self, index: int, name: str) -> str:

@@ -24,7 +24,7 @@ from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.target.silent_pass import SilentPass
 from preflight.run.target.task_pass import TaskPass
-from preflight.run.task.failed_facts import root_scope
+from preflight.run.task.failed_facts import require_facts_of_config, root_scope
 from preflight.run.task.task_run import TaskRun
 from preflight.templating.template import evaluate_condition, has_template
 
@@ -149,6 +149,7 @@ def _error_of_all(inputs: TaskInputs, indexes: list[int]) -> PreflightError | No
 
 
 def _render_item(inputs: TaskInputs, index: int) -> None:
+    require_facts_of_config(inputs)
     args = inputs.items.args(index)
     for param in inputs.module.templates:
         name = args.get(param)

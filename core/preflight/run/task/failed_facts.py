@@ -3,38 +3,24 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import suppress
-
-from msgspec.structs import replace
+from functools import cache
 
 from preflight.errors import PreflightError
 from preflight.events.warning_gate import WarningError
-from preflight.parsing.nested import as_dict, texts_in
+from preflight.parsing.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.playbook.task_texts import read_template_beside
-from preflight.project.playbook.used_vars import Text, task_vars, texts_of
+from preflight.project.playbook.used_vars import Text, all_texts, task_vars
 from preflight.run.context import TargetContext
+from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.templating.scope import Scope
+from preflight.templating.template import render
 from preflight.warnings import Warn
 from preflight.warnings.policy import error_text
 
 _NAME = Warn.CUSTOM_FACT_FAILED
 _ONLY_THE_FACT = r"\{\{\s*facts\.own\.(\w+)\s*\}\}"
-
-
-class _GuardedFacts(dict[str, object]):
-    """The custom facts, of which the ``refused`` ones raise when a template reads them."""
-
-    def __init__(self, facts: Mapping[str, object], refused: Mapping[str, str]) -> None:
-        super().__init__(facts)
-        self._refused = refused
-
-    def __getitem__(self, key: str) -> object:
-        if key in self._refused:
-            fix = f"correct its command, or write facts.own.{key} | default('VALUE', true)"
-            raise WarningError(_NAME, error_text(f"{self._refused[key]}: {fix}", _NAME))
-        return super().__getitem__(key)
 
 
 def root_scope(context: TargetContext, spec: TaskSpec) -> Scope:
@@ -47,19 +33,32 @@ def root_scope(context: TargetContext, spec: TaskSpec) -> Scope:
         return scope
     if not context.run.warning_gate.policy.is_error(_NAME):
         return scope
-    names = set(_without_fallback(context, spec))
-    refused = {name: cause for name, cause in scope.failed_facts.items() if name in names}
-    own = _GuardedFacts(as_dict(scope.facts["own"]), refused)
-    return replace(scope, facts={**scope.facts, "own": own})
+    from preflight.templating.guarded_facts import with_guard  # few runs need it
+
+    @cache
+    def refused(file: str | None) -> set[str]:
+        return set(_without_fallback(context, spec, file))
+
+    def find_refusal(name: str, file: str | None) -> WarningError | None:
+        if name not in scope.failed_facts or name not in refused(file):
+            return None
+        fix = f"correct its command, or write facts.own.{name} | default('VALUE', true)"
+        return WarningError(_NAME, error_text(f"{scope.failed_facts[name]}: {fix}", _NAME))
+
+    return with_guard(scope, find_refusal)
 
 
-def _without_fallback(context: TargetContext, spec: TaskSpec) -> Iterator[str]:
-    """Yield the custom facts that a task mentions, but never tests for a value."""
+def require_facts_of_config(inputs: TaskInputs) -> None:
+    """Raise if a plugin's config reads a failed fact. The plugin gets it without this guard."""
+    if inputs.scope.failed_facts:
+        render(inputs.module.config, inputs.scope.root)
+
+
+def _without_fallback(context: TargetContext, spec: TaskSpec, file: str | None) -> Iterator[str]:
+    """Yield the custom facts that a task and one template file mention, but never test."""
     from preflight.templating.null_tests import null_tested  # imports Jinja, which is slow
 
-    texts = list(texts_of(spec))
-    if template := read_template_beside(spec, context.playbook):
-        texts.append(Text(template[1], spec.item_names, texts[0].inputs, file=True))
+    texts = all_texts(spec, context.module_inputs(spec.module).config, [file] if file else [])
     variables: dict[str, object] = {}
     with suppress(PreflightError):  # a broken template fails its task anyway
         variables = task_vars(context.scope.vars, spec, texts)

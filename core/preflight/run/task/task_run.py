@@ -55,7 +55,7 @@ from preflight.run.task.check_batching import (
     check_batch,
 )
 from preflight.run.task.dry_run import classify_failure
-from preflight.run.task.failed_facts import root_scope
+from preflight.run.task.failed_facts import require_facts_of_config, root_scope
 from preflight.run.task.item_reporter import ItemReporter, SingleReporter
 from preflight.run.task.item_scheduler import ItemScheduler
 from preflight.run.task.journal import TaskJournal
@@ -315,6 +315,7 @@ class TaskRun:
         """Return the module, wrapped as the task asks; raise if it cannot run on this target."""
         spec = self._spec
         self._require_support()
+        require_facts_of_config(self._inputs)
         module = self._context.modules.get(spec.module)
         if spec.is_health and self._context.modules.is_plugin(spec.module):
             module = HealthCheckPlugin(module)
