@@ -61,6 +61,7 @@ from preflight.engine.run_config import (
     plugin_digests,
     task_definitions,
 )
+from preflight.engine.second_logins import second_login_hosts
 from preflight.engine.validation import validate_only_errors
 from preflight.engine.warning_scope import narrowed_to_run
 from preflight.errors import ConfigError, PreflightError
@@ -499,6 +500,9 @@ class Engine:
             bases=None if request.bundle else basis_digests(prepared, digests),
             tracked_tasks=recorder.tracked_tasks,
             warning_policy=prepared.warning_policy,
+            other_hosts={}
+            if request.cluster
+            else second_login_hosts(prepared.project, self._plans),
             estimates_uploads=request.dry_run and self._estimates_uploads,
             checkout_folder=None if request.bundle else prepared.project.folder,
         )

@@ -15,6 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from preflight.control import RunControl
+from preflight.engine.second_logins import silent_target
 from preflight.errors import PreflightError, Reason
 from preflight.events.bus import Bus
 from preflight.interfaces.effects import GuardPath, Touch
@@ -33,6 +34,7 @@ from preflight.plugins.launch import Prestarter, RunData
 from preflight.plugins.own_files import own_digests
 from preflight.plugins.pool import PluginPool
 from preflight.plugins.trace import WireTrace
+from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import playbook_folders
 from preflight.project.settings import Settings
 from preflight.records.gallery import Gallery
@@ -40,6 +42,7 @@ from preflight.run.context import RunContext, StateStore
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
+from preflight.run.other_hosts import OtherHosts
 from preflight.run.state.digests import Digests, canonical_json
 from preflight.run.sudo.asker import SudoAsker
 from preflight.secrets.vault import Vault
@@ -79,6 +82,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     estimates_uploads: bool = False
     checkout_folder: Path | None = None  # the project, unless this is a bundle
     warning_policy: WarningPolicy = WarningPolicy()
+    other_hosts: Mapping[str, Host] = {}  # for second logins; a cluster gets none
 
     def create_context(
         self,
@@ -120,6 +124,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             ),
             make_target=lambda host: sudo.attach(make_target(host), host),
             sudo=sudo,
+            other_hosts=OtherHosts(partial(silent_target, self.other_hosts, self.vault)),
             open_modules=open_modules,
             connection_scope=connection_scope,
             control=control,

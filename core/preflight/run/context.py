@@ -29,6 +29,7 @@ from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
 from preflight.run.inputs.written_tasks import WrittenTasks
+from preflight.run.other_hosts import OtherHosts
 from preflight.run.requirements import RequirementChecker
 from preflight.run.state.digests import Digests
 from preflight.run.state.model import UnfinishedWork
@@ -156,6 +157,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     """A context that spans a target's connection and tasks, used to start plugins early."""
     transfers: Transfers = msgspec.field(default_factory=Transfers)
     sudo: SudoAsker = msgspec.field(default_factory=SudoAsker)
+    other_hosts: OtherHosts = msgspec.field(default_factory=OtherHosts)
     borrowed: tuple[Host, Target] | None = None
     """An open connection for that host, which its owner closes."""
     shown_notices: set[str] = msgspec.field(default_factory=set[str])
