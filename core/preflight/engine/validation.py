@@ -54,7 +54,7 @@ def blocking_errors(prepared: Prepared, *, may_start_plugins: bool = True) -> li
     if in_templates or placeholder:  # the run is refused anyway, and will never need a claim
         may_start_plugins = True
     _ask_about_become(prepared, may_start=may_start_plugins)
-    params = param_errors(prepared, conditional_sources=True, may_start_plugins=may_start_plugins)
+    params = param_errors(prepared, is_run=True, may_start_plugins=may_start_plugins)
     return [*in_templates, *params, *placeholder]
 
 
@@ -241,7 +241,7 @@ _VALIDATE_ONLY: dict[Warn, Callable[[Prepared], Iterable[NamedWarning]]] = {
 
 
 def param_errors(
-    prepared: Prepared, *, conditional_sources: bool = False, may_start_plugins: bool = True
+    prepared: Prepared, *, is_run: bool = False, may_start_plugins: bool = True
 ) -> list[Problem]:
     """Return the params that do not match their module's schema, or that undo another task."""
     schemas = CachedSchemas(
@@ -252,6 +252,6 @@ def param_errors(
         prepared.discovery,
         prepared.plans,
         schemas,
-        conditional_sources=conditional_sources,
+        is_run=is_run,
     )
     return [*problems, *prepared.conflicts.errors]

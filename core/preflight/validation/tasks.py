@@ -76,15 +76,29 @@ class _Severity(Enum):
     """What a missing source leads to."""
 
     ERROR = auto()
-    ERROR_IN_VALIDATE = auto()  # also a warning, because a run is not refused for it
+    ERROR_UNLESS_IGNORED = auto()  # validate only warns if Git ignores it: CI may build it later
     WARNING = auto()
 
 
-# The checks below select problems with these sets, and have no rule of their own. The errors of a
-# run and the warnings must stay complementary, so that a run reports each problem exactly once.
-_ERRORS_OF_A_RUN = frozenset({_Severity.ERROR})
-_ERRORS_OF_VALIDATE = _ERRORS_OF_A_RUN | {_Severity.ERROR_IN_VALIDATE}
-_WARNINGS = frozenset(_Severity) - _ERRORS_OF_A_RUN
+class _Report(Enum):
+    """A list of problems. ``validate`` has each missing source in one of its two lists."""
+
+    ERRORS_OF_A_RUN = auto()
+    ERRORS_OF_VALIDATE = auto()
+    WARNINGS_OF_VALIDATE = auto()
+
+    def may_have(self, severity: _Severity) -> bool:
+        """Return whether a missing source with this severity can belong to the list."""
+        if self is _Report.WARNINGS_OF_VALIDATE:
+            return severity is not _Severity.ERROR
+        return severity is not _Severity.WARNING
+
+    def has(self, severity: _Severity, source: Path) -> bool:
+        """Return whether a missing source belongs to the list. This may ask Git."""
+        if self is _Report.ERRORS_OF_A_RUN or severity is not _Severity.ERROR_UNLESS_IGNORED:
+            return self.may_have(severity)
+        is_ignored = would_ignore(source) or would_ignore(source / ANY_NAME)
+        return is_ignored == (self is _Report.WARNINGS_OF_VALIDATE)
 
 
 def _source_severity(task: TaskSpec, *, is_needed: bool) -> _Severity:
@@ -93,7 +107,7 @@ def _source_severity(task: TaskSpec, *, is_needed: bool) -> _Severity:
     For example, if ``film.mp4`` is missing, a task with ``src: film.mp4`` gives:
 
     - ``ERROR`` without a condition;
-    - ``ERROR_IN_VALIDATE`` with ``when: has_film``, if that variable is true;
+    - ``ERROR_UNLESS_IGNORED`` with ``when: has_film``, if that variable is true;
     - nothing with a condition that needs a fact, since the source is then not checked.
 
     A missing installer is always a ``WARNING``.
@@ -101,7 +115,7 @@ def _source_severity(task: TaskSpec, *, is_needed: bool) -> _Severity:
     has_only_installers = not BUILTINS[task.module].sources
     if has_only_installers or not is_needed:
         return _Severity.WARNING
-    return _Severity.ERROR if _is_unconditional(task) else _Severity.ERROR_IN_VALIDATE
+    return _Severity.ERROR if _is_unconditional(task) else _Severity.ERROR_UNLESS_IGNORED
 
 
 @pause_collector()
@@ -111,19 +125,19 @@ def known_param_problems(
     plans: Sequence[TargetPlan],
     schemas: CachedSchemas,
     *,
-    conditional_sources: bool,
+    is_run: bool,
 ) -> list[Problem]:
     """Validate params against built-in and cached plugin schemas, and check source files.
 
     A plugin without a cached schema is skipped. A template that needs more than
-    variables matches any type. ``validate`` sets ``conditional_sources``, which makes the missing
-    source of an enabled task with a ``when`` an error too; see ``_source_severity``.
+    variables matches any type. A run needs some sources that ``validate`` only warns about; see
+    ``_source_severity``.
     """
     selected = _not_skipped(plans)
     plugins = discovery.names
     problems = _plugin_config_problems(playbook, discovery, schemas)
     needs_sources = {task.key for task in _source_readers(playbook, plugins, plans)}
-    source_errors = _ERRORS_OF_VALIDATE if conditional_sources else _ERRORS_OF_A_RUN
+    report = _Report.ERRORS_OF_A_RUN if is_run else _Report.ERRORS_OF_VALIDATE
     renderer = OfflineRenderer.shared_by(plans)
     for written in playbook.tasks:
         is_selected = written.key in selected
@@ -157,8 +171,8 @@ def known_param_problems(
 
         if task.key in needs_sources:
             path = playbook.path
-            problems += _task_source_problems(written, path, renderer, source_errors, rendered=task)
-            problems += _item_source_problems(written, path, plans, renderer, source_errors)
+            problems += _task_source_problems(written, path, renderer, report, rendered=task)
+            problems += _item_source_problems(written, path, plans, renderer, report)
     return problems
 
 
@@ -213,11 +227,11 @@ def _blank_path_problems(task: TaskSpec, renderer: OfflineRenderer) -> Iterator[
 def source_warnings(
     playbook: Playbook, discovery: Discovery, plans: Sequence[TargetPlan]
 ) -> Iterator[Problem]:
-    """Report missing installers and conditional sources, which a clone may lack on purpose."""
-    renderer = OfflineRenderer.shared_by(plans)
+    """Report missing installers and ignored sources, which a clone may be missing on purpose."""
+    renderer, report = OfflineRenderer.shared_by(plans), _Report.WARNINGS_OF_VALIDATE
     for task in _source_readers(playbook, discovery.names, plans):
-        yield from _item_source_problems(task, playbook.path, plans, renderer, _WARNINGS)
-        yield from _task_source_problems(task, playbook.path, renderer, _WARNINGS)
+        yield from _item_source_problems(task, playbook.path, plans, renderer, report)
+        yield from _task_source_problems(task, playbook.path, renderer, report)
 
 
 def sources_left_to_the_run(
@@ -229,36 +243,39 @@ def sources_left_to_the_run(
     for task in playbook.tasks:
         is_due = task.key in unchecked and is_builtin(task.module, discovery.names)
         if is_due and (reader := _enabled_reader(task, renderer)):
-            yield from _missing_sources(reader, playbook.path, installers=True)
+            yield from _missing_sources(
+                reader, playbook.path, _Severity.WARNING, _Report.WARNINGS_OF_VALIDATE
+            )
 
 
 def _task_source_problems(
     task: TaskSpec,
     playbook: Path,
     renderer: OfflineRenderer,
-    wanted: Collection[_Severity],
+    report: _Report,
     *,
     rendered: TaskSpec | None = None,
 ) -> Iterator[Problem]:
-    """Report a task's missing sources if their severity is ``wanted``, without later loop items.
+    """Report a task's missing sources that belong to ``report``, without later loop items.
 
     ``rendered`` saves rendering an unconditional task again.
     """
-    if _source_severity(task, is_needed=True) not in wanted:
+    severity = _source_severity(task, is_needed=True)
+    if not report.may_have(severity):
         return
-    wants_warnings = _Severity.WARNING in wanted
     reader = None  # the task whose params name the sources to check
     if not _is_unconditional(task):
         reader = _enabled_reader(task, renderer)
-        if reader is None and wants_warnings and _copies_a_template(task, playbook):
-            reader = task  # it may never run, but its source is in the wrong folder anyway
+        if reader is None and _copies_a_template(task, playbook):
+            # The task may never run, but its source is in the wrong folder anyway.
+            reader, severity = task, _Severity.WARNING
     elif rendered is not None:
         reader = rendered
     else:
         with suppress(PreflightError):  # reported with the params
             reader = prerender(task, renderer)
     if reader is not None:
-        yield from _missing_sources(reader, playbook, installers=wants_warnings)
+        yield from _missing_sources(reader, playbook, severity, report)
 
 
 def _item_source_problems(
@@ -266,9 +283,9 @@ def _item_source_problems(
     playbook: Path,
     plans: Sequence[TargetPlan],
     renderer: OfflineRenderer,
-    wanted: Collection[_Severity],
+    report: _Report,
 ) -> Iterator[Problem]:
-    """Report the first few missing sources of a loop's items whose severity is ``wanted``."""
+    """Report the first few missing sources of a loop's items that belong to ``report``."""
     if task.for_each is None:
         return
     builtin = BUILTINS[task.module]
@@ -282,9 +299,10 @@ def _item_source_problems(
         if not (item.is_enabled or _copies_a_template(item.task, playbook)):
             continue
         is_needed = item.is_certain and (is_first or not may_create_sources)
-        if _source_severity(task, is_needed=is_needed) not in wanted:
+        severity = _source_severity(task, is_needed=is_needed)
+        if not report.may_have(severity):
             continue
-        for problem in _missing_sources(item.task, playbook, installers=True):
+        for problem in _missing_sources(item.task, playbook, severity, report):
             yield problem
             count += 1
             if count == _MAX_MISSING:
@@ -548,17 +566,20 @@ def _enabled_reader(task: TaskSpec, renderer: OfflineRenderer) -> TaskSpec | Non
     return None
 
 
-def _missing_sources(task: TaskSpec, playbook: Path, *, installers: bool) -> Iterator[Problem]:
+def _missing_sources(
+    task: TaskSpec, playbook: Path, severity: _Severity, report: _Report
+) -> Iterator[Problem]:
     """Report each source of a rendered task that is missing or cannot be used."""
     builtin = BUILTINS[task.module]
     sources = [(name, text) for name in builtin.sources for text in texts_in(task.params.get(name))]
-    if installers:
+    if report is _Report.WARNINGS_OF_VALIDATE:
         sources += [("source", text) for text in builtin.installers(task.params)]
     for name, source in sources:
         if not source or has_template(source):
             continue
         folders = task.folders(playbook)
-        if message := _source_error(task, name, source, folders):
+        message = _source_error(task, name, source, folders)
+        if message and report.has(severity, resolve_source(source, folders).absolute()):
             # Inside a built-in action, the mistake is in the task that uses the action.
             steps = (it for it in (task, *task.actions) if not is_builtin_action(it.file.parent))
             step = next(steps, task)

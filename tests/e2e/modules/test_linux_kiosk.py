@@ -90,7 +90,8 @@ def write_project(folder, inputs, *tasks):
 def test_missing_content_is_found_without_a_machine(tmp_path, inputs, missing):
     write_project(tmp_path, inputs)
     outcome = preflight(tmp_path, "validate", "play.yml")
-    assert f"{missing} [missing_source]" in outcome.err
+    assert outcome.code == 2
+    assert missing in outcome.err
 
 
 @pytest.mark.tier("full", "media_folder-clock-False")

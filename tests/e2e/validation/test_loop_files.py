@@ -55,7 +55,7 @@ def test_a_missing_later_file_is_reported_once(site, param):
     use_ssh(site)
     assert site.run("validate", "site.yml", code=2).count("'gone' was not found") == 1
     site.playbook(loop(["a.j2", "gone"], param, when="index == 1"))
-    assert "'gone' was not found" in site.run("validate", "site.yml")
+    assert "'gone' was not found" in site.run("validate", "site.yml", code=2)
     assert "'gone' was not found" in site.apply(code=2)
 
 

@@ -1,6 +1,7 @@
 """A mistyped installer, build or share is reported before any target is contacted."""
 
 import json
+import subprocess
 from zipfile import ZipFile
 
 import pytest
@@ -33,7 +34,7 @@ def test_build_is_reported_at_the_users_task(tmp_path, system, build, file):
     site = site_with(tmp_path, {"name": "App", "uses": f"preflight/{system}-app", "with": inputs})
     site.run("validate", "site.yml")
     site.edit("site.yml", "absent", "running")
-    assert f"site.yml:1: task 'App': '{build}'" in site.run("validate", "site.yml")
+    assert f"site.yml:1: task 'App': '{build}'" in site.run("validate", "site.yml", code=2)
     assert blocking_errors(prepare(Request(playbook=tmp_path / "site.yml")))
     site.write(file, "")
     site.run("validate", "site.yml", "--strict")
@@ -44,6 +45,24 @@ def test_task_that_may_be_skipped_needs_no_source(tmp_path, when):
     task = {"file": {"src": "gone", "dest": "/a"}, "when": when}
     site = site_with(tmp_path, task, {}, {"name": "other", "vars": {"some": False}})
     assert "gone" not in site.run("validate", "site.yml")
+
+
+@pytest.mark.parametrize(
+    "task",
+    [
+        {"uses": "preflight/linux-kiosk", "with": {"site_folder": "dist"}, "become": True},
+        {"sync": {"src": "dist", "dest": "/srv/www"}, "when": "2 > 1"},
+        {"file": {"src": "dist/{{ item }}", "dest": "/a"}, "for_each": ["a"], "when": "2 > 1"},
+    ],
+    ids=["kiosk", "condition", "loop"],
+)
+def test_needed_source_fails_validate_unless_git_ignores_it(tmp_path, task):
+    site = site_with(tmp_path, task)
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    assert "'dist" in site.run("validate", "site.yml", code=2)
+    site.write(".gitignore", "dist/\n")
+    assert "[missing_source]" in site.run("validate", "site.yml")
+    assert blocking_errors(prepare(Request(playbook=tmp_path / "site.yml")))
 
 
 def test_installer_is_needed_to_stage_but_not_to_validate_or_start_a_run(tmp_path):

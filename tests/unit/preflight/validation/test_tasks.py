@@ -22,7 +22,7 @@ def validation_errors(folder: Path, playbook: str) -> list[str]:
     path.write_text(dedent(playbook), encoding="utf-8")
     try:
         prepared = prepare(Request(playbook=path))
-        problems = param_errors(prepared, conditional_sources=True)
+        problems = param_errors(prepared, is_run=True)
     except ConfigError as exc:
         problems = exc.problems
     return [f"{problem.line}: {problem.message}" for problem in problems]
