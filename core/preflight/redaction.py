@@ -14,7 +14,7 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from preflight.events import Change
-from preflight.events.masking import MASK
+from preflight.events.masking import MASK, Secrets
 from preflight.events.masking.credentials import has_credential
 from preflight.interfaces.module import Args, TaskContext
 from preflight.warnings import NamedWarning, Warn
@@ -80,6 +80,12 @@ def has_secret(data: bytes, ctx: TaskContext) -> bool:
             return True
     text = data.replace(b"\0", b"").decode(errors="replace")  # it may be UTF-16
     return ctx.mask(text) != text
+
+
+def contains_secret(text: str, secret: str | bytes | None) -> bool:
+    """Return whether a text has one particular secret, as it is or encoded."""
+    value = secret.decode(errors="replace") if isinstance(secret, bytes) else secret or ""
+    return bool(value.strip()) and (value.strip() in text or Secrets([value]).mask(text) != text)
 
 
 def readable_secret_warning(path: str, *, windows: bool) -> NamedWarning:

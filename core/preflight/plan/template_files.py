@@ -11,8 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from msgspec.structs import replace
-
+from preflight.parsing.nested import texts_in
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec, is_builtin_action, resolve_source
@@ -191,9 +190,15 @@ def failure_counts(task: TaskSpec) -> bool:
 
 def _deciding_vars(task: TaskSpec, variables: dict[str, object]) -> list[str] | None:
     """Return the variables that may decide a task's files, or ``None`` if that could be any."""
-    params = {name: task.params.get(name) for name in (TEMPLATE_PARAM, "ensure")}
-    written = texts_of(replace(task, name="", params=params, become=None))
-    # An input's default may read the variable of its own name.
-    texts = (Text(text.text, text.names, condition=text.condition) for text in written)
-    names = mentioned_names(every_value(variables, [task]), texts)
+    values = dict(every_value(variables, [task]))
+    for inputs in (action.inputs for action in task.actions):
+        for name, value in (*inputs.given.items(), *inputs.defaults.items()):
+            values[name] = [values.get(name), value]
+    params = [task.params[TEMPLATE_PARAM], task.params.get("ensure")]
+    texts = [Text(text, task.item_names) for text in texts_in(params)]
+    texts += map(Text, texts_in(task.for_each))
+    texts += (
+        Text(text.text, text.names, condition=True) for text in texts_of(task) if text.condition
+    )
+    names = mentioned_names(values, texts)
     return None if names is None else sorted(names)

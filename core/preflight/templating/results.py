@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import ChainMap, defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
@@ -23,11 +23,23 @@ UNKNOWN = Unavailable(Reason.UNKNOWN_VALUE, "is unknown until the playbook is ap
 
 
 class Result(Mapping[str, object]):
-    """A task's result, registered as ``path``. Its fields are data, never templates."""
+    """A task's result, registered as ``path``. Its fields are data, never templates.
 
-    def __init__(self, path: str, fields: Mapping[str, object]) -> None:
+    ``secrets`` are the names of those secrets that the task used and that its output contains.
+    Reading the output passes them to ``on_secrets``.
+    """
+
+    def __init__(
+        self,
+        path: str,
+        fields: Mapping[str, object],
+        secrets: Collection[str] = (),
+        on_secrets: Callable[[Collection[str]], None] = lambda _names: None,
+    ) -> None:
         self.path = path
+        self.secrets = secrets
         self._fields = fields
+        self._on_secrets = on_secrets
 
     @classmethod
     def unknown(cls, name: str) -> Result:
@@ -36,12 +48,19 @@ class Result(Mapping[str, object]):
 
     def replace(self, **fields: object) -> Result:
         """Return a copy with other values for some fields."""
-        return Result(self.path, ChainMap(fields, cast("dict[str, object]", self._fields)))
+        merged = ChainMap(fields, cast("dict[str, object]", self._fields))
+        return Result(self.path, merged, self.secrets)
+
+    def tracking_secrets(self, on_secrets: Callable[[Collection[str]], None]) -> Result:
+        """Return a copy for one reader, which learns when it has read a secret."""
+        return Result(self.path, self._fields, self.secrets, on_secrets)
 
     def __getitem__(self, key: str) -> object:
         value = self._fields[key]
         if isinstance(value, Unavailable):
             raise PreflightError(value.reason, f"{self.path}.{key} {value.explanation}")
+        if self.secrets and key not in (*STATUS_FIELDS, "rc"):
+            self._on_secrets(self.secrets)
         return value
 
     def __iter__(self) -> Iterator[str]:

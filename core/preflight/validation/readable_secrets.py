@@ -77,11 +77,15 @@ def world_readable_warnings(
 def _changes_with_secrets(task: TaskSpec, plan: TargetPlan, reads: TaskReads) -> bool:
     """Return whether a secret reaches the file. An action may read one only to take it out."""
 
+    files = reads.on_target(task, plan)
+
     def render(secret: str) -> list[Rendered]:
         renderer = OfflineRenderer(plan.vars, find_secret=lambda _name: secret)
-        scope = renderer.scopes.of(task)
-        files = (renderer.file(file.text, scope) for file in reads.files(task, plan))
-        return [renderer.value(task.params, scope), *files]
+        scopes = list(renderer.each_item(task))
+        return [
+            *(renderer.value(task.params, scope) for scope in scopes),
+            *(renderer.file(files.text_of_item(scope), scope) for scope in scopes),
+        ]
 
     return render("one") != render("other")
 

@@ -10,10 +10,12 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.effects import READS_EVERYTHING, Effects, Touch, undeclared
@@ -44,6 +46,7 @@ from preflight.sources.digests import (
 )
 from preflight.sources.finder import is_finder_file
 from preflight.system import packed
+from preflight.templating.results import Result
 from preflight.templating.scope import Scope, has_template
 from preflight.templating.template import render
 from preflight.warnings import Warn
@@ -102,7 +105,7 @@ class TaskInputs:
         self.is_plugin = module.executable is not None
         self.secrets: dict[str, None] = {}
         """The names of the secrets that the task has used so far, in any of its fields."""
-        self.scope = scope.tracking_secrets(self.secrets)
+        self.scope = self._tracking_results(scope).tracking_secrets(self.secrets)
         self.items = TaskItems(spec, self.scope)
         self.source_watch = SourceWatch()
         self.source_files: dict[str, str] = {}
@@ -111,6 +114,21 @@ class TaskInputs:
         self._digests: dict[tuple[str, Coverage], str] = {}
         self._snapshots: dict[str, str] = {}
         self._template_texts: dict[str, str | None] = {}
+
+    def _tracking_results(self, scope: Scope) -> Scope:
+        """Return a scope in which a secret in a result counts as one that reaches the module."""
+
+        def add(names: Collection[str]) -> None:
+            self.items.secrets.update(dict.fromkeys(names))
+
+        if not self.spec.reads:
+            return scope
+        results = {
+            name: result.tracking_secrets(add) if isinstance(result, Result) else result
+            for name, result in scope.results.items()
+        }
+        outer = scope.outer and self._tracking_results(scope.outer)
+        return replace(scope, results=results, outer=outer)
 
     @property
     def check_runs_code(self) -> bool:

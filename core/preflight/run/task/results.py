@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import cast
 
@@ -12,12 +13,13 @@ from preflight.errors import ErrorParts, ModuleError, PreflightError, Reason
 from preflight.events import to_json
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Module, TaskContext
 from preflight.interfaces.target import DEFAULT_KEEP_BYTES, ExecResult
-from preflight.parsing.nested import as_dict
+from preflight.parsing.nested import as_dict, texts_in
 from preflight.project.playbook.model import TaskSpec
+from preflight.redaction import contains_secret
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.state.digests import Digests
 from preflight.templating.results import OUTPUT_FIELDS, UNKNOWN, Result, Unavailable
-from preflight.templating.template import evaluate_condition
+from preflight.templating.template import evaluate_condition, render
 
 _TRUNCATED = Unavailable(
     Reason.TEMPLATE_ERROR,
@@ -60,6 +62,7 @@ class TaskResults:
         self.spec = inputs.spec
         self.commands: dict[int, ExecResult] = {}
         self.readings: dict[int, dict[str, object]] = {}  # from a module that only reads
+        self._inputs = inputs
         self._scope = inputs.scope
         self._items = inputs.items
         self._dry_run = dry_run
@@ -108,7 +111,7 @@ class TaskResults:
         if after_pending and "ignored" in (status, *items):
             return Result.unknown(name)
         if self.spec.for_each is None:
-            return Result(name, self._fields(status, 0))
+            return Result(name, self._fields(status, 0), self._secrets_in_output(()))
         results = [
             Result(
                 f"{name}.results[{index}]",
@@ -122,7 +125,24 @@ class TaskResults:
             fields["changed"] = True
         if "ignored" in items:
             fields["failed"] = True
-        return Result(name, fields)
+        values = self._items.loop.values if items else ()
+        return Result(name, fields, self._secrets_in_output(values))
+
+    def _secrets_in_output(self, loop_values: Sequence[object]) -> list[str]:
+        """Return the names of the task's own secrets that a reader of its result may get.
+
+        The project's other secrets do not count, since a short one may be any word.
+        """
+        names = self._inputs.secrets | self._items.secrets
+        if self._data or self._messages:
+            with suppress(PreflightError):  # the plugin has then not started
+                render(self._inputs.module.config, self._scope.root.tracking_secrets(names))
+        if not (names and self.spec.register):
+            return []
+        outputs = [[each.text, each.error_text] for each in self.commands.values()]
+        others = [*self.readings.values(), *self._messages.values(), *self._data.values()]
+        text = "\n".join(texts_in([outputs, others, list(loop_values)]))
+        return [name for name in names if contains_secret(text, self._scope.secret(name))]
 
     def reading_digests(self, digests: Digests) -> dict[str, str]:
         """Return a digest of each field that a registered reading found, over all of its items."""

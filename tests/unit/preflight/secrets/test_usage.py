@@ -9,10 +9,9 @@ import pytest
 
 from preflight.engine.preparation import Prepared, prepare
 from preflight.errors import ConfigError
-from preflight.plan.offline import OfflineRenderer
 from preflight.plugins.discovery import PluginSearch
 from preflight.request import Request
-from preflight.secrets.usage import decrypt_plan_secrets, secret_files
+from preflight.secrets.usage import UsageScanner, decrypt_plan_secrets, secret_files
 from preflight.validation.readable_secrets import world_readable_warnings
 
 pytestmark = pytest.mark.tier("ci")
@@ -85,7 +84,7 @@ def test_the_mere_word_renders_nothing(
 ) -> None:
     (tmp_path / "t").write_text("{# No secret, please #}{{ 'site' | _uses_secret }}")
     ready = prepared(tmp_path, task, vars=variables)
-    monkeypatch.setattr(OfflineRenderer, "_attempt", lambda *_: pytest.fail("it was rendered"))
+    monkeypatch.setattr(UsageScanner, "_new_renderer", lambda *_: pytest.fail("it was rendered"))
     assert secret_files(ready.plans, ready.vault, ready.playbook) == {}
 
 
