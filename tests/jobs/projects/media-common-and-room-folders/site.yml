@@ -1,0 +1,8 @@
+tasks:
+  - name: Videos
+    for_each:
+      - common
+      - "{{ target.name }}"
+    sync:
+      src: films/{{ item }}
+      dest: /srv/films

@@ -1,0 +1,7 @@
+become: true
+tasks:
+  - name: Videos
+    sync:
+      src: films
+      dest: /srv/films
+      delete: true

@@ -1,0 +1,3 @@
+build/index.html: header.html index.html
+	mkdir -p build
+	cat $^ >$@
