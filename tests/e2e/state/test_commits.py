@@ -528,6 +528,8 @@ def test_a_retry_after_a_colleagues_run_needs_the_same_commit(team, has_git):
     output = laptop.run("retry", code=0 if has_git else 1)
     assert ("--ignore-warning checkout_outdated" in output) != has_git
     assert (str(laptop.folder) in log.read_text()) == has_git
+    laptop.apply()  # as the refusal advises
+    assert str(laptop.folder) in log.read_text()
 
 
 def test_runs_shows_a_halt_as_a_halt(team):

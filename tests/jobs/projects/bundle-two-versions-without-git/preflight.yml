@@ -1,0 +1,5 @@
+project: museum
+inventory:
+  vars: {price: five}
+  hosts:
+    - {name: localhost, transport: local}

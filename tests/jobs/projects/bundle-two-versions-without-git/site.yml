@@ -1,0 +1,2 @@
+tasks:
+  - file: {dest: /srv/prices, content: "{{ price }}"}

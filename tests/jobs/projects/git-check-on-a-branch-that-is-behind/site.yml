@@ -1,0 +1,3 @@
+tasks:
+  - file: {dest: /srv/prices, content: five}
+  - file: {dest: /srv/hours, content: mornings}
