@@ -15,7 +15,7 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import TYPE_CHECKING, Annotated, Literal
 
 import msgspec
 from msgspec.structs import replace
@@ -30,6 +30,9 @@ from preflight.project.inventory.hosts import Place
 from preflight.system.threads import run_in_thread
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import OwnCommitWarning
+
+if TYPE_CHECKING:
+    from preflight.notes.identity import Identity, LogIn
 
 _SHORT_HASH = 7
 _GO_BACK = f"or {Advice.GO_BACK.format(warning=Warn.NEWER_COMMIT)}"
@@ -100,6 +103,7 @@ class ChangeTracker:
         self._settings = settings
         self._tell = tell
         self._account: Account | None = None  # as the last login found it
+        self._identity: Identity | None = None  # likewise
         self._has_tried = False
         self._writing = asyncio.Lock()  # background tasks wait for the note too
         self.written: LastChange | None = None
@@ -120,13 +124,20 @@ class ChangeTracker:
         self.overrules_note = _is_overruled(account, settings)
         return _warning(account, settings)
 
-    def other_machine(self, target: Target) -> NamedWarning | None:
-        """Return a warning if the machine was last changed as another host of the inventory."""
-        if not (self._settings and target.name in self._settings.places):
-            return None
-        from preflight.notes.identity import other_machine  # a local run does not need it
+    async def identify(
+        self, target: Target, log_in: LogIn, *, is_apply: bool, is_allowed: bool
+    ) -> None:
+        """After each login, find out whether this is ``other_machine``: see ``Identity.verify``."""
+        if self._settings and target.name in self._settings.places:
+            from preflight.notes.identity import Identity  # a local run does not need it
 
-        return other_machine(target, self._settings.places)
+            self._identity = Identity(target, self._settings.places)
+            await self._identity.verify(log_in, is_apply=is_apply, is_allowed=is_allowed)
+
+    @property
+    def other_machine(self) -> NamedWarning | None:
+        """A warning if the machine was last changed as another host of the inventory."""
+        return self._identity.warning if self._identity else None
 
     def has_work_of(self, account: Account, run: str) -> bool:
         """Return whether Git shows that this checkout has all that a run has applied."""
@@ -183,18 +194,11 @@ class ChangeTracker:
             name = f"{file_prefix(target.name)}{_digest([note.project, note.playbook])}.json"
             line = json.dumps(msgspec.to_builtins(note), separators=(",", ":")) + "\n"  # in ASCII
             is_overtaken = is_late and self._is_newer(await read_file(target, name))
-            identity = self._identity_file(target)
+            identity = self._identity.files_to_write() if self._identity else {}
             if not is_overtaken and await write_file(target, name, line.encode(), identity):
                 self.written = note.summary()
                 self._name_unknown_commit()
             self._has_tried = True
-
-    def _identity_file(self, target: Target) -> dict[str, str]:
-        if self._settings and target.name in self._settings.places:
-            from preflight.notes.identity import identity_to_write
-
-            return identity_to_write(target, self._settings.places)
-        return {}
 
     def _name_unknown_commit(self) -> None:
         """Tell the operator if our note replaces one whose commit a shallow clone does not have.

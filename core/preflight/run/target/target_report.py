@@ -142,7 +142,7 @@ class TargetReport:
 
     def _reasons_not_to_change(self, target: Target, overtaking_run: str) -> Iterator[NamedWarning]:
         account = target.account
-        if warning := self.change_tracker.other_machine(target):
+        if warning := self.change_tracker.other_machine:
             yield warning
         if warning := self.change_tracker.compare(account):
             yield warning

@@ -127,6 +127,12 @@ class TargetRun:
                     # For a borrowed connection, or a transport without logins.
                     report.record_login()
                     self._note.open(target)
+                    await report.change_tracker.identify(
+                        target,
+                        partial(run.other_hosts.log_in, notices=target.notices),
+                        is_apply=not run.dry_run,
+                        is_allowed=not run.run.warning_gate.policy.is_error(Warn.OTHER_MACHINE),
+                    )
                     scope = await self._build_scope(target)
             except Stopped as stop:
                 return partial(report.cancelled_early, stop.request)

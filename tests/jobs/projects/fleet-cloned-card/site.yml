@@ -1,0 +1,3 @@
+tasks:
+  - name: Playlist
+    file: {dest: /home/deploy/playlist, content: "{{ target.name }}.mp4"}
