@@ -19,7 +19,7 @@ from preflight.parsing.nested import as_dict, json_pointer
 from preflight.parsing.text_file import MISTYPED, UNEXPANDED, decode, read_limited
 from preflight.project.playbook.model import resolve_source, users_folder
 from preflight.project.playbook.source_hints import missing_source_hint
-from preflight.project.schema import omit_empty, omit_none, violations
+from preflight.project.schema import lists_as_text, omit_empty, omit_none, violations
 from preflight.system import packed
 
 Scalar = str | int | float | bool
@@ -57,6 +57,8 @@ def bind(args: Mapping[str, object], kind: type[T]) -> T:
     An optional param is unset if it is ``None``, or an empty text that it cannot be. Raises
     :class:`ModuleError` with ``Reason.INVALID_PARAMS``.
     """
+    if lists_as_text(args):
+        raise invalid(describe_violations(args, kind, templates=False))
     with suppress(msgspec.ValidationError):
         return msgspec.convert(dict(args), kind, strict=False)
     args = as_dict(omit_none(omit_empty(dict(args), kind), kind))
@@ -70,7 +72,9 @@ def describe_violations(
     args: Mapping[str, object], kind: type[msgspec.Struct], *, templates: bool
 ) -> str:
     """Describe how the params violate ``kind``; ``templates`` allows unrendered values."""
-    errors = violations(omit_none(dict(args), kind), kind, templates=templates)
+    errors = violations(omit_none(dict(args), kind), kind, templates=templates) + lists_as_text(
+        args
+    )
     return "; ".join(
         f"{json_pointer(error.path)[1:]} {error.message}".strip()
         + (_JSON_HINT if error.needs_text else "")

@@ -26,10 +26,12 @@ from msgspec import inspect
 
 from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.modes import SYMBOLIC_MODE
-from preflight.parsing.nested import KeyPath, as_dict
+from preflight.parsing.nested import KeyPath, as_dict, as_list
 from preflight.parsing.suggest import did_you_mean, nearest
 from preflight.parsing.text_file import BACKSLASH_HINT, ESCAPED_PATH, MISTYPED, UNEXPANDED
 from preflight.project.settings import DURATION_PATTERN
+from preflight.system.patterns import lazy_pattern
+from preflight.templating.tags import has_tags
 from preflight.templating.template import has_template
 
 if TYPE_CHECKING:
@@ -39,6 +41,11 @@ T = TypeVar("T")
 
 _LONE_TEMPLATE = re.compile(r"\{\{(?:(?!\}\}).)*\}\}", re.DOTALL)
 _COMMAND_LINES = ("args", "unless", "validate")
+# ["a", "b"] or [a, b], but no pattern such as [abc]*. An action may have split the text at commas.
+_LIST_TEXT = lazy_pattern(
+    r"""\s*\[(?:\s*(['"])[^'"]+\1\s*(?:[,\]]|\Z)|[^\[\],]+, [^\[\]]+\]\s*\Z)"""
+)
+_LIST_EXPRESSION = 'write the whole value as one expression, such as "{{ a if test else b }}"'
 _PLAIN_ITEM = re.compile(r"-*[A-Za-z/][\w ./=-]*")
 _YAML_BOOLEANS = {"yes", "no", "on", "off", "y", "n", "true", "false"}
 # Without one of these params a task does more, or checks less. An empty variable must not do that.
@@ -179,6 +186,17 @@ def violations(
         violation for error in errors for violation in _explain(error, tuple(extra_keys), templates)
     ]
     return sorted(explained, key=lambda violation: [str(step) for step in violation.path])
+
+
+def lists_as_text(params: Mapping[str, object]) -> list[Violation]:
+    """Report the entries of list params that are the text of a list. A command may take JSON."""
+    return [
+        Violation((name, index), f"is the text of a list, not one entry; {_LIST_EXPRESSION}")
+        for name, value in params.items()
+        if name not in _COMMAND_LINES
+        for index, entry in enumerate(as_list(value))
+        if isinstance(entry, str) and _LIST_TEXT.match(entry)
+    ]
 
 
 class _Unrendered:
@@ -404,6 +422,11 @@ def _wrong_type(
     is_explained = any(map(_example, branches)) or any("description" in each for each in lists)
     hint = _type_hint(kinds, instance, templates, key, is_explained=is_explained)
     hint = hint or _typo_hint(instance, branches[0])
+    is_nested_list = isinstance(key, int) and bool(as_list(instance)) and "array" not in kinds
+    if is_nested_list and not hint:
+        hint = f"; to use its entries, {_LIST_EXPRESSION}, and join lists with +"
+        if len(path) > 1 and path[-2] in _COMMAND_LINES:
+            hint += "; for JSON, write {{ … | tojson }}"
 
     is_free_text = kinds[0] == "string" and not {"description", "enum"} & branches[0].keys()
     takes_text = not description and (is_free_text or kinds == ["string"])
@@ -454,6 +477,8 @@ def _type_hint(
 
 def _list_hint(text: str, *, is_command: bool) -> str:
     """Show text as a YAML list: the words of a command line, or else what commas separate."""
+    if has_tags(text) or _LIST_TEXT.match(text):  # in brackets, it would be a single entry
+        return f"; {_LIST_EXPRESSION}"
     try:
         items = shlex.split(text) if is_command else re.split(r", *", text)
     except ValueError:  # an unclosed quote

@@ -42,13 +42,14 @@ from preflight.templating.limits import (
 from preflight.templating.list_filters import listed
 from preflight.templating.own_names import own_or_builtin, shared_read
 from preflight.templating.results import Result
-from preflight.templating.tags import TAG_END, TAG_START
+from preflight.templating.tags import COMMENT_END, COMMENT_START, TAG_END, TAG_START
 from preflight.templating.values import (
     Missing,
     as_map,
     as_text,
     compare,
     or_else,
+    printed,
     truth,
 )
 
@@ -62,7 +63,7 @@ def _name_set(text: str) -> frozenset[str]:
 
 _FILTERS = _name_set(
     """
-    abs capitalize count d default dictsort first float groupby int items join last length
+    abs capitalize count d default dictsort first groupby items join last length
     list lower map max min reject rejectattr reverse round select selectattr sort string sum
     title trim truncate upper wordcount
     """
@@ -105,7 +106,7 @@ class Dialect(ImmutableSandboxedEnvironment):
         delimiters = {} if blocks and not inline else _PRIVATE_DELIMITERS
         super().__init__(
             undefined=Missing,
-            finalize=ansible.finalize if like_ansible else as_text,
+            finalize=ansible.finalize if like_ansible else printed,
             keep_trailing_newline=not like_ansible,
             trim_blocks=True,
             lstrip_blocks=not like_ansible,
@@ -222,8 +223,8 @@ class Dialect(ImmutableSandboxedEnvironment):
 _PRIVATE_DELIMITERS = {
     "block_start_string": TAG_START,
     "block_end_string": TAG_END,
-    "comment_start_string": "\ue000#",
-    "comment_end_string": "#\ue000",
+    "comment_start_string": COMMENT_START,
+    "comment_end_string": COMMENT_END,
 }
 
 

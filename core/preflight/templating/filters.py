@@ -22,10 +22,11 @@ from urllib.parse import urlsplit
 
 from jinja2 import Environment, pass_context, pass_environment
 from jinja2.exceptions import TemplateError
-from jinja2.filters import do_forceescape, do_indent, do_urlencode
+from jinja2.filters import do_float, do_forceescape, do_indent, do_int, do_urlencode
 from jinja2.runtime import Context
 
 from preflight.errors import ConfigError
+from preflight.events.masking.excerpts import excerpt
 from preflight.parsing.regexes import (
     REGEX_TIMEOUT_S,
     check_boundaries,
@@ -42,6 +43,7 @@ from preflight.templating.limits import (
     joined,
 )
 from preflight.templating.list_filters import LIST_FILTERS, LIST_TESTS, as_list
+from preflight.templating.scope import UNKNOWN
 from preflight.templating.serializing import SERIALIZERS
 from preflight.templating.values import Missing, as_map, as_text, python_text, truth
 
@@ -51,6 +53,7 @@ if TYPE_CHECKING:
 _Key = str | int | None
 ON_DERIVED = "on derived"  # a context key that templates cannot name
 USES_SECRET = "uses secret"  # likewise
+_NO_DEFAULT: Any = object()
 _MAX_DIGITS = 300  # precision of the round filter
 _HASHES = ("md5", "sha1", "sha224", "sha256", "sha384", "sha512")
 _UUID_NAMESPACE = "361e6d51-faec-444a-9079-341386da8e2e"  # Ansible's, to get the same UUIDs
@@ -118,6 +121,26 @@ def _map_attribute(dialect: Environment, items: Iterable[object], path: _Key) ->
     if isinstance(path, str):
         keys = [int(key) if key.isdigit() else key for key in path.split(".")]
     return (reduce(dialect.getitem, keys, item) for item in items)
+
+
+def _int(value: object, default: object = _NO_DEFAULT, base: int = 10) -> object:
+    number = do_int(value, cast("int", default), base)
+    return _without_number("int", value) if number is _NO_DEFAULT else number
+
+
+def _float(value: object, default: object = _NO_DEFAULT) -> object:
+    number = do_float(value, cast("float", default))
+    return float(_without_number("float", value)) if number is _NO_DEFAULT else number
+
+
+def _without_number(name: str, value: object) -> int:
+    """Refuse text that is no number. Roles rely on 0 for an empty or null value."""
+    if isinstance(value, str) and value.strip() and UNKNOWN not in value:
+        raise TemplateError(
+            f"{name}: '{excerpt(value, 60)}' is not a number: write it like 3 or 1.5, "
+            f"or give the filter a default, as in {name}(0)"
+        )
+    return 0
 
 
 def _round(value: float, precision: int = 0, method: str = "common") -> float:
@@ -407,11 +430,13 @@ FILTERS: Mapping[str, object] = {
     "dirname": _dirname,
     "e": _escape,
     "escape": _escape,
+    "float": _float,
     "format": format_filter,
     "from_json": _from_json,
     "from_yaml": _from_yaml,
     "hash": _hash,
     "indent": _indent,
+    "int": _int,
     "join": join_with(_text),
     "mandatory": _mandatory,
     "md5": _md5,

@@ -10,6 +10,7 @@ from typing import Literal
 import msgspec
 
 from preflight.parsing.nested import as_list
+from preflight.templating.printed_list import PrintedList
 
 _INT = re.compile(r"-?[0-9]{1,18}")
 _TYPE_NAMES = {
@@ -63,6 +64,9 @@ class Inputs(msgspec.Struct, frozen=True, kw_only=True):
 
 def coerce(value: object, declaration: Input) -> object:
     """Convert ``value`` to the declared type and check its choices, or raise ``ValueError``."""
+    takes_list = isinstance(declaration, TextOrList) or isinstance(declaration.default, list)
+    if takes_list and isinstance(value, PrintedList):
+        value = value.entries
     if isinstance(declaration, TextOrList):
         return _text_or_list(value)
     value, choices = _convert(value, declaration), declaration.choices

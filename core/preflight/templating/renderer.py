@@ -43,6 +43,7 @@ from preflight.templating.parser import (
     single_expression,
     split_header,
 )
+from preflight.templating.printed_list import PrintedList, as_printed
 from preflight.templating.scope import (
     HEADER,
     REFERENCE,
@@ -57,7 +58,7 @@ from preflight.templating.scope import (
 from preflight.templating.tags import is_template, with_literal_tags
 from preflight.templating.values import (
     Missing,
-    plain,
+    final,
     python_text,
     require_unicode,
     truth,
@@ -111,9 +112,9 @@ class Renderer:
             return text  # with its own line endings
         result = self._with_tags(text)
         with wrap_errors("the template"):
-            return (
-                result if isinstance(result, str) else python_text("" if result is None else result)
-            )
+            if isinstance(result, str) and not isinstance(result, PrintedList):
+                return result
+            return python_text("" if result is None else result)
 
     def _with_tags(self, text: str) -> object:
         dialect = ROLE_FILES if self._like_ansible else FILES
@@ -235,7 +236,9 @@ def item_names(item: Names) -> dict[str, object]:
     return {name: with_path(with_numbers(item[name]), f"for_each.{name}") for name in item}
 
 
-def compile_value(value: object, loop_names: tuple[str, ...]) -> Evaluator:
+def compile_value(
+    value: object, loop_names: tuple[str, ...], *, is_entry: bool = False
+) -> Evaluator:
     """Return an evaluator that renders every string in ``value`` to plain data."""
     if not has_template(value):
         return lambda _: value
@@ -245,9 +248,10 @@ def compile_value(value: object, loop_names: tuple[str, ...]) -> Evaluator:
         }
         return lambda names: {key: evaluate(names) for key, evaluate in fields.items()}
     if isinstance(value, list):
-        evaluators = [compile_value(entry, loop_names) for entry in cast("list[object]", value)]
+        entries = cast("list[object]", value)
+        evaluators = [compile_value(entry, loop_names, is_entry=True) for entry in entries]
         return lambda names: [evaluate(names) for evaluate in evaluators]
-    return _compile_string(cast("str", value), loop_names)
+    return _compile_string(cast("str", value), loop_names, is_entry=is_entry)
 
 
 def _uses_loop_vars(value: object, loop_names: tuple[str, ...]) -> bool:
@@ -298,7 +302,8 @@ def compile_text(
 
 def _keeping_final_newlines(evaluate: Evaluator, text: str, names: Names) -> object:
     result = evaluate(names)
-    return result and with_final_newlines(result, text, "\r\n" if text.endswith("\r\n") else "\n")
+    ended = result and with_final_newlines(result, text, "\r\n" if text.endswith("\r\n") else "\n")
+    return PrintedList(str(ended), result.entries) if isinstance(result, PrintedList) else ended
 
 
 @lru_cache(maxsize=4096)
@@ -313,7 +318,7 @@ def _compile_role_value(text: str) -> Evaluator:
 
 
 @lru_cache(maxsize=32_768)
-def _compile_string(text: str, loop_names: tuple[str, ...]) -> Evaluator:
+def _compile_string(text: str, loop_names: tuple[str, ...], *, is_entry: bool) -> Evaluator:
     if text.startswith(REFERENCE):
         return _compile_secret(text, loop_names)
     evaluate = compile_text(text, loop_names).evaluate
@@ -321,7 +326,8 @@ def _compile_string(text: str, loop_names: tuple[str, ...]) -> Evaluator:
     def render(names: Names) -> object:
         with wrap_errors(text):
             value = evaluate(names)
-            return value if isinstance(value, str) else plain(value)
+            is_text = isinstance(value, str) and not isinstance(value, PrintedList)
+            return value if is_text else final(value, is_entry=is_entry)
 
     return render
 
@@ -407,7 +413,7 @@ def _run(template: Template, names: Names) -> object:
         pieces.append(piece)
         length += len(piece)
         check_length(length)
-    return require_unicode("".join(pieces))
+    return as_printed(require_unicode("".join(pieces)), pieces)
 
 
 def _new_context(template: Template, names: Names) -> Context:

@@ -23,6 +23,9 @@ REFERENCE = "secret:"
 WITH_TAGS = "{##}{{ '' }}"
 """The prefix of a role's variable that has the syntax of a template file. It renders as nothing."""
 
+UNKNOWN = "{{ ? }}"
+"""Stands for a value that only a run knows. To ``has_template`` it is still a template."""
+
 SHARED_NAMES = ("env", "facts", "target")
 """The built-in maps whose names a variable may have too: see ``own_names.py``."""
 

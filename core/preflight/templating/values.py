@@ -15,6 +15,7 @@ from preflight.parsing.booleans import parse_boolean
 from preflight.parsing.number_keys import as_key
 from preflight.parsing.suggest import did_you_mean
 from preflight.templating.ansible_names import hint_for
+from preflight.templating.printed_list import PrintedList
 from preflight.templating.scope import secret_hint
 
 MAX_TEXT = 16 * 1024 * 1024
@@ -190,6 +191,14 @@ def as_text(value: object) -> str | Undefined:
     return json.dumps(plain(value), ensure_ascii=False, default=_refuse_bytes)
 
 
+def printed(value: object) -> str | Undefined:
+    """Format the value of one ``{{ }}`` like :func:`as_text`, and remember if it is a list."""
+    text = as_text(value)
+    if isinstance(value, list | tuple):
+        return PrintedList(cast("str", text), list(cast("Iterable[object]", value)))
+    return text
+
+
 def python_text(value: object) -> str:
     """Format a value as Ansible does, with ``True`` and ``['a']``."""
     if isinstance(value, bytes):
@@ -210,21 +219,37 @@ def plain(value: object, *, keep_keys: bool = False) -> object:
     return _PlainConverter(keep_keys=keep_keys).convert(value)
 
 
+def final(value: object, *, is_entry: bool) -> object:
+    """Convert a param like :func:`plain`. A printed list that is a list's entry stays a list."""
+    converter = _PlainConverter(keep_keys=False, restores_lists=True)
+    return converter.entry(value) if is_entry else converter.convert(value)
+
+
 class _PlainConverter:
-    def __init__(self, *, keep_keys: bool) -> None:
+    def __init__(self, *, keep_keys: bool, restores_lists: bool = False) -> None:
+        self._restores_lists = restores_lists
         self._remaining = MAX_TEXT
         self._keep_keys = keep_keys
 
     def _key(self, key: object) -> object:
         if isinstance(key, Implied):
             key = key.value
+        elif isinstance(key, PrintedList):
+            key = key[:]
         return (
             key if self._keep_keys and isinstance(key, _SCALARS) else require_unicode(as_key(key))
         )
 
+    def entry(self, value: object) -> object:
+        if self._restores_lists and isinstance(value, PrintedList):
+            value = value.entries
+        return self.convert(value)
+
     def convert(self, value: object) -> object:
         if isinstance(value, Implied):
             value = value.value
+        elif isinstance(value, PrintedList):
+            value = value[:]  # an ordinary string
         is_text = isinstance(value, str)
         self._remaining -= ITEM_COST + len(value) if is_text else ITEM_COST
         if self._remaining < 0:
@@ -240,7 +265,7 @@ class _PlainConverter:
         if fields is not None:
             return {self._key(key): self.convert(item) for key, item in fields.items()}
         if hasattr(value, "__iter__"):
-            return [self.convert(item) for item in cast("Iterable[object]", value)]
+            return [self.entry(item) for item in cast("Iterable[object]", value)]
         raise TemplateError(
             f"the result is a {type(value).__name__}, not a value: add () to call it"
         )

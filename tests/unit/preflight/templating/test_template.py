@@ -77,7 +77,7 @@ SCOPE = Scope(
         ("{{ target.name }}", "web-1"),
         ("{{ env.HOME }}", "/root"),
         ("{{ vars.n in [4, 5] }}", True),
-        ("${#name} {% x %} {# c #} {{ vars.n }}", "${#name} {% x %} {# c #} 5"),
+        ("${#name} {% x %} {#c#} {{ vars.n }}", "${#name} {% x %} {#c#} 5"),
         ("{{ '{{' }}", "{{"),
     ],
 )
