@@ -1,7 +1,12 @@
-"""Suggest corrections for mistyped names."""
+"""Suggest corrections for mistyped names.
+
+:func:`nearest` is a wide guess, for a hint in a message. Only :func:`typos` may decide that a name
+is refused because it is close to another.
+"""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
 # Our names, and their equivalents in other tools or everyday language.
@@ -38,6 +43,7 @@ _SYNONYMS: dict[str, tuple[str, ...]] = {
     "working_dir": ("chdir", "cwd", "dir"),
 }
 _MAX_TYPO = 4  # characters added or left out; a wrong one counts as both
+_SHORTEST_WORD = 5  # shorter words are often one letter apart, like "hall" and "wall"
 
 
 def synonym_in(word: str, known: Iterable[str]) -> str:
@@ -84,6 +90,62 @@ def _is_one_slip(word: str, name: str) -> bool:
         return False
     wrong = [(typed, meant) for typed, meant in zip(word, name, strict=True) if typed != meant]
     return len(wrong) == 1 or (len(wrong) == 2 and wrong[0] == wrong[1][::-1])
+
+
+def typos(
+    words: Iterable[str], known: Iterable[str], *, shortest: int = _SHORTEST_WORD
+) -> list[tuple[str, str]]:
+    """Return each pair of a word and a name in ``known`` of which the word is a typo.
+
+    A typo differs only in letter case or separators, or by one letter that is added, dropped,
+    changed or swapped in a part of at least ``shortest`` letters. It never differs in a digit.
+    """
+    by_variant: dict[str, list[str]] = {}  # comparing all pairs would be slow for a fleet
+    for word in words:
+        for variant in _variants(word):
+            by_variant.setdefault(variant, []).append(word)
+    pairs = {
+        (word, name)
+        for name in (known if by_variant else ())
+        for variant in _variants(name)
+        for word in by_variant.get(variant, ())
+    }
+    return sorted(pair for pair in pairs if _is_typo(*pair, shortest))
+
+
+def typo_of(word: str, known: Iterable[str]) -> str:
+    """Return the name in ``known`` of which ``word`` is a typo, or an empty string."""
+    return next((name for _, name in typos([word], known)), "")
+
+
+def _parts(name: str) -> list[str]:
+    """Split a name such as ``hall_a``, ``hallA`` or ``hall2a`` into its words and numbers."""
+    spaced = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", name)
+    return re.findall(r"\d+|[^\W\d_]+", spaced.lower())
+
+
+def _variants(name: str) -> set[str]:
+    """Return a name's letters, each time without one. A typo shares a variant with its name."""
+    letters = re.sub(r"[\W\d_]", "", name.lower())
+    numbers = " ".join(re.findall(r"\d+", name))
+    return {letters[:at] + letters[at + 1 :] + numbers for at in range(len(letters) + 1)}
+
+
+def _is_typo(word: str, name: str, shortest: int) -> bool:
+    """Judge two names that share one of their :func:`_variants`, and so have the same numbers."""
+    ours, theirs = _parts(word), _parts(name)
+    if "".join(ours) == "".join(theirs):
+        return word != name
+    differing = [pair for pair in zip(ours, theirs, strict=False) if pair[0] != pair[1]]
+    if len(ours) != len(theirs) or len(differing) != 1:
+        return False
+    short, long = sorted(differing[0], key=len)
+    if len(short) < shortest:
+        return False
+    if len(short) < len(long):
+        return short in _variants(long)
+    wrong = [at for at in range(len(short)) if short[at] != long[at]]
+    return _is_one_slip(short, long) and wrong[-1] - wrong[0] <= 1
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:

@@ -20,7 +20,7 @@ from jinja2 import nodes
 from preflight.errors import PreflightError
 from preflight.module_support.builtin import PathResult
 from preflight.modules import BUILTINS
-from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean, typo_of
 from preflight.project.playbook.used_vars import Text
 from preflight.templating.filters import VERSION_OPERATORS
 from preflight.templating.parser import parse, parse_file
@@ -99,7 +99,7 @@ def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[NamedWarn
     """
     if not results:
         return
-    required = set(required_paths(_tree(text)))
+    required = set(required_paths(tree_of(text)))
     for path in sorted(read_paths(text)):
         name, *fields = path
         module = results.get(name, "")
@@ -117,15 +117,15 @@ def unknown_fields(text: Text, results: Mapping[str, str]) -> Iterator[NamedWarn
         if not fields or fields[0] in (*known, *_RESULT_NAMES):
             continue
         hint = did_you_mean(fields[0], known)
-        is_hidden = text.condition or (bool(hint) and path not in required)
-        if is_hidden or path in required:
+        is_hidden = text.condition or (bool(typo_of(fields[0], known)) and path not in required)
+        if is_hidden or hint or path in required:
             message = f"the result {name} has no field {fields[0]}{hint or f': {advice}'}"
             yield Warn.UNDEFINED_NAME.saying(message, is_advisory=not is_hidden)
 
 
 @lru_cache(maxsize=4096)
 def _operands(condition: str, names: tuple[str, ...]) -> tuple[nodes.Node, ...]:
-    return tuple(operands(_tree(Text(condition, names, condition=True))))
+    return tuple(operands(tree_of(Text(condition, names, condition=True))))
 
 
 def _path_result(name: str, results: Mapping[str, str]) -> PathResult | None:
@@ -178,7 +178,7 @@ def _defined_flag(path: tuple[str, ...], results: Mapping[str, str]) -> Iterator
 
 def lookups(text: Text) -> Iterator[tuple[str, ...]]:
     """Yield each lookup, such as ``env.HOME``. A computed key is ``""``."""
-    pending: list[nodes.Node] = [_tree(text)]
+    pending: list[nodes.Node] = [tree_of(text)]
     while pending:
         node = pending.pop()
         if path := lookup_path(node):
@@ -193,7 +193,7 @@ def lookups(text: Text) -> Iterator[tuple[str, ...]]:
 @lru_cache(maxsize=4096)
 def read_paths(text: Text) -> frozenset[tuple[str, ...]]:
     """Return the variables that a template may read, without the inputs of its actions."""
-    paths = mentioned_paths(_tree(text))
+    paths = mentioned_paths(tree_of(text))
     return frozenset(path for path in paths if path and path[0] not in text.inputs)
 
 
@@ -210,13 +210,13 @@ def variable_paths(text: Text) -> set[tuple[str, ...]]:
 
 def guarded_names(text: Text) -> set[str]:
     """Return the names that a template tests for, or gives a default."""
-    return set(optional_names(_tree(text)))
+    return set(optional_names(tree_of(text)))
 
 
 def tested_groups(text: Text, *, with_group_names: bool) -> Iterator[str]:
     """Yield the name in each test such as ``'lobby' in target.groups``."""
     with_group_names = with_group_names and "group_names" not in text.inputs
-    for node in _tree(text).find_all(nodes.Compare):
+    for node in tree_of(text).find_all(nodes.Compare):
         test = node.ops[0]
         if test.op not in ("in", "notin") or not isinstance(node.expr, nodes.Const):
             continue
@@ -228,7 +228,7 @@ def tested_groups(text: Text, *, with_group_names: bool) -> Iterator[str]:
 
 def version_mistakes(text: Text) -> Iterator[str]:
     """Warn about a ``version`` test with an unknown operator, or a number that loses a zero."""
-    tests = [node for node in _tree(text).find_all(nodes.Test) if node.name == "version"]
+    tests = [node for node in tree_of(text).find_all(nodes.Test) if node.name == "version"]
     if not tests:
         return
     for number in _UNQUOTED_VERSION.findall(text.text):  # the tree has lost the zero already
@@ -257,7 +257,7 @@ def misspelt_optional_facts(text: Text, own_facts: Collection[str]) -> Iterator[
 def names_of_any_type(text: Text) -> set[str]:
     """Return the names that a template assigns, or examines as in ``flags is string``."""
     names = _assigned_names(text)
-    for node in _tree(text).find_all((nodes.Test, nodes.Compare)):
+    for node in tree_of(text).find_all((nodes.Test, nodes.Compare)):
         if isinstance(node, nodes.Compare):
             value = node.expr
             if isinstance(value, nodes.Filter) and value.name == "type_debug" and value.node:
@@ -270,19 +270,19 @@ def names_of_any_type(text: Text) -> set[str]:
 
 
 def _assigned_names(text: Text) -> set[str]:
-    return {node.name for node in _tree(text).find_all(nodes.Name) if node.ctx != "load"}
+    return {node.name for node in tree_of(text).find_all(nodes.Name) if node.ctx != "load"}
 
 
 def multiplied_vars(text: Text) -> set[tuple[str, ...]]:
     """Return the variables that are operands of ``*``."""
-    products = _tree(text).find_all(nodes.Mul)
+    products = tree_of(text).find_all(nodes.Mul)
     return _variables(text, (side for node in products for side in (node.left, node.right)))
 
 
 def joined_vars(text: Text) -> set[tuple[str, ...]]:
     """Return the variables that ``join`` takes for a list, with or without a default."""
     values: list[nodes.Node | None] = []
-    for node in _tree(text).find_all(nodes.Filter):
+    for node in tree_of(text).find_all(nodes.Filter):
         if node.name == "join" and (node.args or node.kwargs):
             value = node.node
             while isinstance(value, nodes.Filter) and value.name in ("default", "d"):
@@ -292,7 +292,7 @@ def joined_vars(text: Text) -> set[tuple[str, ...]]:
 
 
 def _optional_values(text: Text) -> Iterator[nodes.Node]:
-    for node in _tree(text).find_all((nodes.Filter, nodes.Test)):
+    for node in tree_of(text).find_all((nodes.Filter, nodes.Test)):
         if node.name in ("default", "d", "defined", "undefined") and node.node:
             yield node.node
 
@@ -314,7 +314,8 @@ def _variables(text: Text, values: Iterable[nodes.Node | None]) -> set[tuple[str
 
 
 @lru_cache(maxsize=64)
-def _tree(text: Text) -> nodes.Template:
+def tree_of(text: Text) -> nodes.Template:
+    """Return the syntax tree of a template, which must not be changed."""
     try:
         if text.file:
             return parse_file(text.text, text.names)[0]

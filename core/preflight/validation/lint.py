@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from preflight.modules import BUILTINS
 from preflight.parsing.nested import as_dict, texts_in
-from preflight.parsing.suggest import did_you_mean, nearest
+from preflight.parsing.suggest import did_you_mean, typo_of
 from preflight.parsing.text_file import BACKSLASH_HINT
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.hosts import PROCESSORS, Host
@@ -196,8 +196,17 @@ def _literal_secrets(texts: Iterable[str], names: Collection[str]) -> Iterator[N
 
 def _lost_backslashes(value: object) -> Iterator[NamedWarning]:
     """Warn about the first Windows path whose backslashes YAML treated as escapes."""
-    if path := next(filter(_LOST_BACKSLASH.search, texts_in(value)), ""):
-        yield Warn.LOST_BACKSLASHES.saying(f"{path!r} has lost its backslashes: {BACKSLASH_HINT}")
+    paths = list(filter(_LOST_BACKSLASH.search, texts_in(value)))
+    if paths:
+        path = min(paths, key=_may_be_table)
+        message = f"{path!r} has lost its backslashes: {BACKSLASH_HINT}"
+        yield Warn.LOST_BACKSLASHES.saying(message, is_advisory=_may_be_table(path))
+
+
+def _may_be_table(text: str) -> bool:
+    """Return whether a text is whole lines whose suspected drives are labels, such as ``x:``."""
+    without_labels = re.sub(r"(?m)^[ \t]*[A-Za-z]:[\t\n]", " ", text)
+    return text.endswith("\n") and not _LOST_BACKSLASH.search(without_labels)
 
 
 def _meant_fact_value(fact: str, value: str) -> str:
@@ -205,7 +214,7 @@ def _meant_fact_value(fact: str, value: str) -> str:
     if fact == "arch":
         return _PROCESSORS[value]
     if fact == "family":
-        return nearest(value, _FACT_VALUES[fact])
+        return typo_of(value, _FACT_VALUES[fact])
     if fact == "name":  # the ID in os-release, which a few distributions do capitalise
         return value.lower() if value.lower() in _LOWERCASE_SYSTEMS else ""
     return value.lower() if value.lower() in _FACT_VALUES[fact] else ""  # apk is no typo of apt
@@ -228,7 +237,7 @@ def duplicate_addresses(hosts: Iterable[Host]) -> Iterator[NamedWarning]:
     by_endpoint: dict[tuple[object, ...], list[str]] = {}
     for host in hosts:
         if host.address and host.transport != "local" and not _is_loopback(host.address):
-            route = tuple(hop.address for hop in host.jump or ())
+            route = tuple((hop.address, hop.port or 22, hop.username) for hop in host.jump or ())
             key = (host.address, host.effective_port, host.username, route)
             by_endpoint.setdefault(key, []).append(host.name)
     for (address, *_), names in by_endpoint.items():

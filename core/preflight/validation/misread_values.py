@@ -1,7 +1,7 @@
 """Find values that YAML reads differently than their author meant.
 
 These are ``#ff0000``, which is a comment, and text in curly quotes. In a task, such a value is an
-error. In a variable, it becomes one only if a task reads it: see ``engine/project_warnings.py``.
+error. In a variable, it becomes one only if it misleads a task: see ``engine/project_warnings.py``.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from preflight.project.playbook.raw import split_names
 from preflight.project.playbook.used_vars import Text, task_vars, texts_of
 from preflight.project.root import CONFIG_NAME
 from preflight.system.patterns import lazy_pattern
+from preflight.templating.tags import is_template
 from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import Subject
@@ -123,19 +124,36 @@ def _in_ansible_group(path: KeyPath) -> tuple[str, KeyPath] | None:
 def hosts_that_read(
     subject: Subject, playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
 ) -> list[str]:
-    """Return the hosts on which a selected task reads the variable, and gets the misread value."""
+    """Return the hosts on which a selected task gets a wrong result from the misread value."""
     hosts: list[str] = []
     answers: dict[object, bool] = {}  # hosts with the same tasks and templates read the same
     for plan in plans:
         if subject.includes(plan.host.name, plan.host.groups):
-            templates = tuple(text for text in texts_in(plan.vars) if "{{" in text)
+            templates = tuple(text for text in texts_in(plan.vars) if is_template(text))
             key = id(plan.tasks), templates, repr(plan.vars.get(subject.variable[0]))
             if key not in answers:
                 tasks = plan.selected_tasks
-                answers[key] = any(_reads(task, subject, playbook, plan, files) for task in tasks)
+                answers[key] = any(
+                    _is_misled(task, subject, playbook, plan, files) for task in tasks
+                )
             if answers[key]:
                 hosts.append(plan.host.name)
     return hosts
+
+
+def _is_misled(
+    task: TaskSpec, subject: Subject, playbook: Playbook, plan: TargetPlan, files: TemplateFiles
+) -> bool:
+    """An empty value misleads where it is printed, and a word such as ``nein`` as a condition."""
+    if not _reads(task, subject, playbook, plan, files):
+        return False
+    if _CURLY_QUOTED.fullmatch(str(subject.value)):
+        return True
+    from preflight.validation.value_uses import Use, ValueUses  # imports Jinja, which is slow
+
+    templates = [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
+    uses = ValueUses(subject, plan.vars).by(task, templates, playbook.plugins.get(task.module))
+    return (Use.TRUTH if subject.value else Use.PRINTED) in uses
 
 
 def _reads(

@@ -19,9 +19,9 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from preflight.builtin_actions import rules_of
-from preflight.errors import Problem
-from preflight.parsing.nested import texts_in
-from preflight.parsing.suggest import did_you_mean, nearest
+from preflight.errors import PreflightError, Problem
+from preflight.parsing.nested import as_dict, texts_in
+from preflight.parsing.suggest import did_you_mean, nearest, typo_of
 from preflight.plan.planner import TargetPlan
 from preflight.project.actions.remote import is_remote
 from preflight.project.inventory.ansible_connection import is_connection_variable
@@ -37,13 +37,14 @@ from preflight.project.playbook.model import (
 from preflight.project.playbook.roles import every_value
 from preflight.project.playbook.task_texts import TaskTexts, read_template
 from preflight.project.playbook.used_vars import Text, mentioned_names, reads_variable, texts_of
-from preflight.project.variables import OVERRIDE_FORMS
+from preflight.project.variables import OVERRIDE_FORMS, value_at
 from preflight.templating.scope import LOOP_NAMES
-from preflight.templating.template import has_template
+from preflight.templating.template import has_template, mentioned_vars
 from preflight.validation.ansible_become import is_become_variable
 from preflight.warnings import NamedWarning, Warn
 
 _GROUPS = re.compile(r"target\W+groups|group_names")
+_MAP_METHODS = ("get", "items", "keys", "values")
 
 
 def misspelt_vars(
@@ -52,8 +53,8 @@ def misspelt_vars(
     """Warn about unused ``-e`` variables whose name resembles another one.
 
     A script may pass the same variables to several playbooks. A name is therefore fine if it
-    resembles no other, or if any host has it. It is certainly misspelt only if the playbook uses
-    the similar name, and gets no ``-e`` for that.
+    resembles no other, or if any host has it. It is certainly misspelt only if it is a typo of a
+    name that the playbook uses, and that gets no ``-e``.
     """
     names = _names_of(overrides)
     if not names:
@@ -68,8 +69,23 @@ def misspelt_vars(
     defined = every_value(host_vars, playbook.tasks)
     if project.variables.ansible_hosts:  # these have a warning of their own
         names = {n for n in names if not (is_connection_variable(n) or is_become_variable(n))}
-    if not (unknown := names - set(defined)):
+    return [
+        *_misspelt_names(playbook, project, host_vars, names, names - set(defined)),
+        *_misspelt_keys(playbook, project, defined, overrides),
+    ]
+
+
+def _misspelt_names(
+    playbook: Playbook,
+    project: Project,
+    host_vars: dict[str, object],
+    names: set[str],
+    unknown: set[str],
+) -> list[NamedWarning]:
+    """Judge the ``unknown`` ones among the ``names`` of all ``-e``."""
+    if not unknown:
         return []
+    defined = every_value(host_vars, playbook.tasks)
     texts = TaskTexts(playbook)
     all_text = "\n".join([*map(texts.of, playbook.tasks), *texts_in(defined)])
     if not (unknown := unknown.difference(re.findall(r"\w+", all_text))):
@@ -79,14 +95,66 @@ def misspelt_vars(
     # A variable that only has a fallback, as in volume | default(80), is defined nowhere.
     own_texts = (text for task in playbook.tasks if not task.action for text in texts_of(task))
     read = (mentioned_names({}, own_texts) or set()) - {task.register for task in playbook.tasks}
-    return [
-        Warn.UNUSED_OVERRIDE.saying(
-            f"var {name!r}: not used by this playbook; did you mean {meant!r}?",
-            is_advisory=meant in names or not reads_variable(playbook, host_vars, meant),
-        )
-        for name in sorted(unknown)
-        if (meant := nearest(name, [*defined, *sorted(read)]))
-    ]
+    known = [*defined, *sorted(read)]
+    warnings: list[NamedWarning] = []
+    for name in sorted(unknown):
+        typo = typo_of(name, known)
+        if meant := typo or nearest(name, known):
+            is_certain = typo and meant not in names and reads_variable(playbook, host_vars, meant)
+            warnings.append(_unused(name, meant, is_advisory=not is_certain))
+    return warnings
+
+
+def _misspelt_keys(
+    playbook: Playbook, project: Project, defined: dict[str, object], overrides: Sequence[str]
+) -> Iterator[NamedWarning]:
+    """Judge each ``-e`` such as ``player.volme=3`` by its first key that nothing defines."""
+    given = {tuple(text.partition("=")[0].strip().split(".")) for text in overrides}
+    if not (dotted := sorted(path for path in given if len(path) > 1)):
+        return
+    layers: list[object] = [defined, playbook.vars]
+    layers += (dict(values) for host in project.hosts for _, values in layers_of(project, host))
+    read = _read_paths(playbook, layers)
+    for path in dotted:
+        for depth in range(1, len(path)):
+            parent, key = path[:depth], path[depth]
+            used = {each[depth] for each in read if each[:depth] == parent and each[depth:]}
+            known = used.union(*(as_dict(value_at(layer, parent)) for layer in layers))
+            if key in known:
+                continue
+            typo = typo_of(key, known)
+            if meant := typo or nearest(key, sorted(known)):
+                is_whole = not used.isdisjoint(_MAP_METHODS) or any(
+                    each == parent[: len(each)] for each in read
+                )
+                is_certain = typo in used and not is_whole and (*parent, meant) not in given
+                wrong, right = (".".join((*parent, each)) for each in (key, meant))
+                yield _unused(wrong, right, is_advisory=not is_certain)
+            break
+
+
+def _read_paths(playbook: Playbook, layers: Sequence[object]) -> set[tuple[str, ...]]:
+    """Return the key paths that the tasks, or the variables in ``layers``, may read."""
+    texts = set(map(Text, texts_in([playbook.plugins, *layers])))
+    for task in playbook.tasks:
+        texts.update(texts_of(task))
+        if template := read_template(task, playbook):
+            texts.add(Text(template[1], task.item_names, file=True))
+    paths: set[tuple[str, ...]] = set()
+    for text in texts:
+        with suppress(PreflightError):  # reported as an error
+            if text.file:
+                from preflight.validation.conditions import variable_paths
+
+                paths |= variable_paths(text)
+            else:
+                paths |= mentioned_vars(text.text, condition=text.condition, names=text.names)
+    return paths
+
+
+def _unused(name: str, meant: str, *, is_advisory: bool) -> NamedWarning:
+    message = f"var {name!r}: not used by this playbook; did you mean {meant!r}?"
+    return Warn.UNUSED_OVERRIDE.saying(message, is_advisory=is_advisory)
 
 
 def overridden_import_vars(
@@ -268,8 +336,9 @@ def unknown_groups(
 
             tested = tested_groups(text, with_group_names=not is_own)
             for name in (name for name in tested if name not in project.groups):
-                hint = did_you_mean(name, sorted(project.groups))
-                is_advisory = not hint or name == "all"
+                typo = typo_of(name, project.groups)
+                hint = did_you_mean(name, [typo] if typo else sorted(project.groups))
+                is_advisory = not typo or name == "all"
                 if not is_advisory:
                     hint += f" If {name!r} is right, add it to the inventory's groups"
                 if not hint and name != "all" and task.action is None:

@@ -31,6 +31,8 @@ def _run(folder: Path, files: dict[str, str], *args: str) -> Outcome:
 
 _REFUSED = {
     "vars_file_ignored: letter case": {"group_vars/Lobby.yml": "colour: red\n"},
+    "vars_file_ignored: typo": {"group_vars/lobyy.yml": "colour: red\n"},
+    "vars_file_ignored: typo in a folder": {"group_vars/lobbby/all.yml": "colour: red\n"},
     "vars_file_ignored: second file": {
         "host_vars/pc1.yml": "a: 1\n",
         "host_vars/pc1.yaml": "colour: red\n",
@@ -61,11 +63,20 @@ _REFUSED = {
     "misread_value: nein": {
         "preflight.yml": _CSV,
         "hosts.csv": "name,transport,open\npc1,local,nein\npc2,local,ja\n",
+        "site.yml": _SITE + "    when: open\n",
     },
     "template_not_rendered: field": {"preflight.yml": _inventory(", username: '{{ user }}'")},
 }
 _RUNS = {
     "file of another host": {"host_vars/PC2.yml": "colour: red\n"},
+    "file of a short near name": {"group_vars/loby.yml": "colour: red\n"},
+    "file with another digit": {"host_vars/pc3.yml": "colour: red\n"},
+    "near name without values": {"group_vars/hobby.yml": "# nothing yet\n"},
+    "near name of a group with a file elsewhere": {
+        "preflight.yml": _inventory().replace("vars_dir: .", "vars_dir: [., site]"),
+        "group_vars/hobby.yml": "colour: red\n",
+        "site/group_vars/lobby.yml": "colour: blue\n",
+    },
     "file without values": {"group_vars/Lobby.yml": "# nothing yet\n"},
     "second file with the same values": {"host_vars/pc1.yml": "a: 1", "host_vars/pc1.yaml": "a: 1"},
     "file that is switched off": {"host_vars/pc1.yml.off": "colour: red\n"},

@@ -42,6 +42,11 @@ def say(expression: str, *overrides: str) -> Case:
     return Case(f'{{debug: {{msg: "{{{{ {expression} }}}}"}}}}', overrides)
 
 
+def of_player(expression: str, *overrides: str) -> Case:
+    variables = "{player: {volume: 80, left: {volume: 1}}}"
+    return say(expression, *overrides)._replace(variables=variables)
+
+
 def content(text: str, variables: str = VARS) -> Case:
     return Case(f'{{file: {{dest: OUT, content: "{text}"}}}}', variables=variables)
 
@@ -124,6 +129,19 @@ def test_run_is_refused_before_any_change(tmp_path: Path, name: str, wrong: Case
         ("unused_override", say("rotation | default(0)", "rotaton=90")),
         ("", say("volume", "volme=3", "volume=3")),
         ("", say("port", "volme=3")),
+        ("", say("port", "part=3")),
+        ("unused_override", say("port", "Port=3")),
+        ("", when("'productive' not in target.groups")),
+        ("unused_override", of_player("player.volume", "player.volme=3")),
+        ("unused_override", of_player("player.left.volume", "player.left.volme=3")),
+        ("unused_override", of_player("player.speed | default(1)", "player.speeed=3")),
+        ("", of_player("player.volume", "player.volume=3", "player.volme=3")),
+        ("", of_player("player.volume ~ player.volumes", "player.volumes=3")),
+        ("", of_player("player.volume ~ player | tojson", "player.volumes=3")),
+        ("", of_player("player.volume ~ player.items() | list", "player.volumes=3")),
+        ("", of_player("player.left", "player.volme=3")),
+        ("", content(r"x:\tleft\ny:\ttop\n")),
+        ("lost_backslashes", content(r"folder=C:\temp\n")),
         ("", Case("{uses: own, name: 'Set {{ level }}'}", ("level=3",))),
         ("undefined_name", say("facts.own.scren | default(1)")),
         ("undefined_name", say("r.chnged | default(false)")),
@@ -150,6 +168,15 @@ def test_run_is_refused_before_any_change(tmp_path: Path, name: str, wrong: Case
 def test_only_a_certain_mistake_is_refused(tmp_path: Path, name: str, case: Case) -> None:
     write(tmp_path, case)
     assert refusals(tmp_path, *case.overrides) == ([name] if name else [])
+
+
+def test_misspelt_key_is_found_in_a_template_file(tmp_path: Path) -> None:
+    write(
+        tmp_path, Case("{file: {dest: OUT, content_template: t.j2}}", (), "{player: {volume: 1}}")
+    )
+    (tmp_path / "t.j2").write_text("{{ player.volume }}")
+    assert refusals(tmp_path, "player.volme=3") == ["unused_override"]
+    assert refusals(tmp_path, "player.volume=3") == []
 
 
 def test_variable_that_only_an_excluded_task_reads_refuses_nothing(tmp_path: Path) -> None:

@@ -212,8 +212,8 @@ class _Assembly:
         group_names = dict.fromkeys(["all", *self._groups])
         names = dict.fromkeys([*host_names, LOCALHOST.name])
         folders = self._variable_folders(group_names, names)
-        group_files = [files.read(path / FOLDERS[0], group_names) for path in folders]
-        host_files = [files.read(path / FOLDERS[1], names) for path in folders]
+        group_files = files.read_all([path / FOLDERS[0] for path in folders], group_names)
+        host_files = files.read_all([path / FOLDERS[1] for path in folders], names)
         self._problems += files.problems
         self._warnings += files.warnings
 

@@ -22,6 +22,7 @@ from preflight.errors import ConfigError, Problem
 from preflight.parsing.ansible_vault import ENCRYPTED_FILE_MESSAGE
 from preflight.parsing.nested import as_dict
 from preflight.parsing.source import Builder, Source, parse_source, read_text
+from preflight.parsing.suggest import typo_of, typos
 from preflight.project.inventory.ansible_yaml import VAULT_HEADER, AnsibleBuilder, base_60_warnings
 from preflight.warnings import NamedWarning, Warn
 
@@ -62,6 +63,18 @@ class VariableFiles:
         self.paths: list[Path] = []
         self.problems: list[Problem] = []
         self.warnings: list[NamedWarning] = []
+        self._unknown: list[dict[str, Path]] = []  # each folder's entries without an owner
+
+    def read_all(
+        self, folders: Sequence[Path], names: Collection[str]
+    ) -> list[dict[str, list[Layer]]]:
+        """Read each folder, and warn about entries that resemble a name without any file."""
+        self._unknown = []
+        tables = [self.read(folder, names) for folder in folders]
+        for entries in filter(None, self._unknown):
+            without_file = [name for name in names if not any(name in each for each in tables)]
+            self._warn_of_misspelt(entries, without_file)
+        return tables
 
     def read(self, folder: Path, names: Collection[str]) -> dict[str, list[Layer]]:
         """Return the layers of each group or host in ``names``, and warn about ignored files."""
@@ -84,7 +97,8 @@ class VariableFiles:
 
         # Warn about the remaining entries that were probably meant for one of the names.
         by_lowercase = {name.lower(): name for name in names} if unused else {}
-        for entry in unused:  # one with quite another name may belong to another inventory
+        unknown: dict[str, Path] = {}
+        for entry in unused:
             if (owner := entry.partition(".")[0]) in names or (owner := Path(entry).stem) in names:
                 if owner in layers and Path(entry).suffix.lower() not in _SUFFIXES:
                     continue  # such as lobby.yml.orig next to lobby.yml
@@ -92,24 +106,37 @@ class VariableFiles:
             elif owner := by_lowercase.get(Path(entry).stem.lower()):
                 message = f"is ignored because of upper or lower case: did you mean {owner!r}?"
             else:
+                has_suffix = Path(entry).suffix in _SUFFIXES
+                unknown[Path(entry).stem if has_suffix else entry] = folder / entry
                 continue
             self._warn_of_ignored(folder / entry, message, owner, layers.get(owner, ()))
+        self._unknown.append(unknown)
         return layers
 
     def layers(self, path: Path, owner: str = "all") -> list[Layer]:
         """Return the layer of a host's or group's file, or those of all files in its folder."""
         return [self._layer(file, owner) for file in self._files(path, ())]
 
+    def _warn_of_misspelt(self, entries: dict[str, Path], without_file: Sequence[str]) -> None:
+        """Warn about near names. An entry with another name may belong to another inventory."""
+        for stem, owner in typos(entries, without_file, shortest=3):
+            path = entries[stem]
+            is_lost = bool(typo_of(stem, [owner])) and self._has_other_values(path, ())
+            message = f"is ignored because the inventory has no {stem!r}: did you mean {owner!r}?"
+            self._warn(Warn.VARS_FILE_IGNORED.saying(message, is_advisory=not is_lost), path, owner)
+
+    def _has_other_values(self, path: Path, read: Sequence[Layer]) -> bool:
+        known = {name: value for layer in read for name, value in layer.values.items()}
+        return any(
+            layer.is_encrypted or not layer.values.items() <= known.items()
+            for layer in VariableFiles(self._project, self._builder).layers(path)
+        )
+
     def _warn_of_ignored(self, path: Path, message: str, owner: str, read: Sequence[Layer]) -> None:
         """Warn about an ignored entry. It is an error if ``owner`` certainly loses values."""
         ending = path.name.lower().removeprefix(owner.lower())
-        is_lost = False
-        if ending.removesuffix(".txt") in _SUFFIXES:  # lobby.yml.off is probably off on purpose
-            known = {name: value for layer in read for name, value in layer.values.items()}
-            is_lost = any(
-                layer.is_encrypted or not layer.values.items() <= known.items()
-                for layer in VariableFiles(self._project, self._builder).layers(path)
-            )
+        # lobby.yml.off is probably off on purpose.
+        is_lost = ending.removesuffix(".txt") in _SUFFIXES and self._has_other_values(path, read)
         self._warn(Warn.VARS_FILE_IGNORED.saying(message, is_advisory=not is_lost), path, owner)
 
     def _list(self, folder: Path) -> list[str]:
