@@ -13,13 +13,17 @@ from pathlib import Path
 
 from preflight.module_support.effects import is_absent
 from preflight.modules import BUILTINS
-from preflight.parsing.text_file import decode, read_limited
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec, resolve_source
+from preflight.project.playbook.roles import every_value
+from preflight.project.playbook.task_texts import read_template_file
+from preflight.project.playbook.used_vars import Text, mentioned_names
+from preflight.system.patterns import lazy_pattern
 from preflight.validation.named_sources import source_names
 from preflight.warnings import NamedWarning, Warn
 
 _TEMPLATE_SYNTAX = re.compile(r"\{\{|\{%|#\}")  # "{#" is also in the shell's ${#name}
+_BUILTIN_NAME = lazy_pattern(r"\{\{-?\s*(ansible_|inventory_hostname|facts\.|target\.|secret\()")
 
 
 def copied_templates(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
@@ -32,14 +36,23 @@ def copied_templates(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterato
             continue
         for name in source_names(task, "src", plans):
             path = Path(os.path.abspath(resolve_source(name, task.folders(playbook.path))))
-            if any(map(path.is_relative_to, folders)) and _has_syntax(path):
+            if any(map(path.is_relative_to, folders)) and (text := _text_with_syntax(path)):
                 yield task.warning(
                     Warn.TEMPLATE_NOT_RENDERED.saying(
                         f"{name} is a template of the role, but src copies it unrendered: write "
                         "content_template instead of src, or add "
-                        "`ignore_warnings: [template_not_rendered]` to copy it as it is"
+                        "`ignore_warnings: [template_not_rendered]` to copy it as it is",
+                        is_advisory=path.suffix != ".j2" and not _reads_ours(text, task, plans),
                     )
                 )
+
+
+def _reads_ours(text: str, task: TaskSpec, plans: Sequence[TargetPlan]) -> bool:
+    """Return whether a text reads a name that the task has. Other programs have templates too."""
+    ours = {*every_value({}, [task]), *task.item_names}
+    ours.update(*(plan.vars for plan in plans), *(each.inputs.known for each in task.actions))
+    read = mentioned_names({}, [Text(text, file=True)]) or ()
+    return not ours.isdisjoint(read) or bool(_BUILTIN_NAME.search(text))
 
 
 def _template_folders(task: TaskSpec) -> list[Path]:
@@ -52,9 +65,7 @@ def _template_folders(task: TaskSpec) -> list[Path]:
     ]
 
 
-def _has_syntax(path: Path) -> bool:
-    try:
-        text = decode(read_limited(path))
-    except (OSError, ValueError):  # content_template could not read it either
-        return False
-    return "\0" not in text and bool(_TEMPLATE_SYNTAX.search(text))
+def _text_with_syntax(path: Path) -> str:
+    """Return a file's text if it looks like a template, and otherwise an empty string."""
+    text = read_template_file(path) or ""
+    return text if "\0" not in text and _TEMPLATE_SYNTAX.search(text) else ""

@@ -5,8 +5,10 @@ The ``files`` and ``templates`` of an action are searched last, unless the actio
 
 from __future__ import annotations
 
+import filecmp
 import os
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from preflight.module_support.effects import is_absent
@@ -40,6 +42,14 @@ def hidden_action_files(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iter
                     yield task.warning(warning)
 
 
+def _is_equal(one: Path, other: Path) -> bool:
+    """Return whether it makes no difference which of two sources a task gets."""
+    with suppress(OSError):
+        has_same_mode = one.stat().st_mode == other.stat().st_mode
+        return one.samefile(other) or (has_same_mode and filecmp.cmp(one, other, shallow=False))
+    return False
+
+
 def _hidden(task: TaskSpec, name: str, folders: Sequence[Path]) -> NamedWarning | None:
     first_part = name.replace("\\", "/").partition("/")[0]
     if first_part in ("", ".", "..") or bundled_name(name):  # the path is explicit
@@ -50,7 +60,7 @@ def _hidden(task: TaskSpec, name: str, folders: Sequence[Path]) -> NamedWarning 
     if own is None or matches[0] in (own, own.parent, task.file.parent):
         return None
     used = matches[0] / name
-    if os.path.samefile(used, own / name):
+    if _is_equal(used, own / name):
         return None
     return Warn.ACTION_FILE_HIDDEN.saying(
         f"{used} would be used in place of the action's own {own / name}: write "

@@ -6,8 +6,8 @@ A fallback hides a misspelt fact, a list lacks its brackets, and YAML keeps ``1.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from functools import cached_property
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import cache, partial
 from typing import NamedTuple
 
 from preflight.parsing.nested import texts_in, texts_with_paths
@@ -40,7 +40,7 @@ def silent_mistakes(
     playbook: Playbook, project: Project, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> Iterator[NamedWarning]:
     """Yield the mistakes in the tasks, their template files, and the playbook's variables."""
-    finder = _Finder(playbook, project, plans)
+    finder = MistakeFinder(project.facts, plans, partial(quoted_numbers, playbook, project))
     for task in playbook.tasks:
         for text in reads.texts(task):
             for mistake in finder.mistakes(text):
@@ -66,11 +66,30 @@ def _gets_the_string(task: TaskSpec, text: Text, mistake: _Mistake, reads: TaskR
     )
 
 
-class _Finder:
-    def __init__(self, playbook: Playbook, project: Project, plans: Sequence[TargetPlan]) -> None:
-        self._playbook = playbook
-        self._project = project
+def quoted_numbers(playbook: Playbook, project: Project) -> set[tuple[object, str]]:
+    """Return the key and the text of each number that the project's YAML files put in quotes."""
+    paths = [project.folder / CONFIG_NAME, *(file.path for file in playbook.files)]
+    sources = [*project.sources, *(read_source(path) for path in paths if path.is_file())]
+    return {
+        (path[-1], node.value)
+        for source in sources
+        for node, path in source.scalars()
+        if path and node.tag != PLAIN and _NUMBER.fullmatch(node.value)
+    }
+
+
+class MistakeFinder:
+    """Judges single texts by the variables of ``plans``."""
+
+    def __init__(
+        self,
+        own_facts: Collection[str],
+        plans: Sequence[TargetPlan],
+        find_quoted: Callable[[], Collection[tuple[object, str]]],
+    ) -> None:
+        self._own_facts = own_facts
         self._plans = plans
+        self._quoted_numbers = cache(find_quoted)
         self._found: dict[Text, list[_Mistake]] = {}
 
     def mistakes(self, text: Text) -> list[_Mistake]:
@@ -84,7 +103,7 @@ class _Finder:
     def _find(self, text: Text) -> Iterator[_Mistake]:
         from preflight.validation import conditions  # imports Jinja, which is slow
 
-        for message in set(conditions.misspelt_optional_facts(text, self._project.facts)):
+        for message in set(conditions.misspelt_optional_facts(text, self._own_facts)):
             yield _Mistake(Warn.UNDEFINED_NAME.saying(message))
         found = [each for path in conditions.multiplied_vars(text) for each in self._repeated(path)]
         found += (each for path in conditions.joined_vars(text) for each in self._spelt_out(path))
@@ -103,7 +122,7 @@ class _Finder:
                 if number := _NUMBER.fullmatch(value):
                     name, kind = ".".join(map(str, keys)), "float" if number[1] else "int"
                     message = f"{name} is a string, so * repeats it: write {name} | {kind}"
-                    is_quoted = (keys[-1], value) in self._quoted_values
+                    is_quoted = (keys[-1], value) in self._quoted_numbers()
                     found.setdefault((message, is_quoted), []).extend(plans)
         for (message, is_quoted), plans in found.items():
             if not (is_quoted and (message, False) in found):
@@ -116,11 +135,3 @@ class _Finder:
         if plans := [p for p, v in values if isinstance(v, str) and len(v) > 1 and "{{" not in v]:
             message = f"{'.'.join(path)} is a string, so join separates its letters: make it a list"
             yield _Mistake(Warn.VALUE_IS_TEXT.saying(message), path, plans)
-
-    @cached_property
-    def _quoted_values(self) -> set[tuple[object, str]]:
-        """The key and the text of each value that the project's YAML files put in quotes."""
-        paths = [self._project.folder / CONFIG_NAME, *(f.path for f in self._playbook.files)]
-        sources = [*self._project.sources, *(read_source(p) for p in paths if p.is_file())]
-        scalars = (each for source in sources for each in source.scalars())
-        return {(path[-1], node.value) for node, path in scalars if path and node.tag != PLAIN}

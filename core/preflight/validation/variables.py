@@ -156,7 +156,11 @@ def _find_undefined_uses(
             return []
         return [file for file in reads.files(step, plan) if use in (None, file.use)]
 
-    needed_by_all = {key: find_needed(step, files_of(step, None)) for key, step in steps.items()}
+    def needed_on(plan: TargetPlan | None, step: TaskSpec | Action) -> _Paths:
+        config = reads.config(step) if isinstance(step, TaskSpec) else {}
+        return find_needed(step, files_of(step, plan), config)
+
+    needed_by_all = {key: needed_on(None, step) for key, step in steps.items()}
 
     # A step in a role also sees the role's variables. Group the steps by the variables that they
     # see: the name of a scope is the key of that action, or "" outside roles.
@@ -179,7 +183,7 @@ def _find_undefined_uses(
     for plan in plans:
         if (kind := reads.kind_of(plan)) not in needed_by_kind:
             tasks = (task for task in reads.computed(plan) if task.key in steps)
-            needed_by_kind[kind] = {t.key: find_needed(t, files_of(t, plan)) for t in tasks}
+            needed_by_kind[kind] = {task.key: needed_on(plan, task) for task in tasks}
         needed_here = needed_by_kind[kind]
 
         # Two fast paths for most targets of a fleet. The first one needs none of Ansible's names.
@@ -616,7 +620,9 @@ def _spelling_hint(plans: Sequence[TargetPlan], name: str, local_names: Iterable
     return did_you_mean(last, sorted(candidates - {last})) or ansible_hint
 
 
-def _needed(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _Paths:
+def _needed(
+    step: TaskSpec | Action, files: Sequence[TemplateFile], config: object = None
+) -> _Paths:
     """Return the paths that a step is certain to read, whatever its conditions turn out to be."""
     outer = step.action if isinstance(step, TaskSpec) else step.outer
     if step.when is False or any(action.when not in (None, True) for action in step.actions):
@@ -624,14 +630,16 @@ def _needed(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _Paths:
     if isinstance(step.when, str):  # the condition may guard the other variables
         names = step.item_names if isinstance(step, TaskSpec) else ()
         return _without_inputs(required_vars(step.when, condition=True, names=names), outer)
-    return _needed_to_run(step, files)
+    return _needed_to_run(step, files, config)
 
 
-def _needed_if_enabled(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _Paths:
+def _needed_if_enabled(
+    step: TaskSpec | Action, files: Sequence[TemplateFile], config: object
+) -> _Paths:
     """Return what a conditional step needs, except in conditions, which have their own warning."""
     if all(each.when in (None, True) for each in (step, *step.actions)):
         return frozenset()
-    paths = _needed_to_run(step, files) - _needed(step, files)
+    paths = _needed_to_run(step, files, config) - _needed(step, files, config)
     if isinstance(step, Action):
         return paths
     for text in texts_of(step):
@@ -640,7 +648,9 @@ def _needed_if_enabled(step: TaskSpec | Action, files: Sequence[TemplateFile]) -
     return paths
 
 
-def _needed_to_run(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _Paths:
+def _needed_to_run(
+    step: TaskSpec | Action, files: Sequence[TemplateFile], config: object
+) -> _Paths:
     """Return the variables that a step needs once its conditions hold."""
     outer = step.action if isinstance(step, TaskSpec) else step.outer
     required = required_vars(step.name)
@@ -650,7 +660,7 @@ def _needed_to_run(step: TaskSpec | Action, files: Sequence[TemplateFile]) -> _P
         return _without_inputs(required, outer) | in_defaults
     required -= item_paths_in_name(step)  # reported with their own message
     required |= _required_by([step.params, step.for_each], step.item_names)
-    required |= _required_by(step.become)
+    required |= _required_by([step.become, config])
     for text in step.result_conditions:
         required |= required_vars(text, condition=True, names=(*step.item_names, step.result_name))
     required = required.union(*(_required_by_file(file, step) for file in files))

@@ -74,3 +74,13 @@ def test_a_file_of_the_project_replaces_an_actions_own_only_on_purpose(
     site.playbook({"uses": "app", "ignore_warnings": ignored})
     output = site.apply(code=0 if copied else 2)
     assert ("[action_file_hidden]" in output, site.read("out")) == (not copied, copied)
+
+
+def test_an_equal_file_of_the_project_hides_nothing(tmp_path):
+    site = Site(tmp_path)
+    task = {"file": {"src": "logo.svg", "dest": f"{tmp_path}/out"}}
+    site.write("actions/app/action.yml", json.dumps({"tasks": [task]}))
+    site.write("actions/app/files/logo.svg", "logo")
+    site.write("logo.svg", "logo")
+    site.playbook({"uses": "app"})
+    assert ("[action_file_hidden]" in site.apply(), site.read("out")) == (False, "logo")

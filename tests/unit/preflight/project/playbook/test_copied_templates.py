@@ -18,6 +18,7 @@ def warnings(tmp_path):
             "templates/project.j2": text,
             f"{place}/r/action.yml": json.dumps({"tasks": [task]}).encode(),
             f"{place}/r/templates/a.j2": text,
+            f"{place}/r/templates/a.conf": text,
             f"{place}/r/files/templates/b.j2": text,
         }
         for name, content in files.items():
@@ -34,6 +35,21 @@ def test_template_of_a_role_is_not_copied_in_silence(warnings, text):
     (warning,) = warnings({"src": "templates/a.j2"}, text)
     assert warning.name == "template_not_rendered"
     assert "write content_template instead of src" in warning.message
+
+
+@pytest.mark.parametrize(
+    ("text", "is_refused"),
+    [
+        (b"listen {{ port }}", True),
+        (b"name {{ inventory_hostname }}", True),
+        (b"{{ range .Alerts }}{{ .Labels.name }}{{ end }}", False),
+        (b"<h1>{{ title }}</h1>", False),
+        (b"echo ${name%#}", False),
+    ],
+)
+def test_template_of_another_program_only_warns(warnings, text, is_refused):
+    (warning,) = warnings({"src": "templates/a.conf"}, text)
+    assert warning.is_advisory != is_refused
 
 
 @pytest.mark.parametrize("src", ["../templates/a.j2", "templates/{{ item }}.j2"])
