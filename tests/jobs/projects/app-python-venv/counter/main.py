@@ -1,0 +1,3 @@
+import sys
+
+print(sys.prefix, len(sys.argv[1:]))

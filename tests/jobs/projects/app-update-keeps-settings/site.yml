@@ -1,0 +1,10 @@
+tasks:
+  - name: Game
+    archive:
+      src: game.tar.gz
+      dest: /opt/game
+      delete: true
+      keep:
+        - settings.json
+      exclude:
+        - scores/

@@ -1,0 +1,6 @@
+tasks:
+  - name: The technicians' keys
+    authorized_key:
+      user: deploy
+      src: technicians.keys
+      exclusive: true
