@@ -1,0 +1,6 @@
+become: true
+tasks:
+  - name: Record the revision
+    file:
+      dest: /srv/app/REVISION
+      content: "{{ revision }}"

@@ -1,0 +1,5 @@
+tasks:
+  - name: Banner
+    file:
+      src: banner.txt
+      dest: /srv/banner.txt

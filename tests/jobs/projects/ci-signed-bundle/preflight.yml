@@ -1,0 +1,4 @@
+inventory:
+  hosts:
+    - name: controller
+      transport: local

@@ -1,0 +1,5 @@
+tasks:
+  - name: Greeting
+    file:
+      src: greeting.txt
+      dest: /etc/motd

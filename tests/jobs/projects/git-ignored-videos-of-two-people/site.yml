@@ -1,0 +1,6 @@
+tasks:
+  - name: Videos
+    sync:
+      src: films
+      dest: /srv/films
+      delete: true

@@ -1,0 +1,6 @@
+tasks:
+  - name: Pages
+    sync:
+      src: pages
+      dest: /srv/www
+      delete: true

@@ -1,0 +1,5 @@
+tasks:
+  - name: Settings
+    file:
+      src: player.conf
+      dest: /etc/player.conf

@@ -1,0 +1,1 @@
+app_port: "90{{ inventory_hostname[-2:] }}"

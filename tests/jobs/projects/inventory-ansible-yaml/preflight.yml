@@ -1,0 +1,3 @@
+inventory:
+  hosts_file: inventory/hosts.yml
+  vars_dir: inventory

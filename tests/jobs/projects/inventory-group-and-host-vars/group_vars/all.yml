@@ -1,0 +1,4 @@
+player:
+  language: de
+  volume: 70
+  subtitles: false

@@ -1,0 +1,2 @@
+player:
+  volume: 30

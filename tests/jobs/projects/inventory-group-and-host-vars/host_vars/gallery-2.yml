@@ -1,0 +1,3 @@
+player:
+  language: "no"
+  subtitles: true

@@ -1,0 +1,5 @@
+tasks:
+  - name: Volume
+    file:
+      dest: /srv/screens/{{ target.name }}
+      content: "{{ volume }}"

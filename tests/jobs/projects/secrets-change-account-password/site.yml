@@ -1,0 +1,5 @@
+tasks:
+  - name: Account for the guides
+    user:
+      name: guide
+      password: secret:guide

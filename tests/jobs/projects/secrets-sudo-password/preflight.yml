@@ -1,0 +1,8 @@
+inventory:
+  vars:
+    become_password: secret:sudo
+  hosts:
+    - name: server
+      address: 127.0.0.1
+      port: 2201
+      username: deploy
