@@ -1,0 +1,6 @@
+vars:
+  monitor_overrides:
+    log:
+      level: debug
+tasks:
+  - uses: monitor

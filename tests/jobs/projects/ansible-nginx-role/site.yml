@@ -1,0 +1,6 @@
+---
+name: Web servers
+targets: webservers
+become: true
+tasks:
+  - uses: nginx

@@ -1,0 +1,2 @@
+mirror_user: mirror
+mirror_home: /var/lib/mirror

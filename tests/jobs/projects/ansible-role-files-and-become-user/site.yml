@@ -1,0 +1,3 @@
+become: true
+tasks:
+  - uses: mirror

@@ -1,0 +1,5 @@
+tasks:
+  - name: Create the account
+    user:
+      name: "{{ common_user }}"
+      home: "{{ common_home }}"

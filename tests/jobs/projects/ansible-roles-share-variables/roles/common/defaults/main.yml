@@ -1,0 +1,2 @@
+common_user: kiosk
+common_home: /home/{{ common_user }}

@@ -1,0 +1,1 @@
+player_rotation: 0
