@@ -18,11 +18,8 @@ from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import TaskSpec
 from preflight.project.playbook.scopes import Scopes
 from preflight.templating.inventory import Inventory
-from preflight.templating.scope import FindSecret, Scope
+from preflight.templating.scope import UNKNOWN, FindSecret, Scope
 from preflight.templating.template import evaluate_condition, render, render_text
-
-UNKNOWN = "{{ ? }}"
-"""Stands for a value that only a run knows. To ``has_template`` it is still a template."""
 
 _READS_THE_TARGET = "{{ target['?'] }}"  # replaces a variable that differs between targets
 _ANSIBLE_FACTS = {  # those that follow from facts.os.family

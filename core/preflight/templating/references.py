@@ -7,7 +7,7 @@ from typing import NamedTuple, cast
 
 from jinja2 import nodes
 
-from preflight.parsing.suggest import did_you_mean
+from preflight.parsing.suggest import did_you_mean, typo_of
 
 _Tree = dict[str, "_Tree | None"]
 KNOWN_KEYS: _Tree = {
@@ -116,6 +116,7 @@ class UnknownFact(NamedTuple):
 
     name: str
     hint: str
+    is_typo: bool
 
     @property
     def message(self) -> str:
@@ -132,7 +133,8 @@ def unknown_facts(node: nodes.Node) -> Iterator[UnknownFact]:
         if level is None or step in ("get", "items", "keys", "values"):
             break
         if step not in level:
-            yield UnknownFact(".".join(path[:depth]), did_you_mean(step, level))
+            name = ".".join(path[:depth])
+            yield UnknownFact(name, did_you_mean(step, level), bool(typo_of(step, level)))
             return
         level = level[step]
     if not path:

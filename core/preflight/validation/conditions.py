@@ -239,17 +239,20 @@ def version_mistakes(text: Text) -> Iterator[str]:
                 yield f"version has no operator {node.value!r}: use {', '.join(VERSION_OPERATORS)}"
 
 
-def misspelt_optional_facts(text: Text, own_facts: Collection[str]) -> Iterator[str]:
+def misspelt_optional_facts(text: Text, own_facts: Collection[str]) -> Iterator[NamedWarning]:
     """Warn about a fact that has a fallback and does not exist, but resembles one that does."""
     local = {*text.names, *_assigned_names(text)}
     for node in _optional_values(text):
         for fact in unknown_facts(node):
             if fact.hint and fact.name.partition(".")[0] not in local:
-                yield fact.message
+                yield Warn.UNDEFINED_NAME.saying(fact.message, is_advisory=not fact.is_typo)
         match lookup_path(node):
             case ("facts", "own", name) if name not in own_facts:
                 if hint := did_you_mean(name, own_facts):
-                    yield f"facts.own.{name} is not defined{hint}"
+                    yield Warn.UNDEFINED_NAME.saying(
+                        f"facts.own.{name} is not defined{hint}",
+                        is_advisory=not typo_of(name, own_facts),
+                    )
             case _:
                 pass
 

@@ -21,6 +21,7 @@ from preflight.warnings import NamedWarning, Warn
 # Ansible does not split a template or a quoted string either.
 _ONE_WORD = lazy_pattern(r"""\{\{.*?\}\}|"[^"]*"|'[^']*'""", re.DOTALL)
 _ASSIGNMENT = lazy_pattern(r"\s([^\W\d][\w.-]*)=")
+_ONLY_ASSIGNMENTS = lazy_pattern(r"[^\s=]*(?:\s+[^\W\d][\w.-]*=\S*)+\s*")
 
 
 def joined_overrides(
@@ -30,11 +31,17 @@ def joined_overrides(
     reads: TaskReads,
     overrides: Sequence[str],
 ) -> Iterator[NamedWarning]:
-    """Warn about each ``-e`` whose value assigns another variable. Values may be secret."""
+    """Warn about each ``-e`` whose value assigns another variable. Values may be secret.
+
+    A value such as ``quiet splash console=tty1`` may be meant as it is, and so only warns. So does
+    a variable that has an ``-e`` of its own.
+    """
+    given = {text.partition("=")[0].strip() for text in overrides}
     known: set[str] | None = None
     for text in overrides:
         name, _, value = text.partition("=")
-        assigned: list[str] = _ASSIGNMENT.findall(_ONE_WORD.sub("x", value))
+        words = _ONE_WORD.sub("x", value)
+        assigned: list[str] = _ASSIGNMENT.findall(words)
         if not assigned:
             continue
         if known is None:
@@ -43,7 +50,8 @@ def joined_overrides(
             flags = " ".join(f"-e {each}=…" for each in (name.strip(), *others))
             yield Warn.JOINED_OVERRIDES.saying(
                 f"-e sets only one variable, so {others[0]}=… is part of the value of "
-                f"{name.strip()}: write {flags}"
+                f"{name.strip()}: write {flags}",
+                is_advisory=given.issuperset(others) or not _ONLY_ASSIGNMENTS.fullmatch(words),
             )
 
 

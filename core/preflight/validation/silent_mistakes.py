@@ -103,8 +103,7 @@ class MistakeFinder:
     def _find(self, text: Text) -> Iterator[_Mistake]:
         from preflight.validation import conditions  # imports Jinja, which is slow
 
-        for message in set(conditions.misspelt_optional_facts(text, self._own_facts)):
-            yield _Mistake(Warn.UNDEFINED_NAME.saying(message))
+        yield from map(_Mistake, set(conditions.misspelt_optional_facts(text, self._own_facts)))
         found = [each for path in conditions.multiplied_vars(text) for each in self._repeated(path)]
         found += (each for path in conditions.joined_vars(text) for each in self._spelt_out(path))
         for mistake in found:
