@@ -51,9 +51,14 @@ class KeyLine(NamedTuple):
         return self.fields[0].decode("latin-1")
 
     @property
+    def wire_format(self) -> bytes:
+        """The key as a client sends it."""
+        return _encode(self.fields)
+
+    @property
     def fingerprint(self) -> str:
         """The fingerprint that ssh-keygen prints."""
-        digest = hashlib.sha256(_encode(self.fields)).digest()
+        digest = hashlib.sha256(self.wire_format).digest()
         return "SHA256:" + base64.b64encode(digest).decode().rstrip("=")
 
     @property

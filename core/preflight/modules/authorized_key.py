@@ -17,6 +17,10 @@ a different comment, the task replaces that key's line.
 The task never writes a line that sshd rejects. It refuses invalid options, damaged keys,
 certificates, RSA keys under 1024 bits, and two keys on one line.
 
+The task [fails](../warnings.md#login_key_removed) instead of removing the key that preflight has
+logged in with, whether by `exclusive` or by `ensure: absent`. To replace that key, first apply a
+list with both keys. Then set the host's `private_key` to the new key, and remove the old one.
+
 The task refuses `exclusive` if the account would be left without a working key. It also refuses
 `exclusive` in a loop over keys, because each item would remove the key of the previous item. List
 all keys under `key` instead.
@@ -53,14 +57,16 @@ import posixpath
 import re
 import secrets
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Annotated, Literal, NamedTuple, cast
 
 import msgspec
 from msgspec import Meta
 
-from preflight.errors import ModuleError
+from preflight.errors import ModuleError, TargetError
 from preflight.events import Change
 from preflight.interfaces.effects import CONTENT, EXISTENCE, Claim, Effects, on_path
+from preflight.interfaces.logins import KeyLogin, MayUseKey
 from preflight.interfaces.module import Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import Resource
 from preflight.module_support.base import Applied, Diff, StateModule
@@ -154,7 +160,7 @@ class AuthorizedKeyParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unkn
     """`absent` removes the keys, whatever their options and comments. `exclusive` is then
     ignored."""
     exclusive: bool = False
-    """Removes all other keys, **including the one that preflight logs in with**."""
+    """Removes all other keys. List the key that preflight logs in with too."""
     path: Path_ | None = None
     """A key file to use instead of the account's default file. You must set this file's permissions
     yourself."""
@@ -215,6 +221,8 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
         if self.lists_nothing(params):
             return result
         _expect_compatible_items(params, state, ctx)
+        if result.needs_change:
+            await self._protect_login(params, state, ctx)
         if params.ensure == "present":
             for key in _desired_keys(params):
                 if obstacle := key.obstacle():
@@ -233,6 +241,35 @@ class AuthorizedKeyModule(StateModule[AuthorizedKeyParams, KeyFile]):
                 )
             )
         return result
+
+    async def _protect_login(
+        self, params: AuthorizedKeyParams, state: KeyFile, ctx: TaskContext
+    ) -> None:
+        """Refuse to remove the key that this run has logged in with."""
+        login = ctx.target.key_login if isinstance(ctx.target, MayUseKey) else None
+        key = login and _line_for(login, state.file.content)
+        if not (login and key) or _line_for(login, _edit(params, state)[0]):
+            return
+        # Compare files and not names, because accounts can share a key file.
+        own = AuthorizedKeyParams(user=login.user, key=key.text, ensure="absent")
+        usual = PathState()
+        with suppress(ModuleError, TargetError):
+            usual = (await self.inspect(own, ctx)).file
+        is_usual = bool(usual.resources) and usual.resources[-1] == state.file.resources[-1]
+        if not is_usual and params.user != login.user:
+            return
+        problem = f"{key.fingerprint} would be removed from {state.path}"
+        fix = (
+            "first add the new key and keep this one, then log in with the new key by setting the "
+            "host's private_key, and only then remove this one"
+        )
+        ctx.warn(
+            Warn.LOGIN_KEY_REMOVED.saying(
+                f"{problem}, but preflight logs in as {login.user} with that key: {fix}",
+                # If the usual file has the key too, sshd may not read this one at all.
+                is_advisory=not is_usual and bool(_line_for(login, usual.content)),
+            )
+        )
 
     async def inspect(self, params: AuthorizedKeyParams, ctx: TaskContext) -> KeyFile:
         if params.path is not None:
@@ -328,6 +365,14 @@ def _expect_compatible_items(params: AuthorizedKeyParams, state: KeyFile, ctx: T
             hint = "list all keys in one task, without for_each"
             raise invalid(f"with exclusive, each item would remove the keys of the others: {hint}")
         earlier |= keys
+
+
+def _line_for(login: KeyLogin, content: bytes | None) -> KeyLine | None:
+    """Return a key file's line for this login. A certificate contains its authority's key."""
+    for line in (content or b"").decode("utf-8", "surrogateescape").split("\n"):
+        if not _is_comment(line) and (key := parse_key_line(line)) and key.wire_format in login.key:
+            return key
+    return None
 
 
 def _is_comment(line: str) -> bool:

@@ -52,6 +52,7 @@ class Connection:
         self.ssh = clients[-1].ssh
         self.endpoint = clients[-1].endpoint
         self.has_refused_password = clients[-1].has_refused_password
+        self.key_login = clients[-1].key_login
         self.server_version = str(self.ssh.get_extra_info("server_version", ""))
         self.notices = [notice for client in clients for notice in client.notices()]
 

@@ -24,7 +24,7 @@ from typing import Any
 import msgspec
 
 from preflight.errors import TargetOfflineError, TargetUnreachable
-from preflight.interfaces.logins import announce_login
+from preflight.interfaces.logins import KeyLogin, announce_login
 from preflight.interfaces.sudo import STORE_ADVICE, LoginRefusedError
 from preflight.interfaces.target import Notice
 from preflight.project.untemplated import password_hint
@@ -149,6 +149,13 @@ class Client(asyncssh.SSHClient):
         if self._connection is None:
             raise RuntimeError("the client is not connected")
         return self._connection
+
+    @property
+    def key_login(self) -> KeyLogin | None:
+        """The key that the server has accepted. A password is tried only when no key is left."""
+        if self._last_key is None:
+            return None
+        return KeyLogin(self.endpoint.username, self._last_key.public_data)
 
     @property
     def step(self) -> str:

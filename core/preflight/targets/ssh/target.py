@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 from preflight.errors import Reason, TargetError, TargetUnreachable
 from preflight.events import TargetInfo
+from preflight.interfaces.logins import KeyLogin
 from preflight.interfaces.shares import using_shares
 from preflight.interfaces.sudo import KeepsSudoShells, PasswordSource
 from preflight.interfaces.target import (
@@ -66,6 +67,7 @@ class SshTarget:
         self.name = host.name
         self.note_file = ""
         self.notices: list[Notice] = []
+        self.key_login: KeyLogin | None = None
         self._host = host
         self._heartbeat_s = heartbeat_s
         self._connections: ConnectionPool | None = None
@@ -114,6 +116,7 @@ class SshTarget:
                 sudo_source=self._sudo_source,
                 note_file=self.note_file,
             )
+            self.key_login = (await connections.main()).key_login
         except BaseException as exc:
             if isinstance(exc, TargetUnreachable):
                 self.notices += exc.notices

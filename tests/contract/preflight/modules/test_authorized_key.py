@@ -1,9 +1,12 @@
+import base64
 import os
 import subprocess
 
+import asyncssh
 import pytest
 
 from preflight.errors import ModuleError
+from preflight.interfaces.logins import KeyLogin
 from preflight.modules import BUILTINS
 from tests.support.content import public_key
 from tests.support.stub_programs import first_on_path, write_program
@@ -88,6 +91,55 @@ async def test_diff_stays_the_same_when_an_earlier_task_creates_the_file(bench):
     await bench.apply("authorized_key", user="nobody", key=ANNA)
     later = await bench.check("authorized_key", user="nobody", key=BO)
     assert later.essential == reviewed.essential == later.changes
+
+
+async def login_refusal(bench, **args):
+    """Return whether a check is refused, after a login as "nobody" with Anna's key."""
+    found = []
+    bench.change_context(on_warning=found.append)
+    await bench.check("authorized_key", **{"user": "nobody"} | args)
+    return any(each.name == "login_key_removed" and not each.is_advisory for each in found)
+
+
+@pytest.mark.parametrize(
+    ("args", "is_refused"),
+    [
+        ({"key": BO, "exclusive": True}, True),
+        ({"key": ANNA, "ensure": "absent"}, True),
+        ({"key": BO, "exclusive": True, "user": "root"}, True),  # which has the same home here
+        ({"key": [f"{ANNA}'s laptop"], "exclusive": True}, False),
+        ({"key": BO, "ensure": "absent"}, False),
+    ],
+)
+async def test_key_of_the_login_is_not_removed(bench, key_file, tmp_path, args, is_refused):
+    write_program(tmp_path / "bin/getent", f'echo "$2:x:65534:65534::{tmp_path}:/bin/sh"')
+    await bench.converge("authorized_key", user="nobody", key=[ANNA, BO])
+    bench.target.key_login = KeyLogin("nobody", base64.b64decode(ANNA.split()[1]))
+    assert await login_refusal(bench, **args) == is_refused
+    assert await login_refusal(bench, **args, path=str(key_file)) == is_refused
+    bench.target.key_login = None
+    assert not await login_refusal(bench, **args)
+
+
+@pytest.mark.usefixtures("key_file")
+async def test_other_key_file_is_protected_if_only_it_explains_the_login(bench, tmp_path):
+    (tmp_path / "keys").write_text(ANNA)
+    bench.target.key_login = KeyLogin("nobody", base64.b64decode(ANNA.split()[1]))
+    args = {"path": str(tmp_path / "keys"), "key": BO, "exclusive": True}
+    assert await login_refusal(bench, **args)
+    assert not await login_refusal(bench, **args, user="root")
+    await bench.converge("authorized_key", user="nobody", key=ANNA)
+    assert not await login_refusal(bench, **args)
+
+
+@pytest.mark.usefixtures("key_file")
+async def test_authority_of_the_logins_certificate_is_not_removed(bench):
+    authority, key = (asyncssh.generate_private_key("ssh-ed25519") for _ in range(2))
+    line = f"cert-authority {authority.export_public_key().decode()}"
+    await bench.converge("authorized_key", user="nobody", key=line)
+    certificate = authority.generate_user_certificate(key, "anna").export_certificate()
+    bench.target.key_login = KeyLogin("nobody", base64.b64decode(certificate.split()[1]))
+    assert await login_refusal(bench, key=BO, exclusive=True)
 
 
 async def test_key_file_in_the_home_is_private_to_the_account(bench, key_file):
