@@ -2,7 +2,7 @@
 
 import pytest
 
-from preflight.errors import ModuleError
+from preflight.errors import ModuleError, PreflightError
 from tests.support.content import FILM, web
 from tests.support.windows.targets import shares_powershell
 
@@ -11,14 +11,34 @@ __all__ = ["web"]
 pytestmark = shares_powershell("powershell-modules")
 
 
-async def test_existing_file_is_adopted_and_a_new_url_replaces_it(bench, machine, web, tmp_path):
+async def test_existing_file_is_backed_up_and_a_new_url_replaces_it(bench, machine, web, tmp_path):
     video = tmp_path / "video"
     video.write_text("old")
     args = {"dest": str(video), "via": "controller"}
-    await bench.apply("download", url=f"{web.url}/1", **args)
-    assert web.requests == []
+    await bench.converge("download", url=f"{web.url}/1", **args)
+    assert (video.read_bytes(), (tmp_path / "video.~1~").read_text()) == (FILM, "old")
+    video.write_text("edited")
     await bench.converge("download", url=f"{web.url}/2", **args)
     assert video.read_bytes() == FILM
+
+
+@pytest.mark.parametrize("via", ["target", "controller"])
+async def test_empty_answer_keeps_the_old_file(bench, machine, web, tmp_path, via):
+    video = tmp_path / "video"
+    video.write_text("old")
+    with pytest.raises(PreflightError, match="sent an empty file"):
+        await bench.apply("download", url=f"{web.url}/empty", dest=str(video), via=via)
+    assert video.read_text() == "old"
+
+
+async def test_only_a_file_with_content_outlasts_a_busy_server(bench, machine, web, tmp_path):
+    video = tmp_path / "video"
+    args = {"url": f"{web.url}/busy", "dest": str(video), "via": "controller"}
+    video.write_text("old")
+    assert not (await bench.apply("download", **args)).changed
+    video.write_text("")
+    with pytest.raises(ModuleError, match="HTTP 503"):
+        await bench.apply("download", **args)
 
 
 @pytest.mark.parametrize("module", ["shell", "powershell"])

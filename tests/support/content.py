@@ -16,6 +16,7 @@ FILM = bytes(range(256)) * 400
 CHECKSUM = hashlib.sha256(FILM).hexdigest()
 _GZIP = b"Content-Encoding: gzip"
 _ODD_ANSWERS = {  # a header line, the body, and the number of bytes that are announced but missing
+    "/empty": (b"Content-Type: video/mp4", b"", 0),
     "/gzip": (_GZIP, gzip.compress(FILM), 0),
     "/gzip-cut": (_GZIP, gzip.compress(FILM)[:-100], 0),
     "/gzip-members": (_GZIP, gzip.compress(FILM[:9]) + gzip.compress(FILM[9:]), 0),
@@ -37,7 +38,8 @@ class _Handler(BaseHTTPRequestHandler):
             self.wfile.write(head + b"\r\n\r\n" + body)
             return
         start = 0 if path == "/no-range" else int(self.headers.get("Range", "bytes=0-")[6:-1])
-        self.send_response({"/missing": 404, "/redirect": 302}.get(path, 206 if start else 200))
+        statuses = {"/missing": 404, "/redirect": 302, "/busy": 503}
+        self.send_response(statuses.get(path, 206 if start else 200))
         if path == "/redirect":
             self.send_header("Location", query)
         if start:

@@ -27,8 +27,15 @@ change, so a signed URL that differs in every run needs a `checksum`.
 
 The target records a digest of the URL in a
 [tracking file](../runs.md#where-the-tracking-files-are-stored-on-a-machine). If `dest` exists and
-has no such record, an apply keeps the file and records the task's URL, unless your last apply had
-another URL for this task. preflight cannot tell that for a task with `for_each`.
+has no such record, the task downloads the file once, and compares it with `dest`:
+
+- If both are the same, the task reports no change.
+- If they differ, the task replaces `dest`. It keeps a non-empty old file as `DEST.~1~`.
+- If the server is down, a non-empty `dest` stays, and the next apply tries again.
+
+Without a checksum, the task fails and keeps the old file if the server sends
+[an empty file](../warnings.md#empty_download) or [a login
+page](../warnings.md#download_is_web_page).
 
 ## Download on the target or through the controller
 
@@ -80,7 +87,7 @@ import re
 import secrets
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import Annotated, Literal
+from typing import Annotated, Literal, NamedTuple
 
 import msgspec
 from msgspec import Meta
@@ -125,13 +132,16 @@ from preflight.transfers.content import (
 from preflight.transfers.downloads import (
     ControllerSpool,
     Download,
+    ServerDownError,
     Spool,
     TargetSpool,
 )
 from preflight.transfers.scratch import shared_scratch
 from preflight.transfers.staging import folders_of, staged_name
 from preflight.transfers.target_files import (
+    back_up,
     diff_leftover,
+    has_leftover,
     inspect_path,
     open_staging_beside,
     remove_leftover,
@@ -140,13 +150,23 @@ from preflight.transfers.target_files import (
 from preflight.warnings import NamedWarning, Warn
 
 _COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)
-_NOT_A_PAGE = re.compile(r"\.(?!\w?html?$|php$|aspx?$)\w+$", re.IGNORECASE)
+_OTHER_EXTENSION = re.compile(r"\.(?!\w?html?$|php$|aspx?$)\w+$", re.IGNORECASE)
+# A file in one of these formats is never a web page. With any other extension, it may be one.
+_NEVER_A_PAGE = lazy_pattern(
+    r"(?i)\.(zip|tar|t?[gx]z|t?bz2?|zst|7z|rar|cab|iso|img|bin|deb|rpm|apk|snap|appimage|run"
+    r"|exe|dll|ms[iup]|(msi|app)x(bundle)?|dmg|pkg|jar|war|whl|so|wasm|db|sqlite3?"
+    r"|mp[34g]|m4[av]|mkv|mov|avi|web[mp]|wm[av]|og[agv]|opus|wav|flac|aac|m3u8?|srt|vtt"
+    r"|png|jpe?g|gif|svg|avif|bmp|tiff?|ico|[ot]tf|woff2?|pdf|docx|xlsx|pptx|od[pst]"
+    r"|json|ya?ml|toml|xml|csv|ics|ini|cfg|conf|list|repo|service|css|m?js|sh|ps1|bat|cmd|py"
+    r"|pem|crt|cer|der|key|keys|pub|gpg|asc)$"
+)
 _PAGE_START = lazy_pattern(
     r"(?is)\s*(?><\?xml.*?>\s*)?(?><!--.*?-->\s*)*"
     r"<(!doctype\s+html|html|head|body|meta|script|title|form|div|h1|p|a|br?)[\s>]"
 )
 _MAX_PAGE_BYTES = 4 * 1024 * 1024
 _EARLIER_URL = "0" * 64  # in place of the digest of a URL that is only known to differ
+_EMPTY_SHA256 = hashlib.sha256().hexdigest()
 _Checksum = Annotated[
     str,
     Meta(pattern=r"^(sha256:|SHA256:)?[0-9a-fA-F]{64}$", description="a SHA-256 of 64 hex digits"),
@@ -215,7 +235,15 @@ class DownloadParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
             return True
         if self.sha256:
             return state.sha256 != self.sha256
-        return state.url_digest not in ("", self.url_digest)
+        return state.url_digest != self.url_digest
+
+    def is_unknown(self, state: PathState) -> bool:
+        """Return whether only a download can tell if the existing file is the right one."""
+        return state.kind == "file" and not (self.sha256 or state.url_digest)
+
+    def as_downloaded(self, state: PathState) -> PathState:
+        """Return the state that the file has if it came from the task's URL."""
+        return msgspec.structs.replace(state, url_digest=self.url_digest)
 
     def permissions_for(self, state: PathState) -> Permissions:
         """Return the permissions with the number that a relative mode stands for on this target."""
@@ -243,20 +271,21 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
 
     async def inspect(self, params: DownloadParams, ctx: TaskContext) -> PathState:
         guard = params.permissions.guard_script(ctx)
-        # The target's note decides. Without a note, the state may know that the URL has changed.
-        is_new_url = not params.sha256 and ctx.is_param_edited("url", params.url)
-        note = UrlNote(_EARLIER_URL if is_new_url else params.url_digest, "read")
-        if ctx.run.is_first_check or not ctx.dry_run:
-            # A file that has the checksum is what the URL delivers, wherever it came from.
-            note = note._replace(mode="replace" if params.sha256 else "adopt")
+        # A file that has the checksum is what the URL delivers, wherever it came from.
+        is_apply = ctx.run.is_first_check or not ctx.dry_run
+        note = UrlNote(params.url_digest, "replace" if params.sha256 and is_apply else "read")
         state = await inspect_path(params.dest, ctx, sha256=params.sha256, guard=guard, url=note)
-        if is_new_url and not state.url_digest:
+        if not (params.is_unknown(state) and state.cannot_note) or state.is_empty:
+            return state
+        # This account would download the file in every apply, so the state stands in for the note.
+        if ctx.is_param_edited("url", params.url):
             return msgspec.structs.replace(state, url_digest=_EARLIER_URL)
-        return state
+        has_run_before = ctx.is_param_edited("url", "")  # any URL differs from an empty one
+        return params.as_downloaded(state) if has_run_before else state
 
     def unmet(self, params: DownloadParams, state: PathState) -> list[Change]:
         """Leave out the URL, because a note that cannot be written fails nothing."""
-        return self.diff(params, msgspec.structs.replace(state, url_digest="")).changes
+        return self.diff(params, params.as_downloaded(state)).changes
 
     def diff(self, params: DownloadParams, state: PathState) -> Diff:
         path, missing = params.dest, state.kind == "missing"
@@ -268,7 +297,8 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
             return Diff(changes=changes + diff_leftover(path, state), implied=implied)
         if not state.link:
             expect_writable(path, state)
-        before = display_digest(state.sha256) if params.sha256 else Side("a file from another URL")
+        origin = "of unknown origin" if params.is_unknown(state) else "from another URL"
+        before = display_digest(state.sha256) if params.sha256 else Side(f"a file {origin}")
         after = display_digest(params.sha256) if params.sha256 else Side("a downloaded file")
         return Diff(
             changes=[content_change(path, ABSENT if missing else before, after), *changes],
@@ -300,33 +330,76 @@ class DownloadModule(StateModule[DownloadParams, PathState]):
     ) -> Applied[PathState]:
         """Fetch and verify the file, move it into place, and set its permissions."""
         path, permissions = params.dest, params.permissions_for(state)
+        outcome = _Outcome("", is_replaced=False)
         if not diff.steps:
             await remove_leftover(state, ctx)
-        if diff.steps:
+        else:
             if state.missing_parents:
                 await permissions.create_parents(path, ctx)
-            download = _via_target if params.via == "target" else _via_controller
-            try:
-                await download(params, state, ctx)
-            except (ModuleError, OSError) as exc:
-                cause = exc if isinstance(exc, ModuleError) else ModuleError(str(exc))
-                # mask first: a truncated secret would no longer match
-                url = display_url(ctx.mask(params.url))
-                raise ModuleError(f"cannot download {url}: {cause.message}", cause.reason) from exc
-        script = permissions.apply_script(path)
-        hand_over = permissions.hand_over_script(state)
+            outcome = await _download(params, state, ctx)
+        found, script = None, permissions.apply_script(path)
+        if diff.steps and not outcome.is_replaced:  # at most its permissions are left to change
+            found = params.as_downloaded(state)
+            if not self.diff(params, found).changes:
+                script = ""
+        hand_over, after = permissions.hand_over_script(state), None
         if diff.steps:
-            note, guard = UrlNote(params.url_digest, "replace"), "" if script else hand_over
+            note = UrlNote(params.url_digest, "read" if outcome.is_postponed else "replace")
+            guard = "" if script else hand_over
             after = await inspect_path(path, ctx, sha256=params.sha256, guard=guard, url=note)
-            if not script:
-                return Applied(state=after, message=f"downloaded {path}")
+            if found and has_leftover(after):
+                await remove_leftover(after, ctx)
+                after = None
         if script:
-            script = hand_over + script
+            after, script = None, hand_over + script
             expect(await ctx.exec(script, short=True), f"cannot set the permissions of {path}")
-        return Applied(message=f"downloaded {path}" if diff.steps else "")
+        changed = found is None or bool(self.diff(params, found).changes)
+        return Applied(state=after, found=found, changed=changed, message=outcome.message)
 
 
-async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext) -> None:
+class _Outcome(NamedTuple):
+    message: str
+    is_replaced: bool = True
+    is_postponed: bool = False  # the server is down, and a file of unknown origin stays for now
+
+
+async def _download(params: DownloadParams, state: PathState, ctx: TaskContext) -> _Outcome:
+    try:
+        download = _via_target if params.via == "target" else _via_controller
+        return await download(params, state, ctx)
+    except (ModuleError, OSError) as exc:
+        cause = exc if isinstance(exc, ModuleError) else ModuleError(str(exc))
+        # mask first: a truncated secret would no longer match
+        problem = f"cannot download {display_url(ctx.mask(params.url))}: {cause.message}"
+        if not (isinstance(exc, ServerDownError) and params.is_unknown(state)) or state.is_empty:
+            raise ModuleError(problem, cause.reason) from exc
+    message = f"kept {params.dest} until the next apply can compare it: {problem}"
+    ctx.report_progress(message)
+    return _Outcome(message, is_replaced=False, is_postponed=True)
+
+
+async def _prepare_replacement(
+    params: DownloadParams, state: PathState, actual: str, ctx: TaskContext
+) -> _Outcome:
+    """Decide if the download with this digest replaces ``dest``, and back up an unknown file."""
+    _expect_checksum(params, actual, state)
+    if actual == _EMPTY_SHA256 and not params.sha256:
+        problem = f"the server sent an empty file for {params.dest}"
+        fix = f"check url, or if the file is meant to be empty, set checksum: {_EMPTY_SHA256}"
+        ctx.warn(Warn.EMPTY_DOWNLOAD.saying(f"{problem}: {fix}"))
+        ctx.raise_if_refused()
+    message = f"downloaded {params.dest}"
+    if params.is_unknown(state):
+        old = await inspect_path(params.dest, ctx, sha256=actual)
+        if old.sha256 == actual:
+            return _Outcome(f"{params.dest} already has the downloaded content", is_replaced=False)
+        expect_file(params.dest, old)
+        if old.kind == "file" and old.sha256 != _EMPTY_SHA256:
+            message += f", and kept the old file as {await back_up(old, ctx)}"
+    return _Outcome(message)
+
+
+async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext) -> _Outcome:
     folders, path, name = folders_of(ctx), state.real_path, staged_name("download", params.sha256)
     staging = await open_staging_beside(path, ctx)
     root = staging.root
@@ -336,16 +409,18 @@ async def _via_target(params: DownloadParams, state: PathState, ctx: TaskContext
     spool, actual = TargetSpool(staging, name, ctx), ""
     try:
         actual = await _fetch(params, spool, ctx)
-        _expect_checksum(params, actual, state)
+        outcome = await _prepare_replacement(params, state, actual, ctx)
     except BaseException as exc:
         if actual or not params.sha256 or (isinstance(exc, ModuleError) and not spool.size):
             await remove_staging(root, ctx)
         raise
-    mode = await params.permissions_for(state).prepare_write(state, ctx)
-    await folders.commit_file(path, root, Part(name, "", spool.size), mode)
+    if outcome.is_replaced:
+        mode = await params.permissions_for(state).prepare_write(state, ctx)
+        await folders.commit_file(path, root, Part(name, "", spool.size), mode)
+    return outcome
 
 
-async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskContext) -> None:
+async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskContext) -> _Outcome:
     async with shared_scratch(params.download) as scratch:
         file = scratch.path / "download"
         async with scratch.lock:
@@ -359,11 +434,13 @@ async def _via_controller(params: DownloadParams, state: PathState, ctx: TaskCon
                         unfinished.unlink()
         # The download is complete, so it need not be watched for further writes.
         content = msgspec.structs.replace(await content_at(file), listed=None)
-        _expect_checksum(params, content.sha256, state)
-        if not content.is_staged:
-            await remove_leftover(state, ctx)
-        mode = await params.permissions_for(state).prepare_write(state, ctx)
-        await put_content(state.real_path, content, mode, ctx)
+        outcome = await _prepare_replacement(params, state, content.sha256, ctx)
+        if outcome.is_replaced:
+            if not content.is_staged:
+                await remove_leftover(state, ctx)
+            mode = await params.permissions_for(state).prepare_write(state, ctx)
+            await put_content(state.real_path, content, mode, ctx)
+        return outcome
 
 
 async def _fetch(params: DownloadParams, spool: Spool, ctx: TaskContext) -> str:
@@ -373,14 +450,15 @@ async def _fetch(params: DownloadParams, spool: Spool, ctx: TaskContext) -> str:
     is_html = response.header("content-type").lower().startswith("text/html")
     if is_html and _expects_no_page(params) and await _is_page(spool):
         problem = f"the server sent a web page for {params.dest}, perhaps for a login"
-        ctx.warn(Warn.DOWNLOAD_IS_WEB_PAGE.saying(f"{problem}: check url and headers"))
+        text, is_guess = f"{problem}: check url and headers", not _NEVER_A_PAGE.search(params.dest)
+        ctx.warn(Warn.DOWNLOAD_IS_WEB_PAGE.saying(text, is_advisory=is_guess))
         ctx.raise_if_refused()
     return actual
 
 
 def _expects_no_page(params: DownloadParams) -> bool:
     asks_for_page = parse_url(params.url).path.lower().endswith((".html", ".htm"))
-    return bool(_NOT_A_PAGE.search(params.dest)) and not (params.sha256 or asks_for_page)
+    return bool(_OTHER_EXTENSION.search(params.dest)) and not (params.sha256 or asks_for_page)
 
 
 async def _is_page(spool: Spool) -> bool:

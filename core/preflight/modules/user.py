@@ -302,7 +302,7 @@ class UserModule(StateModule[UserParams, Account]):
         found: list[NamedWarning] = []
         if params.password_hash and not _CRYPT_SHAPE.fullmatch(params.secret[1]):
             problem = f"password_hash of {params.name} is not a hash, so no password matches it"
-            message = f"{problem}: use password for plain text"
+            message = f'{problem}: use password for plain text, or write "!" to lock the account'
             is_set = params.ensure == "present" and bool(diff.changes)
             found.append(NamedWarning(Warn.LOGIN_IMPOSSIBLE, message, is_advisory=not is_set))
         # These shells are meant to prevent a login, so it does not matter if they are missing.

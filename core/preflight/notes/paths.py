@@ -21,9 +21,12 @@ if [ -d "$pf_dir" ] && [ ! -O "$pf_dir" ] && [ -O ~root ]; then pf_dir=~root; fi
 case ${XDG_STATE_HOME-} in /*) pf_dir=$XDG_STATE_HOME ;; *) pf_dir=$pf_dir/.local/state ;; esac
 pf_dir=$pf_dir/preflight-tui/paths
 pf_read() { pf_text=; [ -f "$pf_note" ] && { read -r pf_text <"$pf_note" || :; } 2>/dev/null; }
+pf_has_place() {
+  pf_up=$pf_dir; while [ -n "$pf_up" ] && [ ! -e "$pf_up" ]; do pf_up=${pf_up%/*}; done
+  [ -d "$pf_up/" ] && [ -O "$pf_up/" ] && [ -w "$pf_up/" ]
+}
 pf_write() {
-  pf_up=$pf_dir; while [ -n "$pf_up" ] && [ ! -e "$pf_up/" ]; do pf_up=${pf_up%/*}; done
-  [ -O "$pf_up/" ] && { [ -d "$pf_dir" ] || (umask 077; mkdir -p "$pf_dir"); } &&
+  pf_has_place && { [ -d "$pf_dir" ] || (umask 077; mkdir -p "$pf_dir"); } &&
     echo "$1" >"$pf_note" || :
 } 2>/dev/null
 pf_remove() { rm -f "$pf_note" || :; } 2>/dev/null
@@ -33,12 +36,12 @@ pf_remove() { rm -f "$pf_note" || :; } 2>/dev/null
 class UrlNote(NamedTuple):
     """How an inspection treats the note of the URL that a file came from.
 
-    ``adopt`` writes ``digest`` only if there is no note, and ``replace`` always writes it. Neither
-    writes unless the file exists, and has the checksum that the inspection expects, if any.
+    ``replace`` writes ``digest`` if the file exists, and has the checksum that the inspection
+    expects, if any.
     """
 
     digest: str
-    mode: Literal["read", "adopt", "replace"]
+    mode: Literal["read", "replace"]
 
 
 def note_script(kind: Literal["url", "unfinished"], path: str) -> str:
@@ -54,10 +57,14 @@ def note_script(kind: Literal["url", "unfinished"], path: str) -> str:
 
 
 def url_script(path: str, note: UrlNote) -> str:
-    """Return the lines of ``path_script`` that report the note as ``url_digest``."""
-    script = f"{note_script('url', path)}pf_read || :\n"
-    if note.mode != "read":
-        is_due = '-z "$pf_text"' if note.mode == "adopt" else f'"$pf_text" != {note.digest}'
+    """Return the lines of ``path_script`` that report the note as ``url_digest``.
+
+    They also report what decides about a file without a note: ``is_empty`` and ``cannot_note``.
+    """
+    script = f"{note_script('url', path)}pf_read || pf_has_place || add cannot_note=yes\n"
+    script += '[ $kind != file ] || [ -s "$p" ] || add is_empty=yes\n'
+    if note.mode == "replace":
+        is_due = f'"$pf_text" != {note.digest}'
         script += f'if [ $kind = file ] && [ "$hash" = "$expected" ] && [ {is_due} ]; then\n'
         script += f"  pf_text={note.digest}; pf_write $pf_text\nfi\n"
     return script + 'add "url_digest=$pf_text"'

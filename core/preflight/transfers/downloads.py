@@ -16,6 +16,7 @@ from __future__ import annotations
 import asyncio
 import shutil
 from abc import ABC, abstractmethod
+from http import HTTPStatus
 from pathlib import Path
 from typing import NamedTuple
 
@@ -31,6 +32,15 @@ from preflight.transfers.tree import Tree
 _GZIP = ("gzip", "x-gzip")
 _COMPRESSIONS = (*_GZIP, "br", "compress", "deflate", "zstd")
 _FULL_BYTES = 1024 * 1024  # a disk with less free space counts as full
+
+
+def _is_temporary(status: int) -> bool:
+    is_busy = status in (HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS)
+    return is_busy or status >= HTTPStatus.INTERNAL_SERVER_ERROR
+
+
+class ServerDownError(ModuleError):
+    """The server did not answer, broke off, or reported a fault of its own."""
 
 
 class Spool(ABC):
@@ -172,7 +182,8 @@ class Download(NamedTuple):
         if not (self.sha256 and is_intact) or request.decode:
             await spool.discard()
         if not response.has_file or spool.size <= request.offset:
-            raise ModuleError(response.error)
+            is_down = response.has_file or not response.status or _is_temporary(response.status)
+            raise (ServerDownError if is_down else ModuleError)(response.error)
 
     def _needs_decoding(self, response: Response) -> bool:
         if self.keeps_encoding and not self.sha256:

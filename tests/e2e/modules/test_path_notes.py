@@ -23,13 +23,15 @@ def as_colleague(site):
     shutil.rmtree(site.folder / ".preflight")
 
 
-def test_existing_file_is_adopted_and_a_new_url_replaces_it(site, web):
+def test_existing_file_is_downloaded_once_and_a_new_url_replaces_it(site, web):
     site.write("video", "old")
-    download(site, f"{web.url}/0")
-    site.run("check", "site.yml", "--exit-code")  # records nothing
     download(site, f"{web.url}/1")
+    site.run("check", "site.yml", "--exit-code", code=4)
+    assert web.requests == []
+    assert "video.~1~" in site.apply("-v")
+    site.write("video", "edited")
     site.apply()
-    assert (site.read("video"), web.requests) == ("old", [])
+    assert (site.read("video"), site.read("video.~1~"), len(web.requests)) == ("edited", "old", 1)
     as_colleague(site)
     download(site, f"{web.url}/missing")
     site.apply(code=1)
@@ -41,46 +43,33 @@ def test_existing_file_is_adopted_and_a_new_url_replaces_it(site, web):
     site.run("check", "site.yml", "--exit-code")
 
 
-def forget_notes(site):
-    """Leave the machine as a release without notes has left it."""
-    shutil.rmtree(site.folder / "home/.local/state/preflight-tui/paths")
+def download_and_restart(site, url):
+    task = {"download": {"url": url, "dest": str(site.folder / "video")}}
+    handler = {"name": "Restart", "on_change": ["Video"], "shell": {"script": "echo restart >>log"}}
+    site.playbook({"name": "Video", **task}, handler)
 
 
-@pytest.mark.parametrize("flags", [(), ("--waves", "1"), ("--processes", "2")])
-def test_new_url_is_noticed_on_a_machine_without_a_note(site, web, flags):
-    site.targets("a", "b")
-    dest = f"{site.folder}/{{{{ target.name }}}}"
-    site.write("a", "old")
-    site.write("b", "old")
-    first = {"file": {"dest": f"{dest}.conf", "content": ""}}  # whose check brings the next one
-
-    def with_url(path):
-        site.playbook(first, {"name": "film", "download": {"url": web.url + path, "dest": dest}})
-
-    with_url("/1")
-    site.apply()
-    forget_notes(site)
-    site.run("check", "site.yml", "--exit-code")
-    with_url("/missing")
-    site.run("check", "site.yml", "--exit-code", code=4)
-    site.apply(*flags, code=1)
-    site.run("check", "site.yml", "--exit-code", code=4)
-    forget_notes(site)
-    with_url("/2")
+@pytest.mark.parametrize("flags", [(), ("--waves", "1")])
+def test_same_file_without_a_note_restarts_nothing(site, web, flags):
+    (site.folder / "video").write_bytes(FILM)
+    download_and_restart(site, web.url)
     site.apply(*flags)
-    assert [(site.folder / name).read_bytes() for name in "ab"] == [FILM, FILM]
     site.run("check", "site.yml", "--exit-code")
+    assert (site.read("log"), site.read("video.~1~"), len(web.requests)) == (None, None, 1)
 
 
-def test_new_item_of_a_loop_does_not_replace_the_files_without_a_note(site, web):
-    task = {"download": {"url": web.url + "/{{ item }}", "dest": f"{site.folder}/{{{{ item }}}}"}}
-    for name in "abc":
-        site.write(name, "old")
-    for items in ("ab", "abc"):
-        site.playbook(task | {"for_each": list(items)})
-        site.apply()
-        forget_notes(site)
-    assert web.requests == []
+def test_account_without_a_place_for_notes_downloads_each_url_once(site, web):
+    site.write("home/.local/state/preflight-tui/paths", "not a folder")
+    site.write("video", "old")
+    download_and_restart(site, f"{web.url}/1")
+    site.apply()
+    site.apply()
+    assert (site.read("log"), site.read("video.~1~"), len(web.requests)) == ("restart\n", "old", 1)
+    download_and_restart(site, f"{web.url}/2")
+    site.apply()
+    as_colleague(site)
+    site.apply()
+    assert (site.read("log"), len(web.requests)) == ("restart\n" * 2, 3)
 
 
 def test_signed_url_with_a_checksum_is_downloaded_once(site, web):

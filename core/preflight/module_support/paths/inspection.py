@@ -49,6 +49,10 @@ NO_NAME = 4
 """The exit code of a script that cannot find a user or group; stderr names it."""
 
 _VOLATILE = ("/run/", "/var/run/", "/var/lock/", "/dev/shm/")
+_SET_DNS = (
+    "for NetworkManager, set the input dns of preflight/linux-network; for systemd-resolved, "
+    "write DNS= under [Resolve] in /etc/systemd/resolved.conf.d/dns.conf and restart that service"
+)
 
 _HIDDEN = 5  # the exit code of a script that cannot tell whether its path exists
 
@@ -217,6 +221,8 @@ class PathState(msgspec.Struct, frozen=True, kw_only=True):
     sha256: str = ""  # empty if the target has no hashing tool
     signature: str = ""  # changes with the content; only for large files
     url_digest: str = ""  # of the URL that it was downloaded from; only if asked for, and known
+    is_empty: bool = False  # only if the URL is asked for
+    cannot_note: bool = False  # the account has no place to note the URL; likewise
     size: int | None = None
     content: bytes | None = None  # only for a small file without the expected hash
     staging_folders: tuple[str, ...] = ()  # the names of unfinished transfers in its real folder
@@ -350,6 +356,8 @@ def parse_path(path: str, result: ExecResult) -> PathState:
         sha256=values.get("sha256", ""),
         signature=values.get("signature", ""),
         url_digest=values.get("url_digest", ""),
+        is_empty="is_empty" in values,
+        cannot_note="cannot_note" in values,
         size=int(size) if size.isdigit() else None,
         content=content if has_content else None,
         staging_folders=tuple(values.get("staging_folders", "").split("/")),
@@ -425,8 +433,9 @@ def link_warnings(path: str, real_path: str, ctx: TaskContext) -> list[NamedWarn
     if is_disk or not (looks_permanent and real_path.startswith(_VOLATILE)):
         return []
     problem = f"{path} leads through a link to {real_path}, which is lost at the next boot"
+    fix = _SET_DNS if path == "/etc/resolv.conf" else "configure the program that writes it"
     warning = Warn.LINK_INTO_MEMORY.saying(
-        f"{problem}: configure the program that writes it, or remove the link first",
+        f"{problem}: {fix}, or remove the link first",
         is_advisory=not path.startswith("/etc/"),
     )
     return unless_prepared(warning, path, ctx)

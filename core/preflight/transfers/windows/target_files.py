@@ -28,6 +28,7 @@ class _Inspection(msgspec.Struct, frozen=True, kw_only=True):
     sha256: str = ""
     signature: str = ""
     url_digest: str = ""
+    is_empty: bool = False
     size: int = 0
     content: bytes | None = None
     private: bool = False
@@ -73,6 +74,7 @@ def parse_inspection(path: str, answer: dict[str, object], ctx: TaskContext) -> 
         resources=(path_resource(file.path, windows=True),),
         sha256=file.sha256,
         url_digest=file.url_digest,
+        is_empty=file.is_empty,
         size=file.size,
         content=file.content,
         private=file.private,
@@ -97,6 +99,9 @@ class WindowsFiles:
     ) -> PathState:
         answer = await ctx.call(*inspection_of(path, sha256, known, url=url))
         return parse_inspection(path, answer, ctx)
+
+    async def copy_beside(self, path: str, backup: str, ctx: TaskContext) -> None:
+        await ctx.call(script("file-backup"), {"path": path, "backup": backup})
 
     async def run(self, argv: Sequence[str], ctx: TaskContext) -> ExecResult:
         return await run_program(argv[0], argv[1:], ctx)

@@ -61,6 +61,55 @@ async def test_failure_keeps_the_old_file(bench, web, film, via, path, message):
 
 
 @both_ways
+@pytest.mark.parametrize("old", [b"", b"another film", FILM], ids=["empty", "other", "same"])
+async def test_file_of_unknown_origin_is_downloaded_once(bench, web, film, via, old):
+    film.parent.mkdir()
+    film.write_bytes(old)
+    film.chmod(0o600)
+    earlier, backup = (film.with_name(f"{film.name}.~{number}~") for number in (1, 2))
+    earlier.write_text("an earlier backup")
+    args = {"url": web.url, "dest": str(film), "via": via}
+    assert (await bench.check("download", **args)).needs_change
+    result = await bench.apply("download", **args)
+    assert not (await bench.check("download", **args)).needs_change
+    assert (film.read_bytes(), result.changed, len(web.requests)) == (FILM, old != FILM, 1)
+    assert earlier.read_text() == "an earlier backup"
+    if old == b"another film":
+        assert (backup.read_bytes(), backup.stat().st_mode & 0o777) == (old, 0o600)
+        assert str(backup) in result.message
+        backup.unlink()
+    assert set(film.parent.iterdir()) == {film, earlier}
+
+
+async def test_same_file_of_unknown_origin_still_gets_its_mode(bench, web, tmp_path):
+    film = tmp_path / "film"
+    film.write_bytes(FILM)
+    result = await bench.apply("download", url=web.url, dest=str(film), mode="0600")
+    assert (result.changed, film.stat().st_mode & 0o777) == (True, 0o600)
+    assert [change.path for change in result.check.changes] == [f"{film} (mode)"]
+
+
+@both_ways
+@pytest.mark.parametrize("url", ["http://127.0.0.1:1/film", "{}/busy", "{}/cut"])
+async def test_file_of_unknown_origin_stays_while_the_server_is_down(bench, web, film, via, url):
+    film.parent.mkdir()
+    film.write_text("old")
+    args = {"url": url.format(web.url), "dest": str(film), "via": via}
+    result = await bench.apply("download", **args)
+    assert (result.changed, film.read_text(), os.listdir(film.parent)) == (
+        False,
+        "old",
+        [film.name],
+    )
+    assert (await bench.check("download", **args)).needs_change
+    with pytest.raises(ModuleError, match="HTTP 404"):
+        await bench.apply("download", **args | {"url": f"{web.url}/missing"})
+    film.write_text("")
+    with pytest.raises(ModuleError, match="cannot download"):
+        await bench.apply("download", **args)
+
+
+@both_ways
 @pytest.mark.parametrize("path", ["cut", "gzip-cut", "bad-header-cut", "bad-value-cut"])
 async def test_truncation_is_detected_without_a_checksum(bench, web, film, via, path):
     with pytest.raises(ModuleError, match="cannot download"):

@@ -138,6 +138,12 @@ async def test_only_a_setting_in_memory_is_refused(bench, path, is_replaced_firs
     assert (error is not None) == is_refused
 
 
+async def test_advice_for_resolv_conf_says_where_to_set_dns_servers(bench):
+    (warning,) = link_warnings("/etc/resolv.conf", "/run/systemd/resolve/stub", bench.ctx)
+    assert "the input dns of preflight/linux-network" in warning.text
+    assert "/etc/systemd/resolved.conf.d/" in warning.text
+
+
 @pytest.mark.parametrize(
     ("params", "count"),
     [

@@ -15,6 +15,9 @@ elseif ([IO.File]::Exists($path)) {
     $state.kind = 'file'
     $state.rights = Get-Access $path $Params.grants ([bool]$Params.only)
     $file = [IO.FileInfo]$path
+    if ($Params.url -and -not ($file.Attributes -band [IO.FileAttributes]::ReparsePoint)) {
+        $state.is_empty = $file.Length -eq 0
+    }
     $written = $file.LastWriteTimeUtc
     # The times of a link are not those of its content, and FAT has a resolution of two seconds.
     $isLink = $file.Attributes -band [IO.FileAttributes]::ReparsePoint
@@ -48,8 +51,7 @@ else {
 }
 if ($Params.url) {
     $state.url_digest = "$(Read-PathNote 'url' $path)"
-    $mayWrite = $Params.url.mode -eq 'replace' -or ($Params.url.mode -eq 'adopt' -and -not $state.url_digest)
-    if ($mayWrite -and $state.kind -eq 'file' -and $state.sha256 -eq $Params.sha256 -and $state.url_digest -ne $Params.url.digest) {
+    if ($Params.url.mode -eq 'replace' -and $state.kind -eq 'file' -and $state.sha256 -eq $Params.sha256 -and $state.url_digest -ne $Params.url.digest) {
         $state.url_digest = $Params.url.digest
         Write-PathNote 'url' $path $state.url_digest
     }
