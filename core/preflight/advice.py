@@ -67,7 +67,7 @@ class ParamAdvice(Enum):
         "exclude them and use 'file' with mode: \"0600\" and their reader as owner",
         "move them out of the source",
     )
-    SET_MODE = "mode", 'give all files mode: "0644" or ', ""
+    SET_MODE = "mode", 'set mode: "u=rwX,go=rX" or ', ""
     SPARE = "exclude", "to exclude, or to keep if it is a default", "with only one of the two tasks"
     KEEP_WRITTEN = "keep", "if a program on the target writes it, list it in the task's keep; ", ""
     SINGLE_FILE = "src", "copy a single file with 'file'", "put it into a folder, and name that"

@@ -14,15 +14,17 @@ from preflight.bundles.plan_file import FILES_DIR
 from preflight.bundles.reader import BundleReader
 from preflight.bundles.writer import BundleWriter
 from preflight.redaction import is_private_mode
-from preflight.sources.private import private_among
+from preflight.sources.private import private_among, shared_by_umask
 
 _LIST_NAME = "private-sources.json"
+_SHARED_LIST_NAME = "shared-sources.json"
 
 
 def add_private_sources(writer: BundleWriter, files: Mapping[str, Path], run: object) -> None:
     """List the private ones among ``files``, if the mode of any of them suggests that it is.
 
     A folder that others cannot enter makes its files private. It is listed with a final slash.
+    A second list has those entries of the first whose mode only the umask explains.
     """
     folders = {
         f"{name}/"
@@ -40,6 +42,17 @@ def add_private_sources(writer: BundleWriter, files: Mapping[str, Path], run: ob
         names = {name for name, path in closed.items() if path in private}
         names |= {folder for name in names for folder in _parents(name) if folder in folders}
         writer.add(_LIST_NAME, msgspec.json.encode(sorted(names)))
+        paths = {name: str(files[name.removesuffix("/")]) for name in names}
+        if shared := shared_by_umask(paths.values()):
+            listed = sorted(name for name in names if paths[name] in shared)
+            writer.add(_SHARED_LIST_NAME, msgspec.json.encode(listed))
+
+
+def shared_sources(bundle: BundleReader) -> list[str]:
+    """Return the names of the private sources that a ``sync`` treats as ordinary."""
+    if _SHARED_LIST_NAME not in bundle.manifest.files:
+        return []
+    return msgspec.json.decode(bundle.read(_SHARED_LIST_NAME), type=list[str])
 
 
 def restore_modes(bundle: BundleReader, private: Iterable[str], content: Path) -> None:

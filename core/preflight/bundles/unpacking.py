@@ -22,7 +22,7 @@ from preflight.bundles.layout import relocate
 from preflight.bundles.legacy import is_legacy_plan, read_legacy_plan
 from preflight.bundles.manifest import Manifest
 from preflight.bundles.plan_file import EMPTY_MARKER, FILES_DIR, PLAN_NAME, BundledPlan, decode_plan
-from preflight.bundles.private_sources import private_sources, restore_modes
+from preflight.bundles.private_sources import private_sources, restore_modes, shared_sources
 from preflight.bundles.reader import BundleReader
 from preflight.bundles.selection import machine_mismatch
 from preflight.bundles.signature import verify_signature
@@ -85,7 +85,7 @@ def open_bundle(
             kept = set[str]() if whole else _stay_packed(manifest, content)
             bundle.unpack(content, kept)
             private = private_sources(bundle, is_legacy=is_legacy)
-            add_bundle(content, private)
+            add_bundle(content, private, shared_sources(bundle))
             restore_modes(bundle, private, content)
             for name in manifest.files.keys() - kept:
                 if name.endswith(f"/{EMPTY_MARKER}"):  # a plugin would take it for content

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import os
 import zlib
 from collections.abc import Callable, Generator
 from contextlib import contextmanager, suppress
@@ -23,6 +22,7 @@ from preflight.bundles.manifest import (
 )
 from preflight.errors import ConfigError
 from preflight.system.atomic import atomic_open
+from preflight.system.umask import current_umask
 
 Sign = Callable[[bytes], bytes]
 
@@ -84,8 +84,7 @@ def write_zip(path: Path, *, prefix: bytes = b"", private: bool = False) -> Gene
     Unless it is ``private``, the umask decides who can read it, since another account may apply it.
     """
     path.parent.mkdir(parents=True, exist_ok=True)
-    umask = os.umask(0o077)
-    os.umask(umask)
+    umask = current_umask()
     try:
         with atomic_open(path, mode=0o600 if private else 0o666 & ~umask, durable=True) as file:
             file.write(prefix)

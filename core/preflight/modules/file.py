@@ -24,7 +24,8 @@ An existing file keeps its mode, owner and group unless you set them. A new file
 or 0755 if its source is executable. Every account can read such a file, so a task without a `mode`
 fails if [its source is private](../warnings.md#private_source), or if it [writes a
 secret](../secrets.md#set-the-permissions-of-a-file-that-contains-a-secret). A source that Git
-tracks never counts as private, whatever its mode, so set `mode: "0600"` for a committed key.
+tracks counts as private only if it is a private key, so set `mode: "0600"` for other committed
+secrets.
 
 If you run `chmod +x` on the source of a `#!` script or a Linux program, the next apply
 [makes its copy executable](sync.md#permissions-of-synced-files) too, unless the task has a `mode`.
@@ -143,6 +144,7 @@ from preflight.parsing.text_file import decode, encode_as, encoding_message, rea
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.redaction import has_secret, is_private_mode, readable_secret_warning, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer
+from preflight.sources.private_keys import is_private_key
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.content import (
@@ -315,9 +317,13 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
         return f"{problem}: {pull_advice([listed.path])}"
 
     @property
+    def is_private_key(self) -> bool:
+        return is_private_key((self.content or EMPTY).data or b"")
+
+    @property
     def has_private_source(self) -> bool:
-        """Whether ordinary users cannot read the source, and no ``mode`` says that they may."""
-        is_private = self.content is not None and self.content.private
+        """Whether the source is private or a key, and no ``mode`` says who may read the copy."""
+        is_private = self.content is not None and (self.content.private or self.is_private_key)
         return is_private and leaves_reading_open(self.params.mode)
 
 
@@ -556,10 +562,7 @@ class PosixFile(FileModule, PosixModule[DesiredFile, PathState]):
             warning = readable_secret_warning(file.path, windows=False)
             warnings += unless_prepared(warning, file.path, ctx)
         elif file.is_confidential:
-            problem = f"the source of {file.path} is private, but every account could read the copy"
-            fix = 'set mode: "0600", or mode: "0644" if the file is not private'
-            warning = Warn.PRIVATE_SOURCE.saying(f"{problem}: {fix}")
-            warnings += unless_prepared(warning, file.path, ctx)
+            warnings += unless_prepared(_private_source_warning(file), file.path, ctx)
         return warnings
 
     async def change(
@@ -681,11 +684,24 @@ async def _is_confidential(file: DesiredFile, ctx: TaskContext) -> bool:
         return False
     param = "src" if file.params.src else "content_template"
     if not (name := file.params.src or file.params.content_template):
-        return True  # the source is on the target
+        return True  # the source is on the target, or in the task
+    if file.is_private_key:  # even if Git tracks it
+        return True
     from preflight.sources.private import private_among
 
     with source_file(param, name, ctx) as source:
         return bool(await run_in_thread(partial(private_among, [str(source)], ctx.transfers)))
+
+
+def _private_source_warning(file: DesiredFile) -> NamedWarning:
+    private, public = ("0700", "0755") if (file.content or EMPTY).executable else ("0600", "0644")
+    if file.is_private_key:
+        kind, fix = "a private key", 'set mode: "0600", and its reader as owner'
+    else:
+        kind = "private"
+        fix = f'set mode: "{private}", or mode: "{public}" if the file is not private'
+    problem = f"the source of {file.path} is {kind}, but every account could read the copy"
+    return Warn.PRIVATE_SOURCE.saying(f"{problem}: {fix}")
 
 
 def _writes_secret(file: DesiredFile, ctx: TaskContext) -> bool:

@@ -103,6 +103,8 @@ def set_by_others(
         # A claim on a param has that param's name, in quotes, as its aspect.
         aspects = {claim.aspect for claim in effects.claims or ()}
         unset = {key: None for key in ("mode", "owner", "group") if repr(key) in aspects}
+        if "mode" in unset:
+            unset["relative_mode"] = None
         for change in effects.changes:
             if change.verb == "writes" and change.resource in names:
                 found[names[change.resource]] = replace(permissions, **unset)

@@ -333,6 +333,7 @@ class PosixFolders:
           [ "$group" != "$name" ] || echo "$id"; done"""
         return Permissions(
             mode=permissions.mode,
+            relative_mode=permissions.relative_mode,
             owner=await look_up("user", permissions.owner, 'id -u -- "$name"'),
             group=await look_up("group", permissions.group, gid),
         )

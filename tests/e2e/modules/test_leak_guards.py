@@ -2,9 +2,11 @@
 
 import json
 import os
+import re
 import subprocess
 import tempfile
 import threading
+from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
@@ -144,6 +146,79 @@ def test_bundle_judges_a_private_folder_as_the_checkout_does(
     assert (out / "copy").exists() != is_private
 
 
+def make_key(path):
+    path.parent.mkdir(exist_ok=True)
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", path], check=True)
+
+
+@contextmanager
+def umask_of(umask):
+    before = os.umask(umask)
+    try:
+        yield
+    finally:
+        os.umask(before)
+
+
+def apply_bundle(folder, tasks):
+    assert run(folder, tasks, command="stage").code == 0
+    (bundle,) = folder.glob("dist/bundles/*.zip")
+    with umask_of(0o022):
+        return preflight(folder, "apply", "--bundle", str(bundle), "-t", "a")
+
+
+@pytest.mark.parametrize("start", [run, apply_bundle])
+@pytest.mark.parametrize("module", ["file", "sync"])
+def test_committed_key_is_not_made_public(tmp_path, out, module, start):
+    make_key(tmp_path / "conf/wifi.key")
+    (tmp_path / "conf/wifi.key").chmod(0o644)
+    track(tmp_path, "conf")
+    done = start(tmp_path, copy(module, out))
+    assert is_refused(done, "private_source")
+    assert 'mode: "0600"' in done.out
+    assert not re.search("PRIVATE KEY|0644|rX", done.out + done.err)
+    assert not [*out.iterdir()]
+
+
+@pytest.mark.parametrize("start", [run, apply_bundle])
+@pytest.mark.parametrize(
+    ("module", "name", "mode", "folder_mode", "copy_mode"),
+    [
+        ("sync", "start", 0o750, 0o750, 0o755),
+        ("sync", "page", 0o600, 0o750, None),
+        ("sync", "page", 0o640, 0o700, None),
+        ("sync", ".env", 0o640, 0o750, None),
+        ("file", "wifi.key", 0o640, 0o750, None),
+    ],
+)
+def test_only_sync_takes_the_mode_of_the_umask_as_ordinary(
+    tmp_path, out, start, module, name, mode, folder_mode, copy_mode
+):
+    write(tmp_path / "conf" / name, "text", mode)
+    (tmp_path / "conf").chmod(folder_mode)
+    with umask_of(0o027):
+        done = start(tmp_path, copy(module, out))
+    assert is_refused(done, "private_source") == (copy_mode is None), done
+    modes = [path.stat().st_mode & 0o777 for path in out.rglob("*") if path.is_file()]
+    assert modes == ([copy_mode] if copy_mode else [])
+
+
+def test_group_readable_file_is_private_if_the_umask_does_not_explain_it(tmp_path, out):
+    write(tmp_path / "conf/wifi.key", "KEY", 0o640)
+    with umask_of(0o022):
+        assert is_refused(run(tmp_path, copy("sync", out)), "private_source")
+
+
+@pytest.mark.parametrize("module", ["file", "sync"])
+def test_advised_mode_keeps_a_script_executable(tmp_path, out, module):
+    write(tmp_path / "conf/wifi.key", "#!/bin/sh", 0o700)
+    (task,) = copy(module, out)
+    task[module]["mode"] = re.findall(r'mode: "(.*?)"', run(tmp_path, [task]).out)[-1]
+    assert run(tmp_path, [task]).code == 0
+    (script,) = (path for path in out.rglob("*") if path.is_file())
+    assert script.stat().st_mode & 0o777 == 0o755
+
+
 @pytest.fixture
 def server():
     """Calls everything a web page. Only ``/login`` is one."""
@@ -153,7 +228,8 @@ def server():
             self.send_response(200)
             self.send_header("Content-Type", "text/html")
             self.end_headers()
-            self.wfile.write(b"\n<!DOCTYPE html>Log in" if self.path == "/login" else b"{}")
+            bodies = {"/login": b"\n<!DOCTYPE html>Log in", "/empty": b""}
+            self.wfile.write(bodies.get(self.path, b"{}"))
 
     with HTTPServer(("127.0.0.1", 0), Handler) as web:
         threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
@@ -171,6 +247,29 @@ def test_web_page_is_not_kept_as_a_download(tmp_path, out, server, via):
     assert not [*out.iterdir()]
     assert download("/data").code == 0
     assert (out / "a.json").read_text() == "{}"
+
+
+def test_web_page_is_kept_under_a_name_that_a_page_may_have(tmp_path, out, server):
+    names = ["index.html.new", "header.inc", "example.org"]
+    task = {"download": {"url": f"{server}/login", "dest": f"{out}/{{{{ item }}}}"}}
+    done = run(tmp_path, [task | {"for_each": names}])
+    assert (done.code, "[download_is_web_page]" in done.out + done.err) == (0, True)
+    assert all("Log in" in (out / name).read_text() for name in names)
+
+
+@pytest.mark.parametrize("via", ["target", "controller"])
+def test_empty_answer_is_kept_only_with_the_advised_checksum(tmp_path, out, server, via):
+    def download(path, **more):
+        params = {"url": server + path, "dest": f"{out}/a.json", "via": via}
+        return run(tmp_path, [{"download": params | more}])
+
+    assert download("/data").code == 0
+    done = download("/empty")
+    assert is_refused(done, "empty_download")
+    assert [path.read_text() for path in out.iterdir()] == ["{}"]
+    checksum = re.search(r"checksum:\s+(\w{64})", done.out + done.err)[1]
+    assert download("/empty", checksum=checksum).code == 0
+    assert [path.read_text() for path in out.iterdir()] == [""]
 
 
 def test_wildcard_is_refused_and_never_expanded(tmp_path, out):
@@ -191,6 +290,9 @@ def test_folder_that_its_owner_cannot_enter_is_refused(tmp_path, out):
 
     assert is_refused(create("0644"), "folder_not_searchable")
     assert not (out / "a").exists()
+    assert 'write "0755"' in create("0644").err
+    assert create("0755").code == 0
+    assert (out / "a").stat().st_mode & 0o777 == 0o755
     done = create("0744")
     assert (done.code, "[folder_not_searchable]" in done.out + done.err) == (0, True)
 

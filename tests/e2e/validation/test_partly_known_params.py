@@ -10,7 +10,7 @@ OWN_PATH = "{{ inventory_hostname }}-own"
 @pytest.mark.parametrize(
     ("task", "problem"),
     [
-        ({"sync": {"src": "app", "dest": OWN_PATH, "mode": "u=rwX,g=rX,o="}}, "is relative"),
+        ({"sync": {"src": "app", "dest": OWN_PATH, "mode": 999}}, "got 999"),
         ({"download": {"url": "http://127.0.0.1/a", "dest": OWN_PATH, "mode": 999}}, "got 999"),
         ({"file": {"dest": "a", "validate": ["cat", OWN_PATH, "%s"], "mode": 999}}, "got 999"),
     ],

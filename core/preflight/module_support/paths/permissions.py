@@ -20,7 +20,7 @@ from preflight.module_support.paths.inspection import (
     unless_prepared,
 )
 from preflight.module_support.script_output import assign, expect
-from preflight.parsing.modes import RelativeMode, parse_mode
+from preflight.parsing.modes import RelativeMode, leaves_reading_open, parse_mode
 from preflight.scripting.posix import (
     FLUSH,
     KEEP_ACCESS,
@@ -143,6 +143,24 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
             start &= ~(stat.S_ISUID | stat.S_ISGID)
         return msgspec.structs.replace(self, mode=self.relative_mode.applied_to(start))
 
+    @property
+    def has_mode(self) -> bool:
+        """Whether there is a mode, be it fixed or relative."""
+        return self.mode is not None or self.relative_mode is not None
+
+    @property
+    def decides_reading(self) -> bool:
+        """Whether the mode says if other accounts may read, unlike none at all or ``+x``."""
+        if self.relative_mode is None:
+            return self.mode is not None
+        return not leaves_reading_open(self.relative_mode.text)
+
+    def mode_for(self, mode: int) -> int:
+        """Return the desired mode of a path that would otherwise have ``mode``."""
+        if self.mode is not None:
+            return self.mode
+        return self.relative_mode.applied_to(mode) if self.relative_mode else mode
+
     def _has_owner(self, state: PathState) -> bool:
         return self.owner in (None, state.owner, state.uid)
 
@@ -208,7 +226,7 @@ class Permissions(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def allows_heir(self) -> bool:
         """Whether a new file may go to its heir. A private one may be root's secret."""
-        mode = stat.S_IROTH if self.mode is None else self.mode
+        mode = self.mode_for(0o644)
         is_plain = mode & (stat.S_IROTH | stat.S_ISUID) == stat.S_IROTH
         return is_plain and self.owner is None and self.group is None
 

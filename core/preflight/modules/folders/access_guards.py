@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import stat
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from functools import partial
 
 from preflight.advice import ParamAdvice
@@ -13,14 +13,17 @@ from preflight.module_support.paths.inspection import parse_path, path_script, u
 from preflight.module_support.paths.permissions import Permissions, foreign_file_warnings
 from preflight.module_support.script_output import expect
 from preflight.scripting.posix import mode_for_other_group
-from preflight.sources.private import private_among
+from preflight.sources.private import private_among, shared_by_umask
+from preflight.sources.private_keys import holds_private_key
 from preflight.system.listing import first_few
 from preflight.system.threads import run_in_thread
-from preflight.transfers.goal import Goal
+from preflight.transfers.goal import Goal, Item, Items
 from preflight.transfers.other_tasks import published_by_others
 from preflight.transfers.plan import SyncPlan
-from preflight.transfers.tree import Tree, parent_of
+from preflight.transfers.tree import Tree, folders_above, parent_of
 from preflight.warnings import NamedWarning, Warn
+
+_PACKAGE_FOLDERS = frozenset({"node_modules", "site-packages"})
 
 
 async def access_warnings(
@@ -31,18 +34,23 @@ async def access_warnings(
         return []
     warnings = await _owner_warnings(goal, dest, plan.steps.moves, permissions, ctx)
     is_on_show = folder_rules(goal.path).is_public and ctx.builtin_inputs is not None
-    if permissions.mode is not None or is_on_show or not (copies := plan.public_copies):
+    if permissions.decides_reading or is_on_show or not (copies := plan.public_copies):
         return warnings
-    names = await _private_sources(goal, dest, copies, ctx)
+    items = goal.select(dest)
+    keys = await _private_keys(goal, items, copies, ctx)
+    names = keys or await _private_sources(goal, items, copies, ctx)
     if not names or await _is_in_private_folder(f"{goal.path}/{names[0]}", ctx):
         return warnings
-    if goal.is_archive:
-        publish = "pack them again after chmod -R o+rX"
+    # Keys are reported on their own, because the advice for the other files would publish them.
+    cause, fix = "private in the source", f"{ParamAdvice.PRIVATE}, or if they are not private, "
+    if keys:
+        cause, fix = "private keys", str(ParamAdvice.PRIVATE)
+    elif goal.is_archive:
+        fix += "pack them again after chmod -R o+rX"
     else:
-        publish = f"{ParamAdvice.SET_MODE}run chmod -R o+rX in the source"
+        fix += f"{ParamAdvice.SET_MODE}run chmod -R o+rX in the source"
     warning = Warn.PRIVATE_SOURCE.saying(
-        f"private in the source, but every account could read the copy in {goal.path}: "
-        f"{first_few(names)}; {ParamAdvice.PRIVATE}, or if they are not private, {publish}"
+        f"{cause}, but every account could read the copy in {goal.path}: {first_few(names)}; {fix}"
     )
     return warnings + unless_prepared(warning, goal.path, ctx)
 
@@ -52,24 +60,65 @@ async def _is_in_private_folder(path: str, ctx: TaskContext) -> bool:
     return parse_path(path, await ctx.exec(script, short=True)).in_private_folder
 
 
-async def _private_sources(
-    goal: Goal, dest: Tree, copies: Collection[str], ctx: TaskContext
-) -> list[str]:
-    items = goal.select(dest)
-    closed = set[str]()
-    for name, (entry, _, _) in items.items():
-        needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
-        is_closed = entry.mode and not entry.mode & needed  # an archive may store no modes
-        if is_closed or goal.is_source_closed or parent_of(name) in closed:
-            closed.add(name)
-    names = [name for name in copies if name in closed]
+def _is_on_controller(goal: Goal, item: Item) -> bool:
+    """Only the listing of a target has owners."""
+    return not (goal.is_archive or item.entry.uid)
+
+
+def _unpublished(goal: Goal, names: list[str], ctx: TaskContext) -> list[str]:
     published = published_by_others(goal, names, ctx)
-    names = [name for name in names if name not in published]
+    return [name for name in names if name not in published]
+
+
+async def _private_keys(
+    goal: Goal, items: Items, copies: Sequence[str], ctx: TaskContext
+) -> list[str]:
+    """Return the keys among the files to write. Builds and packages hold keys for their tests."""
+    if goal.build or not _is_on_controller(goal, items[copies[0]]):
+        return []
+
+    def is_key(name: str) -> bool:
+        entry, source, _ = items[name]
+        is_in_package = not _PACKAGE_FOLDERS.isdisjoint(f"{goal.origin}/{name}".split("/"))
+        return not is_in_package and holds_private_key(source, entry.size, entry.sha256)
+
+    return _unpublished(goal, await run_in_thread(lambda: list(filter(is_key, copies))), ctx)
+
+
+async def _private_sources(
+    goal: Goal, items: Items, copies: Sequence[str], ctx: TaskContext
+) -> list[str]:
+    """Return the files to write that other accounts cannot read in the source, on purpose."""
+    places = {name: {name, *folders_above(name), ""} for name in copies}
+    closed = {name for name in set[str]().union(*places.values()) if _is_closed(name, goal, items)}
+    names = [name for name in copies if not closed.isdisjoint(places[name])]
+    if names and _is_on_controller(goal, items[names[0]]):
+        paths = {name: items[name].source for name in closed & items.keys()}
+        if "" in closed:
+            paths[""] = items[names[0]].source.rsplit("/", names[0].count("/") + 1)[0]
+        shared = await run_in_thread(partial(shared_by_umask, paths.values()))
+        closed -= {name for name, path in paths.items() if path in shared}
+        names = [name for name in names if _is_hidden(name) or not closed.isdisjoint(places[name])]
+    names = _unpublished(goal, names, ctx)
     if goal.is_archive or not names:
         return names
     sources = [items[name].source for name in names]
     private = set(await run_in_thread(partial(private_among, sources, ctx.transfers)))
     return [name for name in names if items[name].source in private]
+
+
+def _is_closed(name: str, goal: Goal, items: Items) -> bool:
+    """Return whether other accounts cannot read a file, or enter a folder. The top is ``""``."""
+    if name not in items:
+        return not name and goal.is_source_closed
+    entry = items[name].entry
+    needed = stat.S_IXOTH if entry.kind == "directory" else stat.S_IROTH
+    return bool(entry.mode) and not entry.mode & needed  # an archive may store no modes
+
+
+def _is_hidden(name: str) -> bool:
+    """Dotfiles such as ``.env`` often hold secrets, whatever has given them their mode."""
+    return any(part.startswith(".") and part != ".well-known" for part in name.split("/"))
 
 
 async def _owner_warnings(
@@ -96,7 +145,7 @@ async def _owner_warnings(
         folder = dest.entries.get(parent_of(name)) or dest
         keeps_group = permissions.group or old.gid in groups or folder.mode & stat.S_ISGID
         kept_mode = old.mode if keeps_group else mode_for_other_group(old.mode)
-        modes = old.mode, kept_mode if permissions.mode is None else permissions.mode
+        modes = old.mode, permissions.mode_for(kept_mode)
         is_shared = bool(folder.mode & (stat.S_IWGRP | stat.S_IWOTH))
         path = f"{goal.path}/{name}"
         found = foreign_file_warnings(path, old.uid, modes, ctx, in_shared_folder=is_shared)

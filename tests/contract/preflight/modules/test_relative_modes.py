@@ -58,6 +58,37 @@ async def test_directory_starts_from_what_mkdir_gives(bench):
     assert mode_of(shared) == 0o755
 
 
+SYNC_MODES = ["u=rwX,go=rX", "u=rwX,g=rX,o=", "a+rX", "go-rwx", "g+w", "a-x", "+x", "a=r,u+w,a+X"]
+
+
+@pytest.mark.parametrize("mode", SYNC_MODES)
+async def test_sync_gives_each_file_the_mode_that_chmod_would(bench, mode):
+    source, dest, expected = folders = [bench.folder / name for name in ("src", "dest", "chmod")]
+    for folder in folders:
+        folder.mkdir()
+
+    def add(folder, name, text, bits):
+        (folder / name).write_text(text)
+        (folder / name).chmod(bits)
+
+    # The modes of the source and of the old copy, and the one that the copy has without a mode.
+    cases = [(0o600, None, 0o644), (0o700, None, 0o755), (0o644, 0o600, 0o600)]
+    cases += [(0o644, 0o750, 0o750), (0o755, 0o640, 0o750), (0o755, 0o2755, 0o2755)]
+    for number, (own, old, plain) in enumerate(cases):
+        for old_text in ("new", "old"):
+            name = f"{number}-{old_text}"
+            add(source, name, "new", own)
+            add(expected, name, "", plain)
+            if old:
+                add(dest, name, old_text, old)
+    subprocess.run(["chmod", mode, *expected.iterdir()], check=True, umask=0o022)
+    await bench.converge("sync", src="src", dest=str(dest), mode=mode)
+    got, wanted = (
+        {it.name: oct(mode_of(it)) for it in each.iterdir()} for each in (dest, expected)
+    )
+    assert got == wanted
+
+
 @pytest.mark.parametrize("via", ["target", "controller"])
 async def test_download(bench, web, via):
     args = {"url": web.url, "via": via, "checksum": CHECKSUM, "mode": "+x,g-r"}
