@@ -61,6 +61,10 @@ def test_same_file_without_a_note_restarts_nothing(site, web, flags):
 def test_account_without_a_place_for_notes_downloads_each_url_once(site, web):
     site.write("home/.local/state/preflight-tui/paths", "not a folder")
     site.write("video", "old")
+    download_and_restart(site, f"{web.url}/missing")
+    site.apply(code=1)
+    site.apply(code=1)
+    web.requests.clear()
     download_and_restart(site, f"{web.url}/1")
     site.apply()
     site.apply()

@@ -188,7 +188,8 @@ class StateRecorder:
         except ConfigError:  # reported when the state is saved
             return UnfinishedWork()
         lost = {key: task.lost_commands for key, task in state.tasks.items() if task.lost_commands}
-        params = {key: task.given for key, task in state.tasks.items()}
+        done = ("ok", "changed")
+        params = {key: task.given for key, task in state.tasks.items() if task.status in done}
         if not self._half_made.guard_paths:
             return UnfinishedWork(lost_commands=lost, last_params=params)
         others = self._files.other_states(target)
