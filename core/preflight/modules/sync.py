@@ -74,7 +74,7 @@ from preflight.modules.folders.lfs import lacking_error
 from preflight.modules.folders.saved_files import FilesSavedError, read_again, with_new_files
 from preflight.modules.folders.source_in_git import SourceInGit
 from preflight.modules.folders.update import Updated, update_folder
-from preflight.parsing.modes import RelativeMode, parse_mode
+from preflight.parsing.modes import parse_mode
 from preflight.parsing.nested import as_list
 from preflight.sources.finder import FINDER_NAMES, has_finder_name, is_finder_file
 from preflight.system import packed
@@ -143,8 +143,8 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     app actions do."""
     mode: Mode | int | None = None
     """POSIX only: the mode of all files,
-    [in octal or symbolic](file.md#write-symbolic-modes-as-for-chmod), but not a relative mode such
-    as `+x`."""
+    [in octal or symbolic](file.md#write-symbolic-modes-as-for-chmod), but not of the folders. With
+    `"u=rwX,go=rX"`, a file is executable if its source or its old copy is."""
     owner: Account | None = None
     """POSIX only: the owner of all files and subfolders, and of `dest` if it is created."""
     group: Account | None = None
@@ -152,10 +152,7 @@ class SyncParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
 
     def __post_init__(self) -> None:
         # The mode comes first, because validation stops at a rule that reads an unrendered param.
-        if isinstance(mode := parse_mode(self.mode), RelativeMode):
-            problem = f"mode {mode.text} is relative, but sync gives all files the same mode"
-            fix = f'write the whole mode, such as "{mode.applied_to(0o644):04o}"'
-            raise ValueError(f"{problem}: {fix}")
+        parse_mode(self.mode)
         if (self.src is None) == (self.remote_src is None):
             raise ValueError("set either src (on the controller) or remote_src (on the target)")
         if self.build:

@@ -124,7 +124,7 @@ class SyncPlan:
         if old is not None and (old.kind, old.sha256) == (entry.kind, entry.sha256):
             if old.kind == "file":
                 self.matching_files.append(name)
-            self.correct_access(name, old)
+            self.correct_access(name, old, source=entry)
             return
         self._record_change(name, old, entry)
         if old is not None and old.kind != entry.kind:
@@ -289,7 +289,7 @@ class SyncPlan:
                 old_name in removals
                 and name not in dest.entries
                 and old.device == folder.device == dest.device
-                and wanted.mode in (None, old.mode)
+                and self._has_planned_mode(name, old)
                 and wanted.owner in (None, old.uid)
                 and wanted.group in (None, old.gid)
             ):
@@ -297,6 +297,10 @@ class SyncPlan:
                 self.steps.access.pop(name, None)
         spared = {self.steps.moves[name] for name in self.steps.renames}
         self.files = {part: sha for part, sha in self.files.items() if part.name not in spared}
+
+    def _has_planned_mode(self, name: str, old: Entry) -> bool:
+        planned = self.steps.access.get(name, Access(self._permissions.mode)).mode
+        return not self._permissions.has_mode or planned == old.mode
 
     def limit_removals(self, current: SyncPlan) -> None:
         """Leave in place what a newer plan does, such as a folder that the app has just used."""
@@ -440,19 +444,20 @@ class SyncPlan:
 
     def implied_mode(self) -> list[Change]:
         """Return the task's mode, if a file gets it together with new content."""
-        mode = self._permissions.mode
-        if mode is None:
+        if not self._permissions.has_mode:
             return []
-        old_modes = {
-            f"{old.mode:04o}"
+        pairs = {
+            (old.mode, new)
             for name in self.steps.moves.keys() & self.steps.access.keys()
             if (old := self._dest.entries.get(name))
             and old.kind == "file"
-            and old.mode != self.steps.access[name].mode
+            and (access := self.steps.access[name]).mode is not None
+            and old.mode != (new := access.mode | access.special_bits)
         }
-        before, after = ", ".join(sorted(old_modes)), f"{mode:04o}"
+        before = ", ".join(sorted({f"{old:04o}" for old, _ in pairs}))
+        after = ", ".join(sorted({f"{new:04o}" for _, new in pairs}))
         change = Change.of(self._path, "mode of replaced files", before=before, after=after)
-        return [change] if old_modes else []
+        return [change] if pairs else []
 
     def owner_warnings(self, after: Tree) -> list[NamedWarning]:
         """Warn about the replaced files that have lost their owner, given the folder afterwards."""
@@ -491,7 +496,7 @@ class SyncPlan:
         self, name: str, entry: Entry, old: Entry | None, new_mode: int | None
     ) -> Access:
         """Return the permissions for a new entry, or for one that replaces the file ``old``."""
-        mode = self._permissions.mode
+        mode, is_optional = self._permissions.mode, not self._permissions.has_mode
         owner = _owner(self._permissions.owner, self._permissions.group)
         heir = "" if owner else self._dest.heir_of(name)
         if entry.kind != "file":
@@ -499,26 +504,31 @@ class SyncPlan:
         if old is None:
             default = new_mode or (0o755 if entry.mode & stat.S_IXUSR else 0o644)
             heir = heir if self._permissions.allows_heir else ""
-            return Access(
-                default if mode is None else mode, owner, heir, is_mode_optional=mode is None
-            )
+            mode = self._permissions.mode_for(default)
+            return Access(mode, owner, heir, is_mode_optional=is_optional)
         old_owner = _owner(old.uid, old.gid)
         if name in self._setuid_helpers:
             return Access(old.mode, old_owner)
         if mode is not None:
             return Access(mode, owner, old_owner)
-        # Keep the old mode. As with chown, a new owner or group clears the setuid and setgid bits.
-        special_bits = 0 if _changes_hands(old, self._permissions) else old.mode & 0o7000
+        mode = _mode_of_existing(old, entry, self._permissions)
+        # Special bits stay only with the old owner, unless the task itself asks for them.
+        special_bits = mode & 0o7000 & ~self._permissions.mode_for(0)
+        mode &= ~special_bits
         return Access(
-            old.mode & 0o777, owner, old_owner, special_bits, keeps_acl=True, is_mode_optional=True
+            mode, owner, old_owner, special_bits, keeps_acl=True, is_mode_optional=is_optional
         )
 
-    def correct_access(self, name: str, old: Entry, only: Permissions | None = None) -> None:
+    def correct_access(
+        self, name: str, old: Entry, only: Permissions | None = None, *, source: Entry | None = None
+    ) -> None:
         """Plan to give an entry the task's permissions, whatever its content."""
         permissions = self._permissions if only is None else only
         if not permissions or name in self._setuid_helpers:
             return
-        path, mode = self._display(name), permissions.mode if old.kind == "file" else None
+        path, mode = self._display(name), None
+        if old.kind == "file" and permissions.has_mode:
+            mode = _mode_of_existing(old, source or old, permissions)
         changes = changed(path, old.uid, permissions.owner or old.uid, attribute="owner")
         changes += changed(path, old.gid, permissions.group or old.gid, attribute="group")
         if mode is not None:
@@ -561,6 +571,16 @@ def _owner(uid: str | None, gid: str | None) -> str:
 
 def _changes_hands(old: Entry, wanted: Permissions) -> bool:
     return wanted.owner not in (None, old.uid) or wanted.group not in (None, old.gid)
+
+
+def _mode_of_existing(old: Entry, source: Entry, wanted: Permissions) -> int:
+    """Return the mode for a file that the target has. A relative one starts from the file's own."""
+    # As with chown, a new owner or group clears the setuid and setgid bits.
+    start = old.mode & 0o777 if _changes_hands(old, wanted) else old.mode
+    is_new_program = source.mode & stat.S_IXUSR and not start & 0o111
+    if wanted.relative_mode and is_new_program and not start & 0o7000:
+        start = executable_mode(start)
+    return wanted.mode_for(start)
 
 
 def _entry_change(path: str, old: Entry | None, new: Entry | None) -> Change:

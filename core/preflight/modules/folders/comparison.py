@@ -389,7 +389,7 @@ async def compare(
             plan.leave_content(name, overridden[name])
         else:
             plan.add(name, *item)
-    programs = not_executable(to_write, goal, dest, ctx) if permissions.mode is None else []
+    programs = [] if permissions.has_mode else not_executable(to_write, goal, dest, ctx)
     made_executable = set[str]() if verifies else await may_become_executable(programs, dest, ctx)
     for name in sorted(made_executable):
         plan.make_executable(name)
