@@ -259,7 +259,7 @@ async def test_scripts_run_concurrently(exec_target: TargetFixture) -> None:
 async def test_leftover_processes_in_the_group_are_killed(exec_target: TargetFixture) -> None:
     seconds = unique_duration()
     async with entered(exec_target) as target:
-        result = await target.exec(f"sleep {seconds} & sleep {seconds} & echo started")
+        result = await target.exec(f"sleep {seconds} & nohup sleep {seconds} & echo started")
         assert (result.text, result.killed_children) == ("started\n", True)
         await wait_for_no_sleepers(seconds)
         assert not (await target.exec("true & wait")).killed_children
@@ -267,26 +267,32 @@ async def test_leftover_processes_in_the_group_are_killed(exec_target: TargetFix
 
 @pytest.mark.tier("ci")
 @pytest.mark.parametrize(
-    ("script", "is_kept", "warns"),
+    ("script", "is_kept", "loss"),
     [
-        ("cd / && nohup sleep {kept} >/dev/null 2>&1 &", True, False),
-        ("nohup sleep {kept} >/dev/null 2>&1 & sleep {other} & exit 1", True, True),
-        # The first program undoes nohup, as Node does. The second hides the word, as a file does.
-        ("nohup {undo_nohup} sleep {kept} >/dev/null 2>&1 &", True, False),
-        ("no''hup sleep {kept} >/dev/null 2>&1 &", True, False),
-        ("nohup sleep {other} >/dev/null &", False, True),
-        ("sleep {other} >/dev/null 2>&1 &", False, True),
-        ("nohup sleep {other} >/dev/null 2>&1 & sleep 0.1; kill $$", False, True),
+        ("sleep {kept} >/dev/null 2>&1 &", True, ""),
+        ("cd / && nohup sleep {kept} >/dev/null 2>&1 &", True, ""),
+        ("bash -c 'cd / && sleep {kept} >/dev/null 2>&1 && : &'", True, ""),
+        ("for n in 1; do sleep {kept}; done >/dev/null 2>&1 &", True, ""),
+        (
+            "bash -c 'exec > >(tee /dev/null) 2>&1; (sleep {kept} &>/dev/null; :) &'",
+            True,
+            "",
+        ),
+        ("sleep {other} & tail -f /dev/null &", False, ""),
+        ("(sleep {other}; echo late) &", False, "shell"),
+        ("sleep {kept} >/dev/null 2>&1 & nohup sleep {other} & exit 1", True, "program"),
+        ("perl -e 'sleep 300' >/dev/null &", False, "program"),
+        ("perl -e 'sleep 300' 2>&1 | tee /dev/null &", False, "program"),
+        ("nohup sleep {other} >/dev/null 2>&1 & sleep 0.1; kill $$", False, "program"),
     ],
-    ids=["subshell", "mixed", "undone", "hidden", "holds output", "plain", "signalled"],
 )
-async def test_nohup_keeps_a_process_without_the_output(exec_target, script, is_kept, warns):
+async def test_only_a_process_that_holds_the_output_is_killed(exec_target, script, is_kept, loss):
     kept, other = unique_duration(), unique_duration()
-    undo_nohup = """perl -e '$SIG{HUP} = "DEFAULT"; exec @ARGV'"""  # the env of uutils cannot
     try:
         async with entered(exec_target) as target:
-            result = await target.exec(script.format(kept=kept, other=other, undo_nohup=undo_nohup))
-            assert result.killed_children == warns
+            result = await target.exec(script.format(kept=kept, other=other))
+            assert result.killed_children == (loss == "program")
+            assert result.killed_waiting_shell == (loss == "shell")
             await wait_for_no_sleepers(other)
             assert (await target.exec("echo next")).text == "next\n"
         assert bool(sleepers(kept)) == is_kept
@@ -300,6 +306,18 @@ async def test_cancel_kills_a_process_despite_nohup(exec_target: TargetFixture) 
     script = f"trap 'exit 0' TERM; nohup sleep {seconds} >/dev/null 2>&1 & echo ready; wait"
     async with entered(exec_target) as target:
         await cancel_when_ready(target, script)
+        await wait_for_no_sleepers(seconds)
+
+
+@pytest.mark.parametrize(("program", "fails"), [("sleep", False), ("perl -e sleep", True)])
+async def test_without_proc_nothing_is_kept(exec_target, monkeypatch, program, fails) -> None:
+    script = posix_shell.END_BACKGROUND.replace("/proc/self/", "/missing/")
+    for module in ("posix", "local"):
+        monkeypatch.setattr(f"preflight.targets.{module}.shell.END_BACKGROUND", script)
+    seconds = unique_duration()
+    async with entered(exec_target) as target:
+        result = await target.exec(f"{program} {seconds} >/dev/null 2>&1 &")
+        assert (result.killed_children, result.killed_waiting_shell) == (fails, not fails)
         await wait_for_no_sleepers(seconds)
 
 

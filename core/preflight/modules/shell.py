@@ -92,17 +92,16 @@ the path. If a command succeeds without creating its path, the task stays pendin
 
 ## Keep a background process running
 
-To keep a process running after the command exits, start it with `nohup`, and redirect both of its
-output streams:
+To keep a process running after the command exits, redirect both of its output streams:
 
 ```yaml
-- shell: {script: "nohup ./player >player.log 2>&1 &"}
+- shell: {script: "./player >player.log 2>&1 &"}
 ```
 
-If a command uses `nohup`, each of its processes that does not hold the task's output keeps running.
-Otherwise, the processes that the command left in the background are killed, with a warning. A
-cancel or a timeout kills all of them. `nohup` has this effect only on Linux, but a daemon that
-detaches itself, as with `setsid`, survives on every POSIX system.
+A background process that still holds the task's output is killed, even with `nohup`, and the task
+fails. A leftover `sleep` or `tail` fails nothing, and neither does a shell that only waits for
+those or for a process that keeps running. A cancel or a timeout kills all processes. On other
+systems than Linux, only a daemon that detaches itself, as with `setsid`, keeps running.
 
 Nothing restarts such a process after a crash or a reboot. For that, make the program a
 [service](service.md), or an [app](../apps.md) if it has a window.
@@ -137,7 +136,7 @@ from preflight.events.masking.excerpts import excerpt
 from preflight.interfaces.effects import Effects
 from preflight.interfaces.module import ApplyResult, Args, CheckResult, Requirements, TaskContext
 from preflight.interfaces.resources import COMMAND
-from preflight.interfaces.target import KILLED_CHILDREN, SHARES_SHELL, ExecResult
+from preflight.interfaces.target import SHARES_SHELL, ExecResult
 from preflight.launchers import is_launcher
 from preflight.module_support.builtin import Builtin
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime
@@ -357,8 +356,8 @@ class CommandModule:
         """Pass on the result of the user's command, and warn if its children were killed."""
         ctx.on_command(result)
         self.relay_warnings(result, ctx)
-        if result.killed_children and result.exit_code == 0:
-            ctx.warn(Warn.BACKGROUND_PROCESS_KILLED.saying(KILLED_CHILDREN))
+        if (warning := result.background_warning) and _is_accepted(result, ctx):
+            ctx.warn(warning)
 
 
 class ShellModule(CommandModule):

@@ -27,7 +27,7 @@ import msgspec
 
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import TaskContext
-from preflight.interfaces.target import DEFAULT_KEEP_BYTES, KILLED_CHILDREN, NO_SHELL
+from preflight.interfaces.target import DEFAULT_KEEP_BYTES, NO_SHELL
 from preflight.parsing.text_file import UNEXPANDED
 from preflight.plugins import cleanup, timeouts
 from preflight.plugins.activity import OPERATIONS, Activity
@@ -79,7 +79,6 @@ from preflight.plugins.rpc.peer import Peer
 from preflight.plugins.rpc.state import describe_too_large
 from preflight.scripting.failed_output import lines_with_secret_parts
 from preflight.scripting.user_session import in_session
-from preflight.warnings import Warn
 
 T = TypeVar("T")
 
@@ -389,8 +388,8 @@ class OperationServer:
                 completed = await run_streamed(script, ctx, keep_bytes)
             else:
                 completed = await ctx.exec(script, keep_bytes=keep_bytes)
-        if completed.killed_children and completed.exit_code == 0:
-            ctx.warn(Warn.BACKGROUND_PROCESS_KILLED.saying(KILLED_CHILDREN))
+        if completed.exit_code == 0 and (warning := completed.background_warning):
+            ctx.warn(warning)
         if completed.exit_code != 0 and self._hide is not None:
             for line in lines_with_secret_parts(completed, ctx.mask):  # the plugin may quote it
                 self._hide(line)

@@ -93,9 +93,7 @@ def launch_script(shebang: Shebang, script: str, args: Sequence[str]) -> tuple[s
     needed = shlex.quote(shebang.program if is_on_path else command[0])
     test = f"command -v -- {needed} >/dev/null 2>&1 || {{ echo '{NO_PROGRAM}' >&2; exit 127; }}\n"
     run = _RUN.format(size=len(data), command=shlex.join(command), args=shlex.join(args))
-    # The target looks for this word in the commands, to decide which processes may keep running.
-    mention = "# nohup \n" if re.search(r"\bnohup\s", script) else ""
-    return mention + test + run, data
+    return test + run, data
 
 
 def _base_name(path: str) -> str:

@@ -27,6 +27,7 @@ from preflight.system.pipe_reader import PipeReader
 from preflight.system.processes import KILL_S, TERM_S, Process, StopReport
 from preflight.targets.local import guard
 from preflight.targets.local.pipes import PipeWriter
+from preflight.targets.posix.background import END_BACKGROUND, FIRST_SIGNAL_CODE
 from preflight.targets.posix.kill import (
     MARK,
     STANDALONE_FUNCTIONS,
@@ -35,7 +36,6 @@ from preflight.targets.posix.kill import (
     new_operation_id,
     strongest_signal,
 )
-from preflight.targets.posix.nohup import FIRST_SIGNAL_CODE, KEEP_NOHUP, nohup_word
 from preflight.targets.posix.shell import RUN, assignment, boot_text, new_token, operation_text
 from preflight.targets.posix.sudo import SudoAuthLock, SudoHandshake, sudo_missing
 from preflight.targets.posix.work_shell import WorkShell, ignore
@@ -75,7 +75,7 @@ async def run_script(
     on_stdout: Callable[[bytes], None] = ignore,
     on_stderr: Callable[[bytes], None] = ignore,
     on_kill: OnKill | None = None,
-    on_children_killed: Callable[[], None] = ignore,
+    on_children_killed: Callable[[set[str]], None] = ignore,
 ) -> int:
     """Run a script in a new shell and return its exit code. Cancellation kills all it started."""
     op = new_operation_id()
@@ -191,7 +191,6 @@ class _ShellProcess:
     ) -> None:
         self._become = become
         self._op = env.get(MARK, "")
-        self._nohup_word = nohup_word(script)
         self._keeps_group = False
         sudo = self._sudo = SudoHandshake(become, on_stderr) if become else None
         self._preamble = b""
@@ -234,32 +233,31 @@ class _ShellProcess:
             self.stdin.write(self._preamble)
 
     async def communicate(
-        self, stdin: Iterable[bytes], on_children_killed: Callable[[], None] = ignore
+        self, stdin: Iterable[bytes], on_children_killed: Callable[[set[str]], None] = ignore
     ) -> None:
-        """Send ``stdin``, wait for the script to exit, and kill what ``nohup`` does not keep."""
+        """Send ``stdin``, wait for the script to exit, and kill what still holds its output."""
         await self.authenticate()
         self.stdin.finish(stdin)
         await self.process.wait_exit()
         has_children = not await self.process.wait_group_exit(_DETACH_S)
-        if has_children and self._op and (result := await self._keep_nohup()):
-            if result == "killed":
-                on_children_killed()
+        if has_children and self._op and (letter := await self._end_background()):
+            on_children_killed({letter})
             await self.drain()
             self._keeps_group = True
             return
         self.process.kill_group()
         if has_children and await self.process.wait_group_exit(_DETACH_S):  # sudo's may survive
-            on_children_killed()
+            on_children_killed({"K"})
         await self.drain()
 
-    async def _keep_nohup(self) -> str:
-        """Return what ``pf_keep_nohup`` prints for the group of a script that has exited."""
+    async def _end_background(self) -> str:
+        """Return what ``pf_end_background`` prints for the group of a script that has exited."""
         if _was_signalled(self.process.pid):
             return ""
         outputs = self.process.stdout_fd, self.process.stderr_fd
         links = [f"pipe:[{os.fstat(fd).st_ino}]" for fd in outputs]
-        arguments = shlex.join([str(self.process.pid), self._nohup_word, *links])
-        script = f"{KEEP_NOHUP}pf_keep_nohup {arguments}"
+        arguments = shlex.join([str(self.process.pid), *links])
+        script = f"{END_BACKGROUND}pf_end_background {arguments}"
         return (await _run_kill_script(script, self._become, _KILL_SCRIPT_S)).strip()
 
     async def drain(self) -> None:

@@ -15,9 +15,9 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from preflight.errors import Reason, TargetError
 from preflight.scripting.posix import compact
+from preflight.targets.posix.background import END_BACKGROUND
 from preflight.targets.posix.kill import MARK
 from preflight.targets.posix.lease import CLOCK
-from preflight.targets.posix.nohup import KEEP_NOHUP, nohup_word
 
 MAX_INLINE_BYTES = 64 * 1024
 """The largest file that is sent with its script, in one round trip."""
@@ -32,8 +32,8 @@ RUN = "PREFLIGHT_RUN"
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
 
 # Each script leads its own session. A child of a shell without job control is not a group leader,
-# so setsid does not fork and the exit code is the script's. When the script ends, the rest of its
-# group is killed, unless nohup keeps it; pf_end accepts only the pid of a new child.
+# so setsid does not fork and the exit code is the script's. When the script ends, what still
+# holds its output is killed. pf_end accepts only the pid of a new child.
 _BOOT = compact(r"""
 if command -v setsid >/dev/null 2>&1; then pf_setsid=setsid
 elif command -v perl >/dev/null 2>&1; then pf_setsid='perl -MPOSIX=setsid -e setsid;exec@ARGV'
@@ -71,7 +71,7 @@ pf_wait() {
   pf_last=$2
   printf '\036%s P %s\n' "$1" "$2 $pf_now"
   { wait "$2"; pf_code=$?; } 2>/dev/null
-  [ "$3" = short ] || pf_kill_group "$2" "$3"
+  [ "$3" = short ] || pf_kill_group "$2"
 }
 # Unless a signal ended the script, wait for daemons to leave the group. BusyBox's kill rejects --.
 pf_kill_group() {
@@ -81,10 +81,8 @@ pf_kill_group() {
   done
   if [ "$pf_code" -lt 128 ] && kill -0 "-$1" 2>/dev/null; then
     pf_out=$(readlink /proc/$$/fd/1 2>/dev/null) pf_err=$(readlink /proc/$$/fd/2 2>/dev/null)
-    case $(pf_keep_nohup "$1" "$2" "$pf_out" "$pf_err") in
-      kept) return ;;
-      killed) pf_killed=' K'; return ;;
-    esac
+    pf_lost=$(pf_end_background "$1" "$pf_out" "$pf_err")
+    [ -z "$pf_lost" ] || { pf_killed=" $pf_lost"; return; }
   fi
   kill -KILL "-$1" 2>/dev/null && pf_killed=' K'
 }
@@ -140,7 +138,7 @@ def boot_text(token: str, script: str = "") -> bytes:
     run = f"( {script}\n) </dev/null 2>/dev/null\n" if script else ""
     begin = f"pf_read_clock; printf '\\036{token} S %s\\n' \"$pf_now\"\n"
     ready = f"printf '\\036{token} W %s\\n' \"$$$pf_printf\"; printf '\\036{token}\\n' >&2\n"
-    return (CLOCK + KEEP_NOHUP + _BOOT + begin + run + ready).encode()
+    return (CLOCK + END_BACKGROUND + _BOOT + begin + run + ready).encode()
 
 
 def cleanup_text(paths: Iterable[str]) -> bytes:
@@ -169,10 +167,10 @@ def operation_text(
 ) -> bytes:
     """Return one complete command, including stdin, that runs ``script`` in a work shell.
 
-    Stdout carries the marker ``P pid clock``, the output, and ``E code``, followed by ``K`` if
-    children were killed; stderr ends with an empty marker. A ``short`` script runs in a subshell
-    without its own process group, which halves the cost. Raises :class:`TargetError` for an invalid
-    variable.
+    Stdout carries the marker ``P pid clock``, the output, and ``E code``, followed by the letter of
+    ``pf_end_background`` if children were left; stderr ends with an empty marker. A ``short``
+    script runs in a subshell without its own process group, which halves the cost. Raises
+    :class:`TargetError` for an invalid variable.
 
     If the command arrives after ``deadline``, the shell only prints the marker ``L clock``. It can
     then be started with :func:`start_text`.
@@ -203,8 +201,6 @@ def operation_text(
         variables.append(assignment(RUN, script_file or script))
         body = "$pf_run_file" if script_file else "$pf_run_text"
         text = b" ".join(variables) + f' $pf_setsid sh -c "{body}"'.encode()
-        if word := nohup_word(script):
-            end += f" {word}"
     if codes_after_data:
         # A background command gets /dev/null as its input before its own redirections apply.
         text = b"{ " + text + b" <&3 3<&-"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack, closing
 from functools import partial
@@ -173,7 +172,7 @@ class PosixSession:
     ) -> ExecResult:
         """Run ``script`` with ``sh``; see :meth:`Machine.exec`."""
         pool, files = await self._pool(become), await self._files_for(become)
-        killed = asyncio.Event()
+        killed: set[str] = set()  # the letters of pf_end_background
         async with AsyncExitStack() as stack:
             script_file = stdin_file = ""
             if len(source := script.encode("utf-8", "surrogateescape")) > MAX_SCRIPT_BYTES:
@@ -185,14 +184,15 @@ class PosixSession:
             out = stack.enter_context(closing(LiveLines("out", on_line, keep_bytes)))
             async with pool.borrow() as shell:
                 code = await shell.run(
-                    command, out.feed, err.feed, on_kill, killed.set, next_checks=next_checks
+                    command, out.feed, err.feed, on_kill, killed.update, next_checks=next_checks
                 )
         return ExecResult(
             stdout=out.captured,
             stderr=err.captured,
             exit_code=code,
             truncated=out.truncated or err.truncated,
-            killed_children=killed.is_set(),
+            killed_children="K" in killed,
+            killed_waiting_shell="W" in killed,
         )
 
     async def put_file(

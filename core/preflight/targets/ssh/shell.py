@@ -243,7 +243,7 @@ class RemoteShell:
         on_stdout: Callable[[bytes], None],
         on_stderr: Callable[[bytes], None],
         on_kill: OnKill | None = None,
-        on_children_killed: Callable[[], None] | None = None,
+        on_children_killed: Callable[[set[str]], None] | None = None,
         feeder: ShellFeeder | None = None,
         next_checks: NextChecks | None = None,
     ) -> int:
@@ -268,8 +268,8 @@ class RemoteShell:
         operation = request.operation
         if operation.code is None:  # the inquiry takes seconds, and needs no work shell
             raise await self._lost_command_error(request)
-        if operation.killed_children and on_children_killed is not None:
-            on_children_killed()
+        if operation.killed and on_children_killed is not None:
+            on_children_killed(operation.killed)
         return operation.code
 
     async def run_cleanup(self, command: Command, *, within_s: float) -> Operation | None:

@@ -234,9 +234,9 @@ async def test_unless_guards_a_script(bench: Workbench) -> None:
 async def test_warns_when_a_background_child_is_killed(bench: Workbench) -> None:
     await bench.apply("shell", script="true & wait")
     assert bench.lines == []
-    await bench.apply("shell", script="sleep 100 >/dev/null 2>&1 &")
+    await bench.apply("shell", script="nohup sleep 100 &")
     [(_, warning)] = bench.lines
-    assert warning.endswith("nohup PROGRAM >/dev/null 2>&1 &")
+    assert "PROGRAM >LOG 2>&1 &" in warning
 
 
 async def test_advice_for_a_home_suits_a_become_user(bench: Workbench) -> None:
