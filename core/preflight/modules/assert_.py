@@ -38,6 +38,7 @@ from preflight.templating.template import evaluate_condition
 from preflight.warnings import Warn
 
 _COMPARISON = re.compile(r"^[\w.]+ (?:[=!<>]=|[<>]|is (?:not )?defined$)")
+_COMMAND_OUTPUT = re.compile(r"\.std(out|err)")  # it may be any text, such as "python >= 3.9"
 
 
 class AssertParams(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -77,7 +78,8 @@ class AssertModule:
                 ctx.warn(
                     Warn.CONDITION_NOT_EVALUATED.saying(
                         f"{condition} is a string, which is not evaluated: "
-                        "list the conditions here, or compare the string with ''"
+                        "list the conditions here, or compare the string with ''",
+                        is_advisory=bool(_COMMAND_OUTPUT.search(condition)),
                     )
                 )
             # The value may come from the target, so it is tested as data.

@@ -107,6 +107,14 @@ HANDLER = {"on_change": ["first"]}
             {"reboot": {}, **HANDLER},
             {"service": {"name": "player", "state": "running"}, **HANDLER},
         ),
+        *(
+            (
+                "on_change_without_restart",
+                {"reboot": {}, **HANDLER},
+                {"reboot": {"condition": condition}, **HANDLER},
+            )
+            for condition in ("always", "if_needed")
+        ),
     ],
 )
 def test_mistake_in_a_system_task_is_refused_before_the_run(tmp_path, name, wrong, right):
