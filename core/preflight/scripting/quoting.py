@@ -44,7 +44,7 @@ def survives(text: str, place: Place, *, powershell: bool) -> bool:
 def occurrences(text: str, script: str, *, powershell: bool) -> Iterator[tuple[int, Place]]:
     """Yield where each occurrence of ``text`` starts."""
     if starts := [found.start() for found in re.finditer(re.escape(text), script)]:
-        places = _places(script, powershell=powershell)
+        places = places_of(script, powershell=powershell)
         for start in starts:
             yield start, places[start]
 
@@ -52,7 +52,7 @@ def occurrences(text: str, script: str, *, powershell: bool) -> Iterator[tuple[i
 _QUOTES: dict[str, Place] = {"'": "single", '"': "double"}
 
 
-def _places(script: str, *, powershell: bool) -> list[Place]:
+def places_of(script: str, *, powershell: bool) -> list[Place]:
     """Return the place of each character. An opening quote is still outside its quotes."""
     places: list[Place] = []
     opened: list[str] = []  # the quotes, parentheses and backticks that have yet to be closed

@@ -26,6 +26,7 @@ from preflight.templating.values import plain
 _START, _END = "\ue001", "\ue002"
 _MARK = re.compile(f"{_START}([^{_END}]*){_END}")
 _SLASHES = re.compile(r"[\\/]+")
+_LAYOUT = re.compile(r"[\s'/\\]+")
 _BLANK_PART = re.compile(rf"(?:^|[\\/])(?:{_MARK.pattern})+(?![^\\/])")
 
 
@@ -47,6 +48,30 @@ def blank_part(template: str, path: str, scope: Scope) -> str | None:
         if is_same_path and (found := _BLANK_PART.search(marked)):
             return found[1]
     return None
+
+
+def marked_text(template: str, text: str, scope: Scope) -> str:
+    """Return ``text``, the rendered ``template``, with marks, even if it is only a placeholder."""
+    with suppress(PreflightError):
+        marked = str(with_marks(template + "/", scope)).removesuffix("/")
+        # The filter quote may add quotes for a mark.
+        if _LAYOUT.sub("", without_marks(marked)) == _LAYOUT.sub("", text):
+            return marked
+    return text
+
+
+def blank_names(marked: str) -> list[str]:
+    """Return the names of all blank values in a text."""
+    return _MARK.findall(marked)
+
+
+def blank_parts(marked: str) -> list[str]:
+    """Return the names of the blank values that are whole parts of a path."""
+    return _BLANK_PART.findall(marked)
+
+
+def without_marks(marked: str) -> str:
+    return _MARK.sub("", marked)
 
 
 class _MarkingRenderer(Renderer):
@@ -91,6 +116,9 @@ def _marking(node: nodes.Expr) -> nodes.Expr:
             return node
         case nodes.Filter(name="default" | "d", args=[nodes.Const(value=""), *_] | []):
             return node  # the author means this part to be optional
+        case nodes.Filter(name="quote", node=nodes.Expr() as quoted):
+            node.node = _marking(quoted)
+            return node
         case _:
             mark = nodes.Const(_START + _name_of(node) + _END)
             marking = nodes.Filter(node, "_if_blank", [mark], [], None, None)
@@ -102,4 +130,4 @@ def _marking(node: nodes.Expr) -> nodes.Expr:
 def _name_of(node: nodes.Expr) -> str:
     while isinstance(node, nodes.Filter) and node.node:
         node = node.node
-    return _SLASHES.sub(" ", ".".join(lookup_path(node))).removeprefix("vars.")
+    return re.sub(r"[^\w.-]", "_", ".".join(lookup_path(node))).removeprefix("vars.")

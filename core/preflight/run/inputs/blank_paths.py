@@ -11,9 +11,38 @@ from msgspec.structs import replace
 
 from preflight.errors import PreflightError, Reason
 from preflight.interfaces.module import Args
-from preflight.project.playbook.model import TaskSpec
+from preflight.parsing.nested import as_dict, as_list
+from preflight.project.playbook.model import TaskSpec, is_builtin_action
 from preflight.run.inputs.loop_items import loop_values
 from preflight.templating.scope import Scope, has_template
+from preflight.warnings import NamedWarning, Warn
+
+_FIX = "give it a value, or end the placeholder in | default('') if it is optional"
+
+
+def is_templated_command(spec: TaskSpec) -> bool:
+    """Return whether a task is a user's command with placeholders."""
+    is_command = spec.module in ("shell", "powershell")
+    return is_command and has_template(spec.params) and not is_builtin_action(spec.file.parent)
+
+
+def _marked(template: object, value: object, scope: Scope) -> object:
+    """Return ``value``, the rendered ``template``, with marks in its strings."""
+    from preflight.templating.blank_parts import marked_text, with_marks
+
+    if not has_template(template):
+        return value
+    if isinstance(template, dict):
+        values = as_dict(value)
+        return {k: _marked(as_dict(template).get(k), each, scope) for k, each in values.items()}
+    if isinstance(template, list):
+        pairs = zip(as_list(template), as_list(value), strict=False)
+        return [_marked(written, each, scope) for written, each in pairs]
+    if value is None or isinstance(value, str):
+        return marked_text(str(template), value or "", scope)
+    with suppress(PreflightError):  # one placeholder has given a whole list or map
+        return with_marks(template, scope)
+    return value
 
 
 class BlankPaths:
@@ -34,9 +63,22 @@ class BlankPaths:
             name = blank_part(str(template), path, self._item_scope(index))
             if name is not None:
                 problem = f"{name or 'a placeholder'} is blank, so {param} is {path}"
-                fix = "give it a value, or end the placeholder in | default('') if it is optional"
-                message = f"{problem}, and the task would delete the wrong files: {fix}"
+                message = f"{problem}, and the task would delete the wrong files: {_FIX}"
                 raise PreflightError(Reason.TEMPLATE_ERROR, message)
+
+    def in_command(self, index: int, args: Args, *, is_windows: bool) -> NamedWarning | None:
+        """Return the warning if an item of ``shell`` or ``powershell`` has such a path."""
+        from preflight.run.inputs.blank_commands import blank_path_in  # it imports Jinja
+
+        scope = self._item_scope(index)
+        marked = {name: _marked(self._spec.params.get(name), args[name], scope) for name in args}
+        if marked == args:
+            return None
+        found = blank_path_in(marked, powershell=is_windows or self._spec.module == "powershell")
+        if found is None:
+            return None
+        problem = f"{found.name or 'a placeholder'} is blank in a path for {found.program}"
+        return Warn.BLANK_PATH.saying(f"{problem}, which would harm the wrong files: {_FIX}")
 
     def _item_scope(self, index: int) -> Scope:
         if index >= len(self._items):

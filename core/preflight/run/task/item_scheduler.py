@@ -83,6 +83,7 @@ class ItemScheduler:
         self._order = EffectIndex[int]()
         self._effects_of = effects_of
         self._checked: dict[int, CheckedItem] = {}
+        self._guarded: set[int] = set()
         self._kept_states = 0
         self.started: set[int] = set()  # the items whose apply may have begun
         self.written_paths: list[str] = []  # by the items that need a change
@@ -108,6 +109,18 @@ class ItemScheduler:
         for window in self._windows(to_apply, report):
             await self._apply_each(window, apply_item)
 
+    def _guard_command(self, index: int, args: dict[str, object]) -> None:
+        """Raise if the item's command has a blank part in a path. A mere warning is given once."""
+        if index in self._guarded:
+            return
+        is_windows = self._ctx.target.info.runtime_kind == "windows-powershell"
+        if warning := self._items.blank_path_in_command(index, args, is_windows=is_windows):
+            ctx = self.context_for(index)
+            ctx.warn(warning)
+            if error := ctx.run.warning_gate.item_error(ctx.target.name, ctx.task, ctx.item_index):
+                raise error
+        self._guarded.add(index)
+
     def _windows(self, indexes: Iterable[int], report: OnItemResult) -> Iterator[list[Item]]:
         """Yield the rendered items in groups. Report those that are disabled or fail to render."""
         window: list[Item] = []
@@ -119,6 +132,7 @@ class ItemScheduler:
                     continue
                 args = self._items.args(index)
                 self._items.expect_whole_paths(index, args, self._effects_of(args).deleting_paths)
+                self._guard_command(index, args)
             except PreflightError as exc:
                 report(ItemResult(index=index, failure=exc))
                 continue

@@ -1,0 +1,3 @@
+tasks:
+  - name: Clear the room's videos
+    shell: {script: "rm -rf /srv/media/{{ folder }}/*"}

@@ -1,0 +1,110 @@
+"""A blank variable in a path that a command deletes."""
+
+import json
+
+import pytest
+
+from preflight.run.inputs.blank_commands import blank_path_in
+from preflight.run.inputs.blank_paths import _marked
+from preflight.templating.scope import Scope
+from preflight.templating.template import render
+from tests.support.command import preflight
+
+CLEAR = "rm -rf /m/{{ room }}/*"
+
+
+def blank_name(params, room, *, powershell=False):
+    scope = Scope(vars={"room": room, "other": "", "path": "/m/{{ room }}"})
+    params = {"script": params} if isinstance(params, str) else params
+    marked = _marked(params, render(params, scope), scope)
+    found = blank_path_in(marked, powershell=powershell)
+    return found and found.name
+
+
+@pytest.mark.parametrize("room", [None, ""])
+@pytest.mark.parametrize(
+    "params",
+    [
+        CLEAR,
+        "rm -rf {{ room }}/*",
+        'date\nsudo -u a /bin/rm -r \\\n  "{{ path }}"\n',
+        "rm -rf /m/{{ room | quote }}",
+        "rm -rf {{ path | quote }}/*",
+        'rm -rf "$(pwd)/{{ room }}"',
+        "if [ -d /m/{{ room }} ]; then " + CLEAR + "; fi",
+        '[ -n "{{ other }}" ] || echo "{{ room }}"; ' + CLEAR,
+        'dir={{ room }}; rm -rf "/m/${dir}"',
+        "cd /m/{{ room }} && rm -rf *",
+        "chown -R a:a /m/{{ room }}",
+        "find /m/{{ room }} -mtime +3 -delete",
+        "find /m/{{ room }} -print0 | xargs -0 rm",
+        "rsync -a --delete /new/ /m/{{ room }}/",
+        {"cmd": "rm", "args": ["-rf", "{{ path }}"]},
+        {"cmd": "sh", "args": ["-c", CLEAR]},
+        {"script": "rm -rf ./*", "working_dir": "{{ path }}"},
+        {"script": 'rm -rf "/m/$ROOM"', "env": {"ROOM": "{{ room }}"}},
+        {"script": 'rm -rf "/m/$1"', "args": ["{{ room }}"]},
+    ],
+)
+def test_finds_the_blank_value(params, room):
+    assert blank_name(params, room) == "room"
+    assert blank_name(params, "lobby") is None
+
+
+@pytest.mark.parametrize(
+    "params",
+    [
+        '[ -n "{{ room }}" ] && ' + CLEAR,
+        "test -z {{ room | quote }} && exit\n" + CLEAR,
+        'dir="{{ room }}"\nif [ "x$dir" != x ]; then rm -rf "/m/$dir"; fi',
+        'dir="{{ room }}"; : "${dir:?}"; rm -rf "/m/$dir"',
+        "{% if room %}" + CLEAR + "{% endif %}\ndate",
+        "rm -rf /m/{{ room | default('') }}/*",
+        "rm -rf /m/{{ room | default('') | quote }}/*",
+        "rm -f /m/a{{ room }} {{ room }}",
+        "sed 's/old/{{ room }}/' a; curl http://host/{{ room }}; rm /a",
+        "cp x {{ room }}/usr/bin; chmod 755 {{ room }}/usr/bin/x",
+        "find /m -path '*/{{ room }}/*' -delete",
+        "cd /m/{{ room }}; rm /tmp/a $HOME/a",
+        "cd /m/{{ room }}; chown -R kiosk /srv; find /tmp -name a -delete",
+        "# " + CLEAR + "\necho '" + CLEAR + "'\ncat <<EOF\n" + CLEAR + "\nEOF",
+        "#!/usr/bin/env python3\n" + CLEAR,
+        {"script": CLEAR, "unless": ["test", "-z", "{{ room }}"]},
+    ],
+)
+def test_allows_a_correct_command(params):
+    assert blank_name(params, "") is None
+
+
+@pytest.mark.parametrize(
+    ("script", "name"),
+    [
+        (r'Remove-Item -Recurse "C:\m\{{ room }}\*"', "room"),
+        (r'$dir = "C:\m\{{ room }}"; if (Test-Path $dir) { rmdir $dir }', "room"),
+        (r"Get-ChildItem C:\m\{{ room }} | Remove-Item", "room"),
+        (r"cmd /c rd /s /q C:\m\{{ room }}", "room"),
+        (r"if ('{{ room }}') { Remove-Item C:\m\{{ room }} }", None),
+        (r"$r = '{{ room }}'; if (-not $r) { exit }; Remove-Item C:\m\$r", None),
+        (r"Copy-Item a C:\m\{{ room }}", None),
+    ],
+)
+def test_reads_powershell(script, name):
+    assert blank_name(script, "", powershell=True) == name
+
+
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize("ignored", [[], ["blank_path"]])
+def test_item_of_a_loop_is_refused_unless_the_task_allows_it(tmp_path, ignored):
+    (video := tmp_path / "m/shop/a.mp4").parent.mkdir(parents=True)
+    video.touch()
+    task = {
+        "shell": {"script": f"rm -rf {tmp_path}/m/{{{{ item }}}}/*"},
+        "for_each": ["lobby", "{{ facts.hostname[:0] }}"],
+        "ignore_warnings": ignored,
+    }
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    (tmp_path / "site.yml").write_text(json.dumps({"tasks": [task]}))
+    for command in ("check", "apply"):
+        outcome = preflight(tmp_path, command, "site.yml")
+        assert ("item is blank" in outcome.out + outcome.err) == (not ignored)
+    assert (outcome.code, video.exists()) == ((0, False) if ignored else (1, True))
