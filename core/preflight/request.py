@@ -90,11 +90,14 @@ class Request(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     retry: Retry | None = None
     review: Review | None = None
     rollout: RolloutOptions = RolloutOptions()
+    stdin: bytes | None = None  # of `exec --stdin`; a stored request has it empty
 
 
 def save_request(request: Request, run_folder: Path) -> None:
     """Save a request in its run's folder. On failure the run continues but cannot be retried."""
     stored = msgspec.structs.replace(request, folder=request.folder or Path.cwd())
+    if request.stdin:
+        stored = msgspec.structs.replace(stored, stdin=b"")
     # JSON cannot represent a path that is not valid Unicode.
     with contextlib.suppress(OSError, UnicodeEncodeError):
         atomic_write(run_folder / REQUEST_NAME, _encode(stored))
@@ -194,6 +197,9 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
     request = load_request(run.folder)
     if run.is_script and _is_erased((request.folder or run.folder) / request.playbook):
         problem = "its command contained a secret, and was not kept: enter it again"
+        raise ConfigError(f"run {run.run_id} can't be retried: {problem}")
+    if request.stdin is not None:
+        problem = "its standard input was not kept: pipe it into exec --stdin again"
         raise ConfigError(f"run {run.run_id} can't be retried: {problem}")
     selected: Sequence[str] = list(paths) or [""]
     with run.record.open("rb") as lines:

@@ -9,15 +9,21 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from uuid import uuid4
 
+from preflight.errors import ConfigError
 from preflight.events import Event, RunStarted, TargetFinished
 from preflight.events.warning_gate import warning_event
 from preflight.project.inventory.loader import find_project, select
-from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE, ad_hoc_playbook, implies_windows
+from preflight.project.playbook.ad_hoc import (
+    NO_INPUT_ON_WINDOWS,
+    PASSWORD_VARIABLE,
+    ad_hoc_playbook,
+    implies_windows,
+    sh_script,
+)
 from preflight.records.run_folders import command_names, commands_folder, list_runs
 from preflight.system.atomic import atomic_write
 from preflight.system.paths import ensure_private_directory
-from preflight.system.terminal import stdin_has_data
-from preflight.warnings import Warn
+from preflight_tui.command.shared import piped_input
 from preflight_tui.command.shared.credentials.secret_vars import sources
 from preflight_tui.command.shared.flags import (
     COMMAND_WITHOUT_DASHES,
@@ -29,10 +35,6 @@ from preflight_tui.command.shared.flags import (
 if TYPE_CHECKING:
     from preflight.engine.lifecycle import Engine
 
-_UNREAD_STDIN = (
-    "standard input is not passed to the command, which reads nothing: send data with a 'file' "
-    "task, or add </dev/null if it is not meant for the command"
-)
 _KEEP_UNUSED_S = 3600  # a concurrent command may not have started its run yet
 
 
@@ -59,6 +61,11 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="run as this account, with its display, sound and services; not on Windows",
         lifts_safeguard=True,
     )
+    parser.add_argument(
+        "--stdin",
+        action="store_true",
+        help="send standard input to the command on every target; not on Windows",
+    )
     add_secret_variable_flag(parser)
     add_run_flags(parser)
     parser.set_defaults(shows_output=True)
@@ -80,15 +87,27 @@ def run(args: Namespace) -> int:
 
     project = find_project(Path.cwd())
     is_windows = {implies_windows(host.transport) for host in select(project, args.target)}
+    if args.stdin and True in is_windows:
+        raise ConfigError(NO_INPUT_ON_WINDOWS)
+    stdin = piped_input.read_input() if args.stdin else None
     text = ad_hoc_playbook(
-        args.command, is_windows, become=args.become, user=args.become_user or ""
+        args.command,
+        is_windows,
+        become=args.become,
+        user=args.become_user or "",
+        has_input=args.stdin,
     )
     request = Request(
         playbook=save_playbook(project.folder, text),
         targets=args.target,
         secret_vars=sources(args.secret_var),
+        stdin=stdin,
     )
-    return run_request(request, args, observer=_watch_stdin)
+    if args.stdin:
+        return run_request(request, args)
+    refusals = list(piped_input.refusals(sh_script(args.command)))
+    observer = None if refusals else _watch_stdin
+    return run_request(request, args, observer=observer, warnings=refusals)
 
 
 def save_playbook(project: Path, text: str) -> Path:
@@ -101,15 +120,14 @@ def save_playbook(project: Path, text: str) -> Path:
 
 
 def _watch_stdin(engine: Engine) -> None:
-    """Warn about input on stdin, which a slow producer may write only during the run.
-
-    It is not forwarded, because that would drain the input of a ``while read`` loop around us.
-    """
+    """Warn about input on stdin, which a slow producer may write only during the run."""
 
     def check(event: Event) -> None:
-        if isinstance(event, RunStarted | TargetFinished) and stdin_has_data():
+        if isinstance(event, RunStarted | TargetFinished) and (
+            warning := piped_input.unread_input()
+        ):
             engine.bus.remove_sink(check)
-            engine.bus.emit(warning_event(Warn.STDIN_NOT_READ.saying(_UNREAD_STDIN)))
+            engine.bus.emit(warning_event(warning))
 
     engine.add_sink(check)
 

@@ -503,6 +503,7 @@ class Engine:
             other_hosts={}
             if request.cluster
             else second_login_hosts(prepared.project, self._plans),
+            stdin=request.stdin or b"",
             estimates_uploads=request.dry_run and self._estimates_uploads,
             checkout_folder=None if request.bundle else prepared.project.folder,
         )

@@ -83,6 +83,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     checkout_folder: Path | None = None  # the project, unless this is a bundle
     warning_policy: WarningPolicy = WarningPolicy()
     other_hosts: Mapping[str, Host] = {}  # for second logins; a cluster gets none
+    stdin: bytes = b""
 
     def create_context(
         self,
@@ -132,7 +133,10 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             emit_lines=bus.emit_lines,
             hide=hide,
             run=RunEnvironment(
-                has_secrets=self.vault.has_secrets, warning_gate=bus.warnings, gallery=self.gallery
+                has_secrets=self.vault.has_secrets,
+                warning_gate=bus.warnings,
+                gallery=self.gallery,
+                stdin=self.stdin,
             ),
             secret=self.vault.value,
             secret_names=self.vault.names,

@@ -202,6 +202,7 @@ class RunEnvironment(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     on_picture: Callable[[bytes], None] | None = None  # set if a thumbnail PNG is wanted
     may_wake_screen: bool = True  # false in watch, and in a refresh that nobody asked for
     in_pass: bool = False  # of watch
+    stdin: bytes = b""  # for the one command of `exec --stdin`
     call_builtin: RunBuiltin = _no_builtins  # for plugins
 
 

@@ -413,7 +413,7 @@ class ShellModule(CommandModule):
 
     async def run(self, params: ShellParams, env: dict[str, str], ctx: TaskContext) -> ExecResult:
         """Run the command. If it cannot start, stderr ends with a marker for the cause."""
-        shebang, stdin = read_shebang(params.script or ""), b""
+        shebang, stdin = read_shebang(params.script or ""), ctx.run.stdin
         if shebang and not shebang.is_plain_sh:
             text, *args = _words(params)
             launch, stdin = launch_script(shebang, text, args)
@@ -634,7 +634,7 @@ def lint_command(task: TaskSpec, guard: str) -> Iterator[NamedWarning]:
         return
     for name, value in cast("dict[object, object]", env).items():
         own_name = re.escape(str(name))
-        if match := re.search(rf"\$(env:|\{{)?{own_name}\b\}}?|%{own_name}%", str(value)):
+        if match := re.search(rf"\$(env:|\{{)?{own_name}\b\}}?|%{own_name}%", _untemplated(value)):
             yield Warn.UNEXPANDED_VARIABLE.saying(
                 f"env: {match[0]} is not expanded in {name}: write {{{{ env.{name} }}}}"
             )

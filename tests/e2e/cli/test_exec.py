@@ -1,4 +1,7 @@
 import os
+import re
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -6,7 +9,7 @@ import yaml
 
 from preflight.project.playbook.ad_hoc import ad_hoc_playbook
 from preflight.records.run_folders import commands_folder, list_runs
-from tests.support.command import preflight
+from tests.support.command import environment, preflight
 from tests.support.secret_project import make_project
 
 
@@ -60,10 +63,48 @@ def test_powershell_keeps_parameter_names_bare_and_quotes_values():
     assert task["powershell"]["script"] == "& Get-Item -Path '-a.b' '$a’’s; b'''"
 
 
-@pytest.mark.parametrize("data", ["", "new\n"])
-def test_warns_about_data_on_stdin(project, data):
-    outcome = preflight(project, "exec", "-t", "a", "--", "cat", stdin=data)
-    assert (outcome.code, outcome.out.count("standard input is not passed")) == (0, len(data) > 0)
+@pytest.mark.parametrize(
+    ("line", "is_refused"),
+    [
+        ("true | preflight 'cat >file'", True),
+        ("cat preflight.yml | preflight 'sort >file'", True),
+        ("true | preflight 'sort >file'", False),
+        ("true | preflight 'cat >file' </dev/null", False),
+    ],
+)
+def test_input_that_would_be_lost_is_refused(project, line, is_refused):
+    (project / "file").write_text("old")
+    script = line.replace("preflight '", f"{Path(sys.executable).parent}/preflight exec -t a -- '")
+    done = subprocess.run(
+        ["sh", "-c", script], cwd=project, env=environment(project), capture_output=True, text=True
+    )
+    result = done.returncode, (project / "file").read_text()
+    assert result == ((2, "old") if is_refused else (0, ""))
+    for text in ("[stdin_not_read]", "--stdin", "</dev/null"):
+        assert (text in done.stderr) == is_refused
+
+
+def test_input_reaches_the_command_and_is_not_kept(project):
+    flags = "-t", "a", "--stdin", "--run-id", "first"
+    script = f"cat >{project}/file; false"
+    outcome = preflight(project, "exec", *flags, "--", script, stdin="Sommer2027x")
+    assert (outcome.code, (project / "file").read_text()) == (1, "Sommer2027x")
+    assert "preflight retry" not in outcome.out + outcome.err
+    for path in filter(Path.is_file, (project / ".preflight").rglob("*")):
+        assert not re.search(rb"Sommer2027x|U29tbWVyMjAyN3g", path.read_bytes())
+    retry = preflight(project, "retry", "first")
+    assert (retry.code, "exec --stdin again" in retry.err) == (2, True)
+    assert (project / "file").read_text() == "Sommer2027x"
+
+
+def test_input_is_refused_for_windows(project):
+    host = "{name: w, transport: winrm, address: 127.0.0.1, username: a, password: b}"
+    (project / "preflight.yml").write_text(f"inventory: {{hosts: [{host}]}}")
+    outcome = preflight(project, "exec", "-t", "w", "--stdin", "--", "more", stdin="new")
+    assert (outcome.code, "--stdin is not for Windows" in outcome.err) == (2, True)
+    _, over_ssh = yaml.safe_load(ad_hoc_playbook(["more"], {None}, has_input=True))["tasks"]
+    assert "powershell" not in over_ssh
+    assert "--stdin is not for Windows" in over_ssh["assert"]["fail_msg"]
 
 
 @pytest.mark.parametrize("secret", ["Sommer2027x", "Sommer{{2027x", "Sommer'2027x"])

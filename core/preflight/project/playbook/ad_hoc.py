@@ -23,6 +23,8 @@ BECOME = {"enabled": True, "password": f"{{{{ vars.{PASSWORD_VARIABLE} | default
 NOT_KEPT = b"# This command contained a secret, and was not kept.\n"
 """What replaces the playbook of such a command, once its run has loaded it."""
 
+NO_INPUT_ON_WINDOWS = "--stdin is not for Windows: send the data with a file task"
+
 _IS_WINDOWS = "facts.os.family == 'windows'"
 _NO_USER_ON_WINDOWS = "--become-user is not for Windows: use a task with become: {user, password}"
 _MAX_NAME_CHARS = 60
@@ -36,18 +38,23 @@ def implies_windows(transport: str) -> bool | None:
 
 
 def ad_hoc_playbook(
-    command: Sequence[str], is_windows: Set[bool | None], *, become: bool = False, user: str = ""
+    command: Sequence[str],
+    is_windows: Set[bool | None],
+    *,
+    become: bool = False,
+    user: str = "",
+    has_input: bool = False,
 ) -> str:
     """Return a playbook that runs ``command`` in each target's shell.
 
     One string is a script; several are a program and its literal arguments. ``is_windows`` holds
     the value for each target, with ``None`` where it is unknown. ``become`` means root, so it
     does not apply to Windows, where a remote administrator is elevated already. ``user`` is
-    another account to become, which fails there.
+    another account to become, which fails there, as does a command that ``has_input``.
     """
     import yaml  # deferred: the console rarely needs it
 
-    sh = command[0] if len(command) == 1 else shlex.join(command)
+    sh = sh_script(command)
     powershell = command[0] if len(command) == 1 else _powershell_call(command)
     name = _name(sh)
     posix: dict[str, object] = {
@@ -64,13 +71,20 @@ def ad_hoc_playbook(
     }
     if user:
         posix["become"] = {**BECOME, "user": as_literal(user)}
+    if user or has_input:
         del windows["powershell"]
-        windows["assert"] = {"that": False, "fail_msg": _NO_USER_ON_WINDOWS}
+        refusal = _NO_USER_ON_WINDOWS if user else NO_INPUT_ON_WINDOWS
+        windows["assert"] = {"that": False, "fail_msg": refusal}
     tasks: list[object] = [windows if is_windows == {True} else posix]
     if is_windows not in ({True}, {False}):
         tasks = [{**posix, "when": f"not ({_IS_WINDOWS})"}, {**windows, "when": _IS_WINDOWS}]
     dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
     return dump({"name": f"! {name}", "tasks": tasks}, sort_keys=False)
+
+
+def sh_script(command: Sequence[str]) -> str:
+    """Return a command as a script for ``sh``."""
+    return command[0] if len(command) == 1 else shlex.join(command)
 
 
 def script_of(playbook: bytes) -> str:

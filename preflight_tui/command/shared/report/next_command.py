@@ -183,7 +183,9 @@ def _nothing(_: _Run) -> None:
     return None
 
 
-def _repeat_command(run: _Run) -> Step:
+def _repeat_command(run: _Run) -> Step | None:
+    if run.invocation is not None and run.invocation.request.stdin is not None:
+        return None  # a retry would lack the input
     return Step("To repeat it where it did not succeed", typed(["retry", run.end.run_id]))
 
 

@@ -1,0 +1,41 @@
+"""Tell whether a script visibly reads its standard input."""
+
+from __future__ import annotations
+
+from preflight.scripting.commands import SHELLS, Command, commands_in, inner_script
+
+_PARTS_OF_GROUPS = {"{", "}", "while", "until", "for", "done", "if", "fi"}
+
+
+def stdin_reader(script: str) -> str:
+    """Return the program in an ``sh`` script that reads the script's input, or "" if in doubt."""
+    commands = commands_in(script)
+    has_patterns = any(command.call[0] == "case" for command in commands)  # they look like commands
+    if has_patterns or any(map(_feeds_other_commands, commands)):
+        return ""
+    return next(filter(None, map(_reader, commands)), "")
+
+
+def _feeds_other_commands(command: Command) -> bool:
+    """Return whether this redirects the input of a whole group, loop or shell."""
+    return command.has_input and (command.call == [""] or command.words[0] in _PARTS_OF_GROUPS)
+
+
+def _reader(command: Command) -> str:
+    if command.has_input:
+        return ""
+    program, *args = command.call
+    if inner := inner_script(command.call):
+        return stdin_reader(inner[0])
+    if {"--help", "--version"} & {*args}:
+        return ""
+    has_operand = any(not arg.startswith("-") for arg in args)
+    if program == "cat":
+        reads = command.has_output_file and not has_operand
+    elif program == "dd":
+        reads = not any(arg.startswith("if=") for arg in args)
+    elif program in SHELLS:
+        reads = not has_operand or args[0] == "-s"
+    else:
+        reads = program == "tee"
+    return program if reads else ""

@@ -1,0 +1,3 @@
+tasks:
+  - name: Settings
+    file: {dest: /etc/app.conf, content: "old\n"}
