@@ -13,7 +13,7 @@ def stdin_reader(script: str) -> str:
     has_patterns = any(command.call[0] == "case" for command in commands)  # they look like commands
     if has_patterns or any(map(_feeds_other_commands, commands)):
         return ""
-    return next(filter(None, map(_reader, commands)), "")
+    return next((program for command in commands if (program := _reader(command))), "")
 
 
 def _feeds_other_commands(command: Command) -> bool:

@@ -32,14 +32,13 @@ def _marked(template: object, value: object, scope: Scope) -> object:
 
     if not has_template(template):
         return value
-    if isinstance(template, dict):
-        values = as_dict(value)
-        return {k: _marked(as_dict(template).get(k), each, scope) for k, each in values.items()}
-    if isinstance(template, list):
+    if entries := as_dict(template):
+        return {key: _marked(entries.get(key), each, scope) for key, each in as_dict(value).items()}
+    if not isinstance(template, str):
         pairs = zip(as_list(template), as_list(value), strict=False)
         return [_marked(written, each, scope) for written, each in pairs]
     if value is None or isinstance(value, str):
-        return marked_text(str(template), value or "", scope)
+        return marked_text(template, value or "", scope)
     with suppress(PreflightError):  # one placeholder has given a whole list or map
         return with_marks(template, scope)
     return value
