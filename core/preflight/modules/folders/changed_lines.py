@@ -85,7 +85,7 @@ async def with_changed_lines(
         return list(changes)
     items, dest = found.goal.select(found.dest), found.dest
     files = {path: _Replaced(name, dest.entries[name], items[name]) for path, name in names.items()}
-    has_mode = found.permissions.mode is not None
+    has_mode = found.permissions.decides_reading
     new_texts, reasons = await run_in_thread(partial(_choose, files, source, has_mode, ctx))
     old_contents = await _fetch(dest.root, [files[path] for path in new_texts], ctx)
 
