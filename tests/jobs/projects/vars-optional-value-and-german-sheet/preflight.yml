@@ -1,0 +1,1 @@
+inventory: {hosts_file: machines.csv}

@@ -1,0 +1,1 @@
+db_host: db.example.org
