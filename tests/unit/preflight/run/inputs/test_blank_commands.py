@@ -108,3 +108,16 @@ def test_item_of_a_loop_is_refused_unless_the_task_allows_it(tmp_path, ignored):
         outcome = preflight(tmp_path, command, "site.yml")
         assert ("item is blank" in outcome.out + outcome.err) == (not ignored)
     assert (outcome.code, video.exists()) == ((0, False) if ignored else (1, True))
+
+
+@pytest.mark.tier("ci")
+@pytest.mark.parametrize(
+    ("keys", "flags", "code"),
+    [({}, [], 2), ({"when": "room"}, [], 0), ({"tags": ["clear"]}, ["--skip-tags", "clear"], 0)],
+)
+def test_known_blank_value_is_refused_before_the_run(tmp_path, keys, flags, code):
+    clear = {"shell": {"script": f"rm -rf {tmp_path}/m/{{{{ room }}}}/*"}, **keys}
+    playbook = {"vars": {"room": None}, "tasks": [{"debug": {"msg": "first"}}, clear]}
+    (tmp_path / "preflight.yml").write_text("inventory: {hosts: [{name: a, transport: local}]}")
+    (tmp_path / "site.yml").write_text(json.dumps(playbook))
+    assert preflight(tmp_path, "apply", "site.yml", *flags).code == code
