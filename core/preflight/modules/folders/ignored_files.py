@@ -42,7 +42,7 @@ from preflight.modules.folders.saving import SavedFolder
 from preflight.modules.folders.source_in_git import SourceInGit
 from preflight.modules.folders.undoing import (
     holds_back_files,
-    kept_remark,
+    keep_from_deletion,
     named,
     not_noted_warning,
     pronoun,
@@ -209,7 +209,7 @@ class IgnoredFiles:
                 cause = f"Git could not say ({problem}) whether it ignores such files"
             elif not kept.isdisjoint(doubtful):
                 cause = f"Git ignores such files, and another checkout may have applied {them}"
-            ctx.mention(kept_remark(kept, self._goal.path, cause))
+            kept = keep_from_deletion(kept, cause, self._goal, self._dest, ctx, stops=True)
         lost = [name for name in self._removable if not histories[name].is_single]
         if lost and await self._has_only_exceptions():
             ctx.warn(_last_files_warning(self._goal, lost))

@@ -1,10 +1,11 @@
 """Find a colleague's work that ``delete`` would undo in a folder that Git ignores as a whole.
 
-Such a source may hold films, or the output of a build, and nothing tells the two apart. So it is
-mirrored, except that ``undoing.py`` decides in two cases:
+Such a source may hold videos, or the output of a build. It is mirrored, except that ``undoing.py``
+decides in two cases:
 
 - A file would be deleted that only other checkouts have applied. A log that the player wrote, or a
-  file from before the note, was applied by nobody.
+  file from before the note, was applied by nobody. A source with an ``index.html`` at its top is
+  the build of a site, whose withdrawn pages must go, so only video, audio and subtitles count.
 - The source is untouched since its last apply, although another checkout has applied other content
   since. This needs ``delete``, because without it several checkouts may each fill a part of the
   folder.
@@ -21,7 +22,13 @@ from msgspec.structs import replace
 
 from preflight.interfaces.module import TaskContext
 from preflight.modules.folders.comparison import Comparison, find_differing
-from preflight.modules.folders.undoing import holds_back, is_forbidden, kept_remark, named, pronoun
+from preflight.modules.folders.undoing import (
+    holds_back,
+    is_forbidden,
+    keep_from_deletion,
+    named,
+    pronoun,
+)
 from preflight.notes.folders import (
     REMOVED,
     FolderNote,
@@ -34,12 +41,23 @@ from preflight.notes.folders import (
     write_folder_note,
 )
 from preflight.sources.sync_memory import SyncedFolder
+from preflight.system.patterns import lazy_pattern
 from preflight.transfers.deletion import is_content
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.goal import Goal
 from preflight.transfers.names import fold_name
 from preflight.transfers.tree import Tree
 from preflight.warnings import Warn
+
+_RECORDING = lazy_pattern(
+    r"""(?isx).*\.(
+    3g[2p]|asf|avi|dv|f4v|flv|h26[45]|hevc|m2ts|m2v|m3u8|m4s|m4v|mkv|mov|mp4|mpd|mpe?g|mts|mxf|ogv
+    |qt|ts|vob|webm|wmv
+    |aac|ac3|aif[cf]?|amr|caf|dts|eac3|flac|m4[ab]|midi?|mka|mp[23]|oga|ogg|opus|wav|weba|wma
+    |ass|dfxp|idx|lrc|sbv|scc|smi|srt|ssa|stl|sub|sup|ttml|vtt
+    )"""
+)
+"""Video, audio and subtitles, which people add to a site without building them."""
 
 
 class IgnoredFolder:
@@ -63,18 +81,25 @@ class IgnoredFolder:
 
     async def find_kept(self, goal: Goal, surplus: set[str], ctx: TaskContext) -> frozenset[str]:
         """Return the files to leave alone, and warn. ``delete`` would remove the ``surplus``."""
-        changes = await self._changes_if_untouched(goal, surplus, ctx)
-        if changes and await self.is_held_back(goal, ctx):
-            return frozenset(changes | surplus)  # half of an old build would fit nothing
-        if not (others := await self._of_others(surplus, ctx)):
+        others, withdrawn = await self._of_others(surplus, ctx), set[str]()
+        if is_site := "index.html" in self._source.entries:
+            withdrawn = {name for name in others if not _RECORDING.fullmatch(name)}
+            others -= withdrawn
+        if goal.delete and self._is_untouched:
+            deleted = withdrawn if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx) else surplus
+            differs = deleted or await find_differing(goal, self._dest, ctx)
+            if differs and await self.is_held_back(goal, ctx):
+                # Half of an old build would fit nothing.
+                return frozenset({*goal.select(self._dest), *self._dest.entries})
+        if not others:
             return frozenset()
         if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
+            purpose = "to delete such files" if is_site else "for a build's output"
             cause = (
-                f"another checkout has applied {pronoun(others)}; for a build's output, "
+                f"another checkout has applied {pronoun(others)}; {purpose}, "
                 f"see 'preflight help {Warn.OTHERS_FILES_DELETED}'"
             )
-            ctx.mention(kept_remark(others, goal.path, cause), stops=False)
-            return frozenset(others)
+            return keep_from_deletion(others, cause, goal, self._dest, ctx, stops=False)
         ctx.warn(
             Warn.OTHERS_FILES_DELETED.saying(
                 f"delete removes {named(others)} from {goal.path}, which only another checkout has "
@@ -83,17 +108,6 @@ class IgnoredFolder:
             )
         )
         return frozenset()
-
-    async def _changes_if_untouched(
-        self, goal: Goal, surplus: set[str], ctx: TaskContext
-    ) -> set[str]:
-        """Return what an untouched source would change."""
-        if not (goal.delete and self._is_untouched):
-            return set()
-        changes = set(await find_differing(goal, self._dest, ctx))
-        if not is_forbidden(Warn.OTHERS_FILES_DELETED, ctx):
-            changes |= surplus
-        return changes
 
     async def is_held_back(self, goal: Goal, ctx: TaskContext) -> bool:
         """Warn if a source that differs from the folder is stale. Return whether it must wait."""
@@ -106,10 +120,10 @@ class IgnoredFolder:
             self._is_left_alone = holds_back("sync", what, fix, ctx)
         return self._is_left_alone
 
-    async def _of_others(self, names: Collection[str], ctx: TaskContext) -> list[str]:
+    async def _of_others(self, names: Collection[str], ctx: TaskContext) -> set[str]:
         """Return those of the files that only other checkouts have applied."""
         if not (names and _notes_names(ctx)):
-            return []
+            return set()
         note = await self._read(ctx)
         own, others = (
             Keys.of(
@@ -127,11 +141,11 @@ class IgnoredFolder:
                 return name_key(name) in others
             return name_key(name) in others or history.checkout not in ("", self._checkout)
 
-        return [
+        return {
             name
             for name in names
             if self._key(name) not in own and is_foreign(fold_name(name, self._dest))
-        ]
+        }
 
     async def record(
         self, now: Comparison, ctx: TaskContext, *, has_changed: bool

@@ -11,6 +11,8 @@ from collections.abc import Collection
 
 from preflight.interfaces.module import TaskContext
 from preflight.system.listing import first_few
+from preflight.transfers.goal import Goal
+from preflight.transfers.tree import Tree, folders_above
 from preflight.warnings import NamedWarning, Warn
 
 
@@ -43,10 +45,28 @@ def pronoun(names: Collection[str]) -> str:
     return "them" if len(names) > 1 else "it"
 
 
-def kept_remark(names: Collection[str], folder: str, cause: str) -> NamedWarning:
-    return Warn.IGNORED_FILES_KEPT.saying(
-        f"delete leaves {named(names)} in {folder}, because {cause}"
-    )
+def keep_from_deletion(
+    names: Collection[str], cause: str, goal: Goal, dest: Tree, ctx: TaskContext, *, stops: bool
+) -> frozenset[str]:
+    """Report and return the surplus files that stay. One that is in the way is an error instead."""
+    items = goal.select(dest)
+    files = {name for name, item in items.items() if item.entry.kind != "directory"}
+    blocking = {name for name in names if name in items or files.intersection(folders_above(name))}
+    if blocking:
+        ctx.warn(
+            Warn.OTHERS_FILES_DELETED.saying(
+                f"{goal.origin} has a folder where {goal.path} has a file, or the reverse, so "
+                f"delete would remove {named(blocking)}, which may be another checkout's: "
+                f"use another name in {goal.origin}, or move {pronoun(blocking)} away on the target"
+            )
+        )
+    if kept := frozenset(names) - blocking:
+        remark = f"delete leaves {named(kept)} in {goal.path}, because {cause}"
+        ctx.mention(Warn.IGNORED_FILES_KEPT.saying(remark), stops=stops)
+        if ctx.transfers.estimates:
+            for name in sorted(kept):
+                ctx.report_progress(f"kept: {name}")
+    return kept
 
 
 def not_noted_warning(folder: str) -> NamedWarning:

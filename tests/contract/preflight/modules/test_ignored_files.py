@@ -665,7 +665,7 @@ async def test_strict_team_leaves_a_newer_build_whole(sync, bench, tmp_path, pla
     await sync(write_tree(anna, {"films/index.html": b"anna.js"}))
     await sync(write_tree(bob, {"films/index.html": b"bob.js"}))
     newer = read_tree(player)
-    assert ("anna.js" in newer) == (not ignored)
+    assert "anna.js" not in newer
     for _ in range(2):
         await sync(anna)
         assert read_tree(player) == newer
@@ -705,6 +705,55 @@ async def test_generated_histories_of_a_wholly_ignored_folder(sync, bench, tmp_p
                 applied_by = {film: by for film, by in applied_by.items() if film in left}
                 applied_by |= {film: {checkout, *applied_by.get(film, ())} for film in own}
             last[checkout] = own
+
+
+@pytest.mark.parametrize("page", ["index.html", "en/index.html"])
+async def test_build_of_a_site_keeps_only_the_recordings_of_others(sync, bench, tmp_path, page):
+    forbid(bench, *GUARDS)
+    recordings, rest = {"tour.MP4", "en/guide.mp3", "tour.de.vtt"}, {"offer.html", "mp4", "a.jpg"}
+    await sync(clone(tmp_path / "first", page, *recordings, *rest, ignore=b"films/"))
+    left = await sync(clone(tmp_path / "second", page, ignore=b"films/"))
+    assert left == {page, *recordings, *(() if page == "index.html" else rest)}
+
+
+async def test_stale_build_does_not_delete_a_colleagues_new_page(sync, bench, tmp_path):
+    events = forbid(bench, *GUARDS)
+    anna = clone(tmp_path / "anna", "index.html", "tour/en/a.html", ignore=b"films/")
+    bob = clone(tmp_path / "bob", "index.html", "tour/en/a.html", "new.html", ignore=b"films/")
+    await sync(anna)
+    await sync(bob)
+    assert "new.html" in await sync(anna)
+    assert [event.code for event in events] == ["older_version"]
+    await sync(clone(tmp_path / "ci", "index.html", "tour", ignore=b"films/"))
+    assert await sync(anna) == {"index.html", "tour"}
+
+
+@pytest.mark.parametrize(
+    ("ignore", "theirs", "mine"),
+    [(b"films/", "tour", "tour/a.mp4"), (BY_NAME, "tour/a.mp4", "tour")],
+)
+def test_kept_file_in_the_way_is_refused_before_any_change(tmp_path, player, ignore, theirs, mine):
+    anna, bob = team(tmp_path, player, ignore=ignore)
+    write_tree(bob.folder / "films", {theirs: b"the only copy"})
+    bob.apply()
+    before = read_tree(player)
+    write_tree(anna.folder / "films", {mine: b"new", "list": b"edited"})
+    refusal = " ".join(anna.apply(code=1).split())
+    assert "use another name in films" in refusal
+    assert "[others_files_deleted]" in refusal
+    assert read_tree(player) == before
+    (anna.folder / "films/tour").rename(anna.folder / "films/walk")
+    anna.apply()
+    assert files(player) == {"list", "a.mp4", theirs, mine.replace("tour", "walk")}
+
+
+@pytest.mark.parametrize("ignore", [BY_NAME, b"films/"])
+def test_verbose_check_lists_each_kept_file(tmp_path, player, ignore):
+    anna, bob = team(tmp_path, player, ignore=ignore)
+    names = [f"{number:03}.mp4" for number in range(300)]
+    write_tree(bob.folder / "films", dict.fromkeys(names, b""))
+    bob.apply()
+    assert re.findall(r"kept: (\S+)", anna.run("check", "site.yml", "-v")) == names
 
 
 async def test_build_output_is_mirrored_by_fresh_clones(sync, bench, tmp_path):
