@@ -1,8 +1,9 @@
 """The changed lines of synced files on Windows, in real PowerShell."""
 
 from preflight.interfaces.transfers import Transfers
+from preflight.modules.folders import changed_lines
 from preflight.sources.sync_memory import SyncMemory
-from preflight.transfers.windows.folders import WindowsFolders
+from tests.support.applied_versions import remember_as_applied
 from tests.support.folders import write_tree
 from tests.support.windows.targets import shares_powershell
 
@@ -22,14 +23,15 @@ async def test_only_public_files_show_their_lines(bench, machine, monkeypatch):
     acls = {str(dest / name): USERS_READ for name in names}
     machine["acl"] = acls | {str(dest / "closed.ini"): ONLY_ADMINISTRATORS}
 
-    async def change_after_the_listing(*args, private=WindowsFolders.private):
-        found = await private(*args)
+    remember_as_applied(bench.folder, bench.target.name, dest)
+
+    async def change_after_the_hashing(*args, read=changed_lines._read_on_windows):
         (dest / "gone").unlink()
         (dest / "linked").unlink()
         (dest / "linked").symlink_to(dest / "closed.ini")
-        return found
+        return await read(*args)
 
-    monkeypatch.setattr(WindowsFolders, "private", change_after_the_listing)
+    monkeypatch.setattr(changed_lines, "_read_on_windows", change_after_the_hashing)
     bench.change_context(transfers=Transfers(estimates=True, memory=SyncMemory(bench.folder)))
     check = await bench.check("sync", src="src", dest=r"C:\App")
     page, closed, empty, gone, linked = bench.ctx.visible_changes(check)

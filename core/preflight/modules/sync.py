@@ -257,8 +257,8 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         found = await inspect_folder(goal, dest, permissions, ctx)
         if ignored and await ignored.holds_back_build(found, ctx):
             return SyncState(source, found, ignored, is_held_back=True)
-        if ignored and is_apply and not found.plan.changes_content:  # no change may follow
-            await ignored.record(found, ctx)
+        if is_apply and not found.plan.changes_content:  # no change may follow
+            await _record(params, ignored, found, ctx)
         return SyncState(source, found, ignored)
 
     def diff(self, params: SyncParams, state: SyncState) -> Diff:
@@ -298,13 +298,24 @@ class SyncModule(StateModule[SyncParams, SyncState]):
         # `revised` replaces the check's comparison if the update had to plan again.
         updated = await _update(params, state.source, state.folder, ctx)
         after, summary, revised, has_closed_app = updated
-        if state.ignored:
-            await state.ignored.record(after, ctx)
+        await _record(params, state.ignored, after, ctx)
         message = f"synced {params.dest}: {summary}"
         found = state._replace(folder=revised) if revised else None
         changed = revised is None or has_closed_app or bool(revised.plan.changes())
         now = state._replace(folder=after)
         return Applied(state=now, found=found, changed=changed, message=message)
+
+
+async def _record(
+    params: SyncParams, ignored: IgnoredFiles | None, now: Comparison, ctx: TaskContext
+) -> None:
+    """Note what an apply has left in the folder. A later check shows only these versions' lines."""
+    if ignored:
+        await ignored.record(now, ctx)
+    if params.src:
+        files = ((name, now.dest.entries[name].sha256) for name in now.plan.matching_files)
+        save = ctx.transfers.memory.save_versions
+        await run_in_thread(partial(save, ctx.target.name, now.dest.root, files))
 
 
 async def _update(params: SyncParams, source: Tree, found: Comparison, ctx: TaskContext) -> Updated:

@@ -1,4 +1,4 @@
-"""What a checkout remembers of the Git-ignored files that it has applied, in ``.preflight/synced``.
+"""What a checkout remembers of the files that it has applied, in ``.preflight/synced``.
 
 A new clone starts without it, and so does a checkout after ``git clean -x``, which also removes the
 films. Whatever cannot be read or written is forgotten, so that fewer files are deleted, never more.
@@ -9,13 +9,14 @@ from __future__ import annotations
 import hashlib
 import math
 import os
+import posixpath
 import secrets
 import threading
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
-from typing import Literal
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 import msgspec
 
@@ -26,6 +27,11 @@ from preflight.system.git import work_tree_of
 from preflight.system.locks import file_lock
 from preflight.system.paths import ensure_private_directory
 from preflight.system.threads import run_in_thread
+
+if TYPE_CHECKING:
+    from preflight.sources.git_versions import GitVersions
+
+_KEY_BYTES = 8
 
 BUNDLED_ORIGIN = ".preflight-origin"
 """A bundle has no repository, so a source folder from Git has its :class:`Origin` in this file."""
@@ -57,6 +63,14 @@ class SyncedFolder(msgspec.Struct, frozen=True, kw_only=True):
     is_synced: bool = True  # false while only ``file`` tasks have applied to the folder
 
 
+class FileVersion(NamedTuple):
+    """A file of a folder, by its name there."""
+
+    name: str
+    size: int
+    sha256: str
+
+
 class SyncMemory:
     """The memory of the checkout in ``project``, for one run. A bundle has none.
 
@@ -67,6 +81,7 @@ class SyncMemory:
         self._folder = project and project / ".preflight" / "synced"
         self._answers: dict[tuple[str, frozenset[str]], Ignored | None] = {}
         self._ignored_in: dict[str, IgnoredIn] = {}  # by folder
+        self._in_git: dict[tuple[str, frozenset[str]], GitVersions] = {}
         self._asking = threading.Lock()
 
     def ignored(self, source: str, names: Collection[str]) -> Ignored | None:
@@ -145,6 +160,41 @@ class SyncMemory:
                 _make_folder(self._folder)
                 atomic_write(self._folder / _file_name(target, dest), msgspec.json.encode(synced))
 
+    def save_versions(self, target: str, dest: str, files: Iterable[tuple[str, str]]) -> None:
+        """Remember the names and digests of the files that an apply has left in a folder."""
+        if self._folder is None:
+            return
+        path = self._folder / _file_name(target, dest, ".versions")
+        keys = b"".join(_version_key(name, sha256) for name, sha256 in files)
+        with suppress(OSError, ValueError):
+            if not (path.exists() and path.read_bytes() == keys):
+                _make_folder(self._folder)
+                atomic_write(path, keys)
+
+    def known_versions(
+        self, target: str, dest: str, sources: Iterable[str], files: Collection[FileVersion]
+    ) -> set[FileVersion]:
+        """Return the versions that the last apply left in a folder, or that a source's Git has."""
+        from preflight.sources.git_versions import GitVersions  # only a check with changes needs it
+
+        keys = b""
+        if self._folder:
+            with suppress(OSError):
+                keys = (self._folder / _file_name(target, dest, ".versions")).read_bytes()
+        known = {file for file in files if _version_key(file.name, file.sha256) in keys}
+        for source in filter(self.is_in_git, sources):
+            names = {file: posixpath.basename(file.name) for file in files if file not in known}
+            key = source, frozenset(names.values())
+            with self._asking:
+                if names and key not in self._in_git:
+                    self._in_git[key] = GitVersions(*key)
+                known.update(
+                    file
+                    for file, name in names.items()
+                    if self._in_git[key].has(name, file.size, file.sha256)
+                )
+        return known
+
     def origin_to_bundle(
         self,
         source: Path,
@@ -201,5 +251,10 @@ def _make_folder(folder: Path) -> None:
         ensure_private_directory(folder)
 
 
-def _file_name(target: str, dest: str) -> str:
-    return hashlib.sha256(ascii((target, dest)).encode()).hexdigest()[:32] + ".json"
+def _file_name(target: str, dest: str, suffix: str = ".json") -> str:
+    return hashlib.sha256(ascii((target, dest)).encode()).hexdigest()[:32] + suffix
+
+
+def _version_key(name: str, sha256: str) -> bytes:
+    """A ``.versions`` file has one such key for each file, without separators."""
+    return hashlib.sha256((sha256 + name).encode(errors="surrogatepass")).digest()[:_KEY_BYTES]

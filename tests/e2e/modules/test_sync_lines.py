@@ -8,6 +8,7 @@ from unittest import mock
 import pytest
 
 from preflight.modules.folders import changed_lines
+from tests.support.applied_versions import remember_as_applied
 from tests.support.command import preflight
 from tests.support.folders import write_tree
 from tests.support.reviews import ReviewedSite
@@ -29,6 +30,7 @@ def site(tmp_path):
 def edit(site, *names):
     write_tree(site.root / "app", dict.fromkeys(names, b"unchanged line\nprice = ten\n"))
     write_tree(site.folder / "app", dict.fromkeys(names, b"unchanged line\nprice = eleven\n"))
+    remember_as_applied(site.folder, "here", site.root / "app")
 
 
 def files_with_lines(folder):
@@ -96,7 +98,7 @@ def test_the_lines_of_a_check_reach_neither_an_alert_nor_the_history(site):
 
 @pytest.mark.tier("full")
 @pytest.mark.parametrize("pattern", ["local.js", "app/"])
-def test_a_bundle_knows_what_git_ignored(site, pattern):
+def test_a_bundle_shows_no_lines(site, pattern):
     edit(site, "local.js")
     subprocess.run(["git", "init", "-q"], cwd=site.folder, check=True)
     (site.folder / ".gitignore").write_text(pattern)
@@ -104,8 +106,8 @@ def test_a_bundle_knows_what_git_ignored(site, pattern):
     assert staged.code == 0, staged
     (bundle,) = site.folder.parent.glob("bundles/*.zip")
     _, out, err = preflight(bundle.parent, "check", "--bundle", bundle.name, "-t", "here")
-    assert out.count("Git ignores it") == (2 if pattern == "app/" else 1), out + err
-    assert ("price = ten" in out) == (pattern != "app/")
+    assert out.count("a bundle cannot tell") == 2, out + err
+    assert "price = ten" not in out
 
 
 @pytest.mark.parametrize(
@@ -127,6 +129,7 @@ def test_machines_with_other_lines_stand_out(site):
     for name, root in roots.items():
         price = b"six" if name == "odd" else b"ten"
         write_tree(root, {"app/server.js": b"unchanged line\nprice = " + price + b"\n"})
+        remember_as_applied(site.folder, name, root / "app")
     hosts = [{"name": n, "transport": "local", "vars": {"root": str(r)}} for n, r in roots.items()]
     (site.folder / "preflight.yml").write_text(json.dumps({"inventory": {"hosts": hosts}}))
     out = preflight(site.folder, "check", "site.yml", "--save", "seen.json").out

@@ -6,6 +6,7 @@ import json
 
 import pytest
 
+from tests.support.applied_versions import remember_as_applied
 from tests.support.reviews import ReviewedSite
 from tests.support.ssh_fixtures import host_of
 from tests.support.sshd import accounts_skip_reason
@@ -24,6 +25,7 @@ async def test_a_check_fetches_the_old_lines(servers, folder, tmp_path):
         (root / "app").chmod(0o777)
         (root / "app/page").write_bytes(text.encode())
         (root / "app/page").chmod(0o666)
+    remember_as_applied(site.folder, host.name, folder / "app")
     site.playbook({"code": {"sync": {"src": "app", "dest": f"{folder}/app"}}})
     task = (await site.check(settings={"processes": 1})).tasks["code"]
     assert task.status == "changed", task.error

@@ -3,8 +3,9 @@
 The lines are only for display. A review binds the sizes and checksums, which stay as they are.
 
 Nobody has chosen these files one by one, so the rules are stricter than those of ``file``: there
-are no context lines, and no lines at all of a dotfile or a Git-ignored file. Whatever can be
-decided on the controller is decided first, so that such a file's old text never leaves the target.
+are no context lines, and no lines at all of a dotfile or a Git-ignored file. Somebody may have
+typed a password into a file on the target, so its version must also be known: Git has it, or the
+project's last apply has left it there. Checksums decide that, so other text stays on the target.
 """
 
 from __future__ import annotations
@@ -32,12 +33,13 @@ from preflight.module_support.paths.inspection import MAX_SHOWN_BYTES
 from preflight.modules.folders.comparison import Comparison
 from preflight.redaction import is_private_mode, is_sensitive
 from preflight.sources.git_ignored import Ignored
-from preflight.sources.sync_memory import SyncMemory, bundled_origin
+from preflight.sources.sync_memory import FileVersion, SyncMemory
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.content import display_content
 from preflight.transfers.goal import Item
 from preflight.transfers.posix import PROLOGUE
+from preflight.transfers.staging import folders_of
 from preflight.transfers.tree import Entry, Tree
 
 _MAX_FILES = 20
@@ -50,6 +52,11 @@ _TOO_LARGE = f"the file is larger than {MAX_SHOWN_BYTES // 1024} KiB"
 _TOO_MANY = f"a task compares only {_MAX_FILES} files, or {_MAX_FETCHED_BYTES // 1024} KiB"
 _SENSITIVE = "the file may contain a secret"
 _UNREADABLE = "the file could not be read, or has just changed"
+_UNKNOWN = (
+    "neither Git nor your last apply has this version, so the file may have been changed on the "
+    "machine: get it with preflight fetch"
+)
+_IN_BUNDLE = "a bundle cannot tell whether the file was changed on the machine"
 
 # The listing has found a regular file that everyone may read, so a link is not followed.
 _READ = r"""
@@ -76,7 +83,7 @@ async def with_changed_lines(
 ) -> list[Change]:
     """Return the redacted ``changes`` with the lines of each file, or the reason for having none.
 
-    This takes at most one round trip, and a failure of it does not fail the check.
+    This takes at most two round trips, and their failure does not fail the check.
     """
     public = found.plan.public_replacements
     plain = {change.path: change for change in found.plan.changes() if not change.attribute}
@@ -87,7 +94,9 @@ async def with_changed_lines(
     files = {path: _Replaced(name, dest.entries[name], items[name]) for path, name in names.items()}
     has_mode = found.permissions.decides_reading
     new_texts, reasons = await run_in_thread(partial(_choose, files, source, has_mode, ctx))
-    old_contents = await _fetch(dest.root, [files[path] for path in new_texts], ctx)
+    chosen = [files[path] for path in new_texts]
+    old_contents, unknown = await _fetch_known(dest.root, chosen, source, ctx)
+    reasons |= {path: _UNKNOWN for path in new_texts if files[path].name in unknown}
 
     def amended(change: Change) -> Change:
         path = change.path
@@ -95,8 +104,7 @@ async def with_changed_lines(
             return change
         if path in reasons:
             return replace(change, why_no_lines=reasons[path])
-        name, old, _ = files[path]
-        compared = _compared(plain[path], old, old_contents.get(name), new_texts[path], ctx)
+        compared = _compared(plain[path], old_contents.get(files[path].name), new_texts[path], ctx)
         return compared if compared.lines else replace(change, why_no_lines=compared.why_no_lines)
 
     return await run_in_thread(lambda: list(map(amended, changes)))
@@ -121,7 +129,9 @@ def _choose(
         text = _as_text(data)
         if b"\0" in data or (text is None and not is_large):
             continue
-        if _is_dotted(name):
+        if not ctx.transfers.memory.has_checkout:
+            reasons[path] = _IN_BUNDLE
+        elif _is_dotted(name):
             reasons[path] = "a dotfile, or a file in a dot folder"
         elif new.source in withheld:
             reasons[path] = withheld[new.source]
@@ -161,14 +171,9 @@ def _withheld_sources(source: Tree, memory: SyncMemory) -> dict[str, str]:
 
 def _ignored(root: str, names: Collection[str], memory: SyncMemory) -> Ignored:
     """Unlike for the protection of videos, every file counts if Git ignores the whole folder."""
-    everything = Ignored(frozenset(names))
-    if origin := bundled_origin(root):
-        return everything if origin.ignored is None else Ignored(origin.ignored)
-    if not memory.has_checkout:  # a bundle has no origin for an ignored build, for example
-        return Ignored(everything.names, problem="the bundle does not say")
     if not memory.is_in_git(root):
         return Ignored(frozenset())
-    return memory.ignored(root, names) or everything
+    return memory.ignored(root, names) or Ignored(frozenset(names))
 
 
 def _is_dotted(name: str) -> bool:
@@ -180,17 +185,46 @@ def _as_text(data: bytes) -> str | None:
     return None if side.kind == "digest" else side.text
 
 
-async def _fetch(
+async def _fetch_known(
+    root: str, files: Sequence[_Replaced], source: Tree, ctx: TaskContext
+) -> tuple[dict[str, bytes], set[str]]:
+    """Return the old contents of the known versions by name, and the names of the unknown ones."""
+    contents: dict[str, bytes] = {}
+    unknown: set[str] = set()
+    if not files:
+        return contents, unknown
+    with suppress(TimeoutError, PreflightError):
+        async with asyncio.timeout(min(_FETCH_S, ctx.pipeline.seconds_left() / 2)):
+            versions = await _old_versions(root, files, ctx)
+            find_known = ctx.transfers.memory.known_versions
+            known = await run_in_thread(
+                partial(find_known, ctx.target.name, root, source.roots, versions)
+            )
+            unknown = {version.name for version in versions if version not in known}
+            contents = await _fetch(root, sorted(known), ctx)
+    return contents, unknown
+
+
+async def _old_versions(
     root: str, files: Sequence[_Replaced], ctx: TaskContext
-) -> dict[str, bytes | None]:
-    """Return the old contents by name. An extra byte is read, to reveal a file that has grown."""
-    if files:
-        read = _read_on_windows if is_windows(ctx) else _read_on_posix
-        with suppress(TimeoutError, PreflightError):
-            async with asyncio.timeout(min(_FETCH_S, ctx.pipeline.seconds_left() / 2)):
-                contents = await read(root, {file.name: file.old.size + 1 for file in files}, ctx)
-            return dict(zip((file.name for file in files), contents, strict=False))
-    return {}
+) -> list[FileVersion]:
+    """The listing must not get these digests: the diff would show them, and a review binds it."""
+    names = [name for name, old, _ in files if not old.sha256]
+    digests = dict(zip(names, await folders_of(ctx).digests(root, names), strict=True))
+    return [FileVersion(name, old.size, old.sha256 or digests[name]) for name, old, _ in files]
+
+
+async def _fetch(root: str, files: Sequence[FileVersion], ctx: TaskContext) -> dict[str, bytes]:
+    """Return the contents that still have these versions. An extra byte reveals a grown file."""
+    if not files:
+        return {}
+    read = _read_on_windows if is_windows(ctx) else _read_on_posix
+    contents = await read(root, {file.name: file.size + 1 for file in files}, ctx)
+    return {
+        file.name: content
+        for file, content in zip(files, contents, strict=False)
+        if content is not None and hashlib.sha256(content).hexdigest() == file.sha256
+    }
 
 
 async def _read_on_posix(
@@ -218,15 +252,9 @@ async def _read_on_windows(
     return (await run_check("contents", {"root": root, "files": files}, _Contents, ctx)).contents
 
 
-def _compared(
-    change: Change, listed: Entry, old_data: bytes | None, new: str, ctx: TaskContext
-) -> Change:
+def _compared(change: Change, old_data: bytes | None, new: str, ctx: TaskContext) -> Change:
     """Add the lines to a change, unless the old content speaks against that."""
-    if (
-        old_data is None
-        or len(old_data) != listed.size
-        or listed.sha256 not in ("", hashlib.sha256(old_data).hexdigest())
-    ):
+    if old_data is None:
         return replace(change, why_no_lines=_UNREADABLE)
     if (old := _as_text(old_data)) is None:
         return replace(change, why_no_lines="the old file is not text")

@@ -11,6 +11,7 @@ from preflight.interfaces.module import PipelineHooks
 from preflight.interfaces.transfers import Transfers
 from preflight.modules.folders import changed_lines
 from preflight.sources.sync_memory import SyncMemory
+from tests.support.applied_versions import remember_as_applied
 from tests.support.bare import bare_path, needs_busybox
 from tests.support.folders import write_tree
 
@@ -34,6 +35,7 @@ class Folder:
     def write(self, files):
         write_tree(self.dest, {name: old for name, (old, _) in files.items()})
         write_tree(self.src, {name: new for name, (_, new) in files.items()})
+        remember_as_applied(self.src.parent, self.bench.target.name, self.dest)
 
     async def shown(self, **params):
         """Map each changed file's name to its lines, or else to the reason, or else to None."""
@@ -139,11 +141,47 @@ async def test_a_secret_on_either_side_hides_the_whole_file(folder):
     assert set((await folder.shown()).values()) == {"the file may contain a secret"}
 
 
-async def test_a_bundle_that_does_not_say_what_git_ignored_shows_no_lines(folder):
+async def test_a_bundle_shows_no_lines(folder):
     folder.write({"build.js": EDIT})
     folder.bench.change_context(transfers=Transfers(estimates=True, memory=SyncMemory(None)))
-    assert await folder.shown() == {"build.js": "Git may ignore it"}
+    assert await folder.shown() == {"build.js": changed_lines._IN_BUNDLE}
     assert not folder.fetches
+
+
+async def test_text_that_was_typed_on_the_machine_is_not_fetched(folder):
+    old = {"longer": b"unlock =\n", "same size": b"pin 0000\n", "copy": b"a\n", "page": EDIT[0]}
+    write_tree(folder.src, old | {".env": b"unlock = 4711\n"})
+    await folder.bench.apply("sync", src=str(folder.src), dest=str(folder.dest))
+    write_tree(folder.src, {"page": EDIT[1]})
+    typed = {"longer": b"unlock = 42\n", "same size": b"pin 4711\n", "copy": b"unlock = 4711\n"}
+    write_tree(folder.dest, typed)
+    assert await folder.shown() == {"page": LINES} | dict.fromkeys(typed, changed_lines._UNKNOWN)
+    assert folder.fetches == [["page"]]
+
+
+async def test_an_apply_that_changes_nothing_makes_the_versions_known(folder):
+    for root in folder.src, folder.dest:
+        write_tree(root, {"page": EDIT[0]})
+    folder.bench.change_context(dry_run=False)
+    await folder.bench.apply("sync", src=str(folder.src), dest=str(folder.dest))
+    write_tree(folder.src, {"page": EDIT[1]})
+    assert await folder.shown() == {"page": LINES}
+
+
+async def test_a_fresh_clone_knows_each_committed_version(folder, tmp_path):
+    def commit(root, files):
+        write_tree(root, files)
+        identity = "-c", "user.name=a", "-c", "user.email=a@example.org"
+        for args in ["init", "-q"], ["add", root], [*identity, "commit", "-qm", "edit"]:
+            subprocess.run(["git", *args], cwd=tmp_path, check=True)
+
+    moved, names = tmp_path / "moved", ["page", "en/[id] \\é*.js", "typed"]
+    commit(moved, dict.fromkeys(names, EDIT[0]))
+    commit(moved, dict.fromkeys(names, EDIT[0].upper()))
+    commit(folder.src, dict.fromkeys(names, EDIT[1]))
+    write_tree(folder.dest, dict.fromkeys(names, EDIT[0]) | {"typed": EDIT[0].title()})
+    assert await folder.shown() == dict.fromkeys(names, LINES) | {"typed": changed_lines._UNKNOWN}
+    assert folder.fetches == [sorted(names[:2])]
 
 
 async def test_the_number_of_files_is_bounded(folder):
