@@ -115,6 +115,8 @@ class FolderRules(NamedTuple):
     """Whether emptying it gets ``folder_emptied`` even from the checkout that has filled it."""
     is_public: bool = False
     """Whether its files are meant to be shown, and so are copied even if they are private."""
+    copies_links: bool = False
+    """Whether a link arrives as a copy of its file, which is then judged under the link's name."""
     guards_build: bool = False
     """Whether it gets ``older_version`` although it is an app's build."""
 

@@ -365,7 +365,12 @@ class Dependencies:
         guards_files = self._sources[task.module].guards_others_files(task.params)
         if guards_files and Warn.OTHERS_FILES_DELETED not in task.ignored_warnings:
             self.synced.add(folder)
-        self.folders.setdefault(folder, {""}).update(name for name in names if not names[name])
+        # Except in a build, the task may find that it needs the copy of a link to a file.
+        self.folders.setdefault(folder, {""}).update(
+            name
+            for name, link in names.items()
+            if not link or (task.params.get("build") is not True and (folder / name).is_file())
+        )
         if links := {name: link for name, link in names.items() if link}:
             self.links.setdefault(folder, {}).update(links)
 

@@ -214,5 +214,6 @@ RULES = FolderRules(
     _TRIAL,
     excludes_litter=True,
     is_public=True,
+    copies_links=True,
     needs_content=True,
 )

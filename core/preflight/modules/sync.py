@@ -94,6 +94,7 @@ from preflight.transfers.goal import Goal, Item, Items
 from preflight.transfers.hashing import fill_digests
 from preflight.transfers.listed_files import expect_unwritten
 from preflight.transfers.names import match_names
+from preflight.transfers.other_tasks import named_by_others
 from preflight.transfers.postponed import find_postponed
 from preflight.transfers.reconnecting import reconnecting
 from preflight.transfers.saved_source import REREADS
@@ -234,6 +235,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             in_source = (name for name in names if is_finder_file(source.path_of(name)))
             goal = goal._replace(finder_files=await run_in_thread(lambda: frozenset(in_source)))
         goal = goal._replace(is_source_closed=source.is_closed)
+        goal = goal._replace(links=_links_to_files(goal, source, dest, ctx))
         ignored = None
         if params.src and (not params.build or folder_rules(params.dest).guards_build):
             ignored = IgnoredFiles(goal, source, dest, ctx)
@@ -416,6 +418,24 @@ def _select(params: SyncParams, source: Tree, dest: Tree) -> Items:
             mode = entry.mode & stat.S_IRWXU
         items[spelling] = Item(entry, source.path_of(original), mode)
     return items
+
+
+def _links_to_files(goal: Goal, source: Tree, dest: Tree, ctx: TaskContext) -> dict[str, str]:
+    """Return the source's links to files that arrive as links, and not as copies."""
+    links = {name: entry for name, entry in source.entries.items() if entry.link}
+    if folder_rules(goal.path).copies_links:
+        if folders := [name for name, entry in links.items() if entry.kind == "link"]:
+            raise unsupported_entry(source.path_of(folders[0]), "link to a folder")
+        return {}
+    names = [name for name, entry in links.items() if entry.kind == "file"]
+    if not (names and dest.has_links):
+        return {}
+    # Through a link, another task or the app would edit the original, which this task then resets.
+    edited, keep = named_by_others(goal, names, ctx), Excludes(goal.keep)
+    for name in filter(keep.covers, names):
+        if not keep.covers(source.follow(name, links[name].link) or ""):
+            edited.add(name)
+    return {name: links[name].link for name in names if name not in edited}
 
 
 def _is_build(args: Args) -> bool:

@@ -42,7 +42,7 @@ IGNORED_FOLDERS = frozenset({".git", ".preflight"})
 ListFolder = Callable[[Path, Sequence[str], Mapping[str, object]], dict[str, str]]
 """Given a source folder, exclude patterns and a task's params, returns the names that it reads.
 
-A link that is copied as such maps to where it leads, and every other name to an empty string.
+A link that may be copied as such maps to where it leads, and every other name to an empty string.
 """
 
 BUNDLED_LINKS = ".preflight-links"
@@ -57,6 +57,7 @@ class Coverage(NamedTuple):
     select: Callable[[Path], Collection[str] | None] | None = None  # the only names that count
     pointers: bool = False  # a Git LFS pointer counts as the content that it stands for
     finder_files: bool = False  # as in the digests that releases before 0.11.0 have stored
+    link_paths: bool = False  # where each link to a file leads
 
 
 NAMES_AND_CONTENT = Coverage(pointers=True)
@@ -154,7 +155,8 @@ class FolderSnapshot:
         self._signatures: dict[str, str] = {}
         self._compared_at = time.perf_counter()
         self.is_outdated = False
-        self.digest = _digest(str(folder), NAMES_AND_CONTENT, signatures=self._signatures)
+        coverage = NAMES_AND_CONTENT._replace(link_paths=True)
+        self.digest = _digest(str(folder), coverage, signatures=self._signatures)
         DIGESTS.save()
 
     def compare(self, not_before: float) -> bool:
@@ -308,6 +310,8 @@ def _folder_digest(
             content = f"link {Path(entry.path).readlink()}"
         else:
             content = _digest(entry.path, coverage, outer, signatures, files, only=only)
+            if coverage.link_paths and entry.is_symlink():
+                content += f" link {os.readlink(entry.path)}"
         digest.update(os.fsencode(f"{entry.name}\0{content}\0"))
     return f"folder {digest.hexdigest()}"
 

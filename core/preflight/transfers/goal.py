@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -41,6 +41,7 @@ class Goal(NamedTuple):
     is_archive: bool = False
     backup: bool = False
     copied_pointers: frozenset[str] = frozenset()  # of Git LFS, which are copied as they are
+    links: Mapping[str, str] = {}  # the source's files that arrive as links, and where they lead
     kept: frozenset[str] = frozenset()  # Git-ignored files that this checkout may not change
     set_aside: frozenset[str] = frozenset()  # those that it may remove only to ``FOLDER.saved``
     has_excluded_placeholder: bool = False  # so the source is empty on purpose
@@ -68,6 +69,8 @@ class Goal(NamedTuple):
             if own := (entry := items[name].entry).pointer:
                 entry = replace(entry, size=own.size, sha256=own.sha256, pointer=None)
                 items[name] = items[name]._replace(entry=entry)
+        for name in self.links.keys() & items.keys():
+            items[name] = Item(Entry(kind="link", link=self.links[name]), items[name].source)
         if not self.build:
             return items
         return {name: item for name, item in items.items() if not name.endswith("/.gitkeep")}

@@ -32,6 +32,12 @@ replace_link() {
 """
 """Defines the atomic ``replace_link TO PATH``, which reads ``$owner`` and ``$group``."""
 
+# Only GNU's readlink reads many links in one process.
+_READ_LINKS = r"""
+if readlink -z "$1" >/dev/null 2>&1; then readlink -z "$@"
+else for name; do readlink -n "$name" || exit; printf '\000'; done; fi
+"""
+
 
 async def fill_links(tree: Tree, names: Iterable[str], ctx: TaskContext) -> None:
     """Fill in where each of the named entries leads, if it is a link."""
@@ -39,10 +45,10 @@ async def fill_links(tree: Tree, names: Iterable[str], ctx: TaskContext) -> None
         return
     links = [name for name in names if name in tree.entries and tree.entries[name].kind == "link"]
     for batch in batches(links):
-        loop = f"cd {quote(tree.root)} && for name in {' '.join(map(quote_path, batch))}"
-        result = await ctx.exec(f"{loop}; do readlink \"$name\" || exit; printf '\\000'; done")
+        paths = " ".join(map(quote_path, batch))
+        result = await ctx.exec(f"cd {quote(tree.root)} || exit; set -- {paths}{_READ_LINKS}")
         expect(result, f"cannot read the links in {tree.root}")
-        for name, link in zip(batch, result.text.split("\n\0"), strict=False):
+        for name, link in zip(batch, result.text.split("\0"), strict=False):
             tree.entries[name].link = link
 
 

@@ -83,6 +83,7 @@ class SyncPlan:
         self._conflicts: set[str] = set()
         self._leftovers: set[str] = set()
         self._spared: set[str] = set()
+        self._replaceable: set[str] = set()
         self._litter: set[str] = set()
         self._link_changes: list[Change] = []
         self._owned: Collection[str] | None = None
@@ -189,6 +190,10 @@ class SyncPlan:
         """Delete these entries only if they are in the way. Call before :meth:`finish`."""
         self._spared.update(names)
 
+    def allow_replacing(self, names: Collection[str]) -> None:
+        """Let these conflicts go even without ``delete``. Call before :meth:`finish`."""
+        self._replaceable.update(names)
+
     def tolerate(self, litter: Collection[str]) -> None:
         """Delete these Finder files only with their folder or file. Call before :meth:`finish`."""
         self._litter.update(litter)
@@ -220,9 +225,9 @@ class SyncPlan:
                 if parent_of(name) in in_the_way:
                     in_the_way.add(name)
 
-        removable = set[str]()
+        removable = self._replaceable & self._conflicts
         if delete and candidates:
-            removable = self._removable(candidates, in_the_way, excludes)
+            removable |= self._removable(candidates, in_the_way, excludes)
             self._dest.expect_readable(removable)
         for name in sorted(candidates, reverse=True):  # children first
             if name in removable:
@@ -477,7 +482,7 @@ class SyncPlan:
         steps, size = self.steps, format_bytes(sum(part.size for part in self.files))
         files = "file" if len(self.files) == 1 else "files"
         folders = "folder" if len(steps.directories) == 1 else "folders"
-        gone = {*steps.obstacles, *steps.removals} - self._leftovers
+        gone = {*steps.obstacles, *steps.removals} - self._leftovers - self._replaceable
         counts = {
             f"{files} ({size}) copied": len(self.files),
             f"{folders} created": len(steps.directories),

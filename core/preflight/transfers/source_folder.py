@@ -1,7 +1,8 @@
 """List a source folder on the controller.
 
-For a plain ``sync``, a link to a file counts as that file. An app's build keeps its links, unless
-they lead to a file that the target would lack. A build may also be a single file.
+A plain ``sync`` keeps the relative links that lead to something else that it copies. Such a link to
+a file is listed as that file too, since not every target gets links. An app's build keeps all its
+links, unless they lead to a file that the target would lack. A build may also be a single file.
 """
 
 from __future__ import annotations
@@ -30,11 +31,9 @@ from preflight.transfers.listed_files import ListedFile, identity_of
 from preflight.transfers.project_files import project_files
 from preflight.transfers.tree import MAX_DEPTH, Entry, Tree, parent_of, stays_inside
 
-_MAX_LINK_CHAIN = 40
-
 
 class Found(NamedTuple):
-    """An entry, which has either a ``status`` or the destination of a ``link``."""
+    """An entry, with a ``status``, the destination of a ``link``, or both for a link's copy."""
 
     name: str
     status: os.stat_result | None
@@ -71,36 +70,41 @@ def _walk(
             problem = f"{entry.path} is a link to {os.readlink(entry.path)}, which cannot be found"
             raise ModuleError(f"{problem}: {ParamAdvice.REPAIR}")
         status = packed.stat(entry.path)  # on Windows, entry.stat() lacks the file's identity
+        link = _link_inside(entry.path, name, excludes) if entry.is_symlink() else ""
+        if is_folder and link:
+            yield Found(name, None, link)
+            continue
         if entry.is_symlink() if is_folder else not stat.S_ISREG(status.st_mode):
             raise unsupported_entry(entry.path, "link to a folder" if is_folder else "special file")
-        yield Found(name, status)
+        yield Found(name, status, link)
         if is_folder:
             yield from _walk(root, f"{name}/", excludes, withheld, is_build=is_build)
 
 
 def _link_to_keep(path: str, name: str, excludes: Excludes) -> str:
     """Return where a build's link leads, or nothing if its file is copied in its place."""
-    link = os.readlink(path).replace(os.sep, "/")
-    is_in_build = stays_inside(name, link) and not excludes.covers(_follow(name, link))
+    link, is_in_build = _read_link(path), _link_inside(path, name, excludes)
     # A virtual environment needs the target's own Python, which matches its standard library.
     is_interpreter = Path(path).parent.with_name("pyvenv.cfg").is_file()
     return link if is_in_build or is_interpreter or not os.path.isfile(path) else ""
 
 
-def _follow(name: str, link: str) -> str:
-    return posixpath.normpath(posixpath.join(parent_of(name), link))
+def _link_inside(path: str, name: str, excludes: Excludes) -> str:
+    """Return where a link leads, or nothing if that is excluded or outside the source."""
+    link = _read_link(path)
+    destination = posixpath.normpath(posixpath.join(parent_of(name), link))
+    return link if stays_inside(name, link) and not excludes.covers(destination) else ""
+
+
+def _read_link(path: str) -> str:
+    return os.readlink(path).replace(os.sep, "/")
 
 
 def linked_file(source: Tree, name: str) -> str:
     """Return the file to copy in place of a link, for a target that has no links."""
-    current = name
-    for _ in range(_MAX_LINK_CHAIN):
-        entry = source.entries.get(current)
-        if entry is None or entry.kind == "directory":
-            break
-        if entry.kind == "file":
-            return current
-        current = _follow(current, entry.link)
+    original = source.follow(name, source.entries[name].link)
+    if original and source.entries[original].kind == "file":
+        return original
     problem = f"the target cannot store the link {source.root}/{name}"
     raise ModuleError(f"{problem}: {ParamAdvice.REPLACE_LINK} in its place")
 
@@ -136,7 +140,7 @@ def scan_now(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bo
     if is_build and packed.isfile(path):
         folder, found = path.parent, [Found(path.name, packed.stat(path))]
     else:
-        links = _bundled_links(path, excludes) if is_build else []
+        links = _bundled_links(path, excludes)
         entries = walk_source(str(path), excludes, is_build=is_build)
         if not finder_files:
             entries = (each for each in entries if not is_finder_file(f"{path}/{each.name}"))
@@ -144,7 +148,9 @@ def scan_now(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bo
     tree = Tree(root=os.path.realpath(folder), origin=os.path.realpath(path))
     tree.is_closed = folder == path and not packed.stat(path).st_mode & stat.S_IXOTH
     for name, status, link in found:
-        if status is None:
+        if status is None and not is_build and name in tree.entries:  # a bundle has the copy too
+            tree.entries[name].link = link
+        elif status is None:
             tree.entries[name] = Entry(kind="link", link=link)
         elif stat.S_ISDIR(status.st_mode):
             tree.entries[name] = Entry(kind="directory", mode=status.st_mode)
@@ -159,10 +165,22 @@ def scan_now(path: Path, excludes: Excludes, *, is_build: bool, finder_files: bo
                 mode=status.st_mode,
                 identity=identity_of(status),
                 sha256=content.sha256,
+                link=link,
                 pointer=None if content is own else own,
             )
     DIGESTS.save()
+    if not is_build:
+        _drop_dangling_links(tree)
     return tree
+
+
+def _drop_dangling_links(source: Tree) -> None:
+    """Leave only the links whose whole path is copied, even if it leads through other links."""
+    for name, entry in source.entries.items():
+        if entry.link and source.follow(name, entry.link) is None:
+            if entry.kind == "link":
+                raise unsupported_entry(source.path_of(name), "link to a folder")
+            entry.link = ""
 
 
 def join_sources(sources: Mapping[str, Tree]) -> Tree:

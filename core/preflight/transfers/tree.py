@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import Literal
@@ -26,6 +27,7 @@ MAX_DEPTH = 200
 """The most parts that a name in a source or an archive may have."""
 
 _WINDOWS_TICKS_PER_S = 10_000_000
+_MAX_LINK_CHAIN = 40
 
 Kind = Literal["file", "directory", "link", "special file"]
 
@@ -36,7 +38,8 @@ class Entry(msgspec.Struct, kw_only=True, gc=False):
     ``signature`` changes whenever the content does, and is empty if the file is too new to tell.
     ``identity`` is the part of it that survives a rename. ``sha256``, and where a ``link`` leads,
     are filled in when needed. If a source has only a Git LFS pointer, ``size`` and ``sha256`` are
-    those of the content that it stands for, and ``pointer`` has its own.
+    those of the content that it stands for, and ``pointer`` has its own. A source's file
+    that has a ``link`` is the copy of a link, for a target that is not to get the link itself.
     """
 
     kind: Kind
@@ -111,6 +114,19 @@ class Tree(msgspec.Struct, kw_only=True):
         while name and name not in self.entries:
             name = parent_of(name)
         return name
+
+    def follow(self, name: str, link: str) -> str | None:
+        """Return what a link at ``name`` leads to, or ``None`` if that is not in the listing."""
+        below = ""  # the rest of a path that leads through a link to a folder
+        for _ in range(_MAX_LINK_CHAIN):
+            if not stays_inside(name, link):
+                break
+            path = without_dots(posixpath.normpath(posixpath.join(parent_of(name), link, below)))
+            name = self.nearest(path)
+            if not name or self.entries[name].kind != "link":
+                return name if name == path else None
+            link, below = self.entries[name].link, path[len(name) + 1 :]
+        return None
 
     def device_of(self, name: str) -> str:
         """Return the device that an entry is on, or would be on if it were created."""

@@ -75,7 +75,7 @@ from preflight.transfers.posix import PosixFolders
 from preflight.transfers.programs import may_become_executable, not_executable
 from preflight.transfers.room import expect_room, find_moved, is_short, with_room
 from preflight.transfers.staging import estimate, folders_of
-from preflight.transfers.tree import Tree, kept_names
+from preflight.transfers.tree import Tree, kept_names, stays_inside
 from preflight.warnings import NamedWarning, Warn
 
 
@@ -367,7 +367,7 @@ async def compare(
     # 1. Complete the listing, since the plan compares digests and links but cannot read the target.
     # Only a file of the same size can have the same content.
     old_digests = await fill_digests(dest, _same_size(to_write, dest), ctx)
-    links = [name for name, item in to_write.items() if item.entry.kind == "link"]
+    links = [name for name, old in dest.entries.items() if old.kind == "link" and name in to_write]
     await fill_links(dest, dict.fromkeys([*links, *from_old_build]), ctx)
 
     # 2. For a build, limit the removals to the old build's entries. This comes before step 3, which
@@ -398,6 +398,9 @@ async def compare(
         for name in sorted(_to_hand_over(source_items, dest) - to_write.keys()):
             plan.correct_access(name, dest.entries[name])
 
+    if not goal.is_archive:
+        plan.allow_replacing(_swapped_for_links(goal, links, to_write, dest))
+
     # 4. Plan the removals. Nothing after this step adds a removal.
     _plan_removals(plan, goal, source_items, dest, ctx, is_build=build is not None)
 
@@ -421,6 +424,19 @@ async def compare(
         not_executable=[name for name in programs if name not in made_executable],
         pointers=lacking_content(to_write, plan.steps),  # a renamed file no longer lacks content
     )
+
+
+def _swapped_for_links(goal: Goal, links: list[str], items: Items, dest: Tree) -> list[str]:
+    """Return the files that become links, and those of the folder's ``links`` that become files.
+
+    A link that leaves the folder cannot be from a ``sync``, so it takes ``delete`` to replace it.
+    """
+    names = goal.links.keys() & dest.entries.keys()
+    return [name for name in names if dest.entries[name].kind == "file"] + [
+        name
+        for name in links
+        if items[name].entry.kind == "file" and stays_inside(name, dest.entries[name].link)
+    ]
 
 
 def _plan_removals(

@@ -209,7 +209,7 @@ class IgnoredFiles:
                 cause = f"Git could not say ({problem}) whether it ignores such files"
             elif not kept.isdisjoint(doubtful):
                 cause = f"Git ignores such files, and another checkout may have applied {them}"
-            kept = keep_from_deletion(kept, cause, self._goal, self._dest, ctx, stops=True)
+            kept = await keep_from_deletion(kept, cause, self._goal, self._dest, ctx, stops=True)
         lost = [name for name in self._removable if not histories[name].is_single]
         if lost and await self._has_only_exceptions():
             ctx.warn(_last_files_warning(self._goal, lost))

@@ -45,6 +45,7 @@ from preflight.system.patterns import lazy_pattern
 from preflight.transfers.deletion import is_content
 from preflight.transfers.excludes import Excludes
 from preflight.transfers.goal import Goal
+from preflight.transfers.links import fill_links
 from preflight.transfers.names import fold_name
 from preflight.transfers.tree import Tree
 from preflight.warnings import Warn
@@ -87,7 +88,7 @@ class IgnoredFolder:
             others -= withdrawn
         if goal.delete and self._is_untouched:
             deleted = withdrawn if is_forbidden(Warn.OTHERS_FILES_DELETED, ctx) else surplus
-            differs = deleted or await find_differing(goal, self._dest, ctx)
+            differs = deleted or await self._would_write(goal, ctx)
             if differs and await self.is_held_back(goal, ctx):
                 # Half of an old build would fit nothing.
                 return frozenset({*goal.select(self._dest), *self._dest.entries})
@@ -99,7 +100,7 @@ class IgnoredFolder:
                 f"another checkout has applied {pronoun(others)}; {purpose}, "
                 f"see 'preflight help {Warn.OTHERS_FILES_DELETED}'"
             )
-            return keep_from_deletion(others, cause, goal, self._dest, ctx, stops=False)
+            return await keep_from_deletion(others, cause, goal, self._dest, ctx, stops=False)
         ctx.warn(
             Warn.OTHERS_FILES_DELETED.saying(
                 f"delete removes {named(others)} from {goal.path}, which only another checkout has "
@@ -108,6 +109,14 @@ class IgnoredFolder:
             )
         )
         return frozenset()
+
+    async def _would_write(self, goal: Goal, ctx: TaskContext) -> bool:
+        dest = self._dest
+        if await find_differing(goal, dest, ctx):
+            return True
+        await fill_links(dest, goal.links, ctx)
+        links = goal.links.items()
+        return any(name not in dest.entries or dest.entries[name].link != to for name, to in links)
 
     async def is_held_back(self, goal: Goal, ctx: TaskContext) -> bool:
         """Warn if a source that differs from the folder is stale. Return whether it must wait."""

@@ -12,6 +12,7 @@ from collections.abc import Collection
 from preflight.interfaces.module import TaskContext
 from preflight.system.listing import first_few
 from preflight.transfers.goal import Goal
+from preflight.transfers.links import fill_links
 from preflight.transfers.tree import Tree, folders_above
 from preflight.warnings import NamedWarning, Warn
 
@@ -45,10 +46,13 @@ def pronoun(names: Collection[str]) -> str:
     return "them" if len(names) > 1 else "it"
 
 
-def keep_from_deletion(
+async def keep_from_deletion(
     names: Collection[str], cause: str, goal: Goal, dest: Tree, ctx: TaskContext, *, stops: bool
 ) -> frozenset[str]:
-    """Report and return the surplus files that stay. One that is in the way is an error instead."""
+    """Report and return the surplus files that stay, and the links to them.
+
+    A file that is in the way is an error instead.
+    """
     items = goal.select(dest)
     files = {name for name, item in items.items() if item.entry.kind != "directory"}
     blocking = {name for name in names if name in items or files.intersection(folders_above(name))}
@@ -66,7 +70,10 @@ def keep_from_deletion(
         if ctx.transfers.estimates:
             for name in sorted(kept):
                 ctx.report_progress(f"kept: {name}")
-    return kept
+    links = [n for n, entry in dest.entries.items() if entry.kind == "link" and n not in items]
+    await fill_links(dest, links, ctx)
+    staying = kept.union(*map(folders_above, kept))
+    return kept.union(n for n in links if dest.follow(n, dest.entries[n].link) in staying)
 
 
 def not_noted_warning(folder: str) -> NamedWarning:
