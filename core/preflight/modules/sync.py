@@ -245,7 +245,7 @@ class SyncModule(StateModule[SyncParams, SyncState]):
             if params.delete and _has_only_placeholder(source):
                 goal = goal._replace(has_excluded_placeholder=True)
             if params.delete and not folder_rules(params.dest).needs_content:
-                goal = goal._replace(own_files=ignored.own_files(ctx))
+                goal = goal._replace(own_files=await ignored.own_files(ctx))
         # A rollout's first check counts as an apply, since it is all that an unchanged target gets.
         is_apply = ctx.run.is_first_check or not ctx.dry_run
         if params.src:

@@ -84,6 +84,15 @@ def find_in_lfs(folder: str, names: Collection[str]) -> set[str]:
     return {name for name, value in zip(names, fields[2::3], strict=False) if value == b"lfs"}
 
 
+def find_deleted(folder: str) -> set[str]:
+    """Return the files of a folder that a commit of the current branch has deleted. Blocks."""
+    options = "--diff-filter=D", "--no-renames", "--name-only", "--relative", "--format=", "-z"
+    try:
+        return _git(folder, "-c", "log.follow=false", "log", "--no-show-signature", *options, ".")
+    except NoAnswerError:
+        return set()
+
+
 def _any_spelling(name: str) -> str:
     """On Windows and macOS, Git may spell a name differently from the disk."""
     return unicodedata.normalize("NFC", name).lower()

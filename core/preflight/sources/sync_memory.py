@@ -20,7 +20,13 @@ from typing import TYPE_CHECKING, Literal, NamedTuple
 
 import msgspec
 
-from preflight.sources.git_ignored import Ignored, IgnoredIn, find_ignored, find_ignored_in
+from preflight.sources.git_ignored import (
+    Ignored,
+    IgnoredIn,
+    find_deleted,
+    find_ignored,
+    find_ignored_in,
+)
 from preflight.system import packed
 from preflight.system.atomic import atomic_write
 from preflight.system.git import work_tree_of
@@ -81,6 +87,7 @@ class SyncMemory:
         self._folder = project and project / ".preflight" / "synced"
         self._answers: dict[tuple[str, frozenset[str]], Ignored | None] = {}
         self._ignored_in: dict[str, IgnoredIn] = {}  # by folder
+        self._deleted: dict[str, set[str]] = {}  # by source
         self._in_git: dict[tuple[str, frozenset[str]], GitVersions] = {}
         self._asking = threading.Lock()
 
@@ -91,6 +98,13 @@ class SyncMemory:
             if key not in self._answers:
                 self._answers[key] = find_ignored(*key)
             return self._answers[key]
+
+    def deleted(self, source: str) -> set[str]:
+        """Return the result of :func:`find_deleted`, which a whole fleet shares."""
+        with self._asking:
+            if source not in self._deleted:
+                self._deleted[source] = find_deleted(source) if self.is_in_git(source) else set()
+            return self._deleted[source]
 
     async def ignores_file(self, path: str) -> bool:
         """Return whether Git ignores a file. A whole fleet shares the answer for its folder."""

@@ -248,17 +248,22 @@ class IgnoredFiles:
         ignored = await self._ask_git(in_lfs) if in_lfs else None
         return frozenset(in_lfs - ignored.names if ignored else ())
 
-    def own_files(self, ctx: TaskContext) -> frozenset[str]:
+    async def own_files(self, ctx: TaskContext) -> frozenset[str]:
         """Return the files that this checkout has applied, if its source has none of them left.
 
         Call :meth:`find_kept` first. Only ignored files are remembered one by one. The others count
-        if the folder has exactly the files that the last apply has left there.
+        if the folder has exactly the files that the last apply has left there, or if a commit has
+        deleted them, so that every clone agrees.
         """
         if any(map(_is_real_file, _files(self._source))):
             return frozenset()
         surplus = self._surplus(ctx)
-        is_as_left = _stamp_of(surplus, self._dest) == self._synced.own_files
-        return frozenset(surplus if is_as_left else self._removable)
+        if not surplus or _stamp_of(surplus, self._dest) == self._synced.own_files:
+            return frozenset(surplus)
+        deleted = surplus & await run_in_thread(partial(self._memory.deleted, self._source.root))
+        # A commit also deletes a file that Git is to ignore from then on.
+        ignored = await self._ask_git(deleted) if deleted else None
+        return frozenset(self._removable).union(deleted - ignored.names if ignored else ())
 
     async def announce(self, found: Comparison, ctx: TaskContext) -> None:
         """Enter the plan's uploads in the note beforehand, since the apply may fail halfway."""

@@ -716,6 +716,30 @@ async def test_build_of_a_site_keeps_only_the_recordings_of_others(sync, bench, 
     assert left == {page, *recordings, *(() if page == "index.html" else rest)}
 
 
+@pytest.mark.parametrize("history", ["deleted", "never committed", "ignored since"])
+async def test_fresh_clone_empties_a_folder_only_if_a_commit_has(
+    sync, bench, tmp_path, player, history
+):
+    def commit():
+        identity = "-c", "user.name=a", "-c", "user.email=a@example.org"
+        for args in ["add", "-A"], [*identity, "commit", "-qm", "edit", "--allow-empty"]:
+            subprocess.run(["git", *args], cwd=job, check=True)
+
+    events, pages = forbid(bench, *GUARDS), {"films/en/offer.html": b"", "films/é.html": b""}
+    await sync(write_tree(clone(tmp_path / "anna"), pages))
+    job = clone(tmp_path / "job")
+    write_tree(job, {} if history == "never committed" else pages)
+    commit()
+    shutil.rmtree(job / "films")
+    write_tree(job, {"films/.gitkeep": b""})
+    commit()
+    if history == "ignored since":
+        write_tree(job, {".gitignore": b"*.html"})
+    (player / "list").unlink()
+    await sync(job, dry_run=True)
+    assert [event.code for event in events] == ([] if history == "deleted" else ["folder_emptied"])
+
+
 async def test_stale_build_does_not_delete_a_colleagues_new_page(sync, bench, tmp_path):
     events = forbid(bench, *GUARDS)
     anna = clone(tmp_path / "anna", "index.html", "tour/en/a.html", ignore=b"films/")

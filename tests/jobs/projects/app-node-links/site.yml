@@ -1,0 +1,3 @@
+tasks:
+  - name: Copy the app
+    sync: {src: app, dest: /opt/app, exclude: [drafts/], owner: nobody}

@@ -1,0 +1,3 @@
+tasks:
+  - name: Copy the notices
+    sync: {src: notices, dest: /srv/notices, delete: true}

@@ -1,0 +1,8 @@
+tasks:
+  - name: Remove the logs
+    file: {dest: "/srv/app/{{ item }}", ensure: absent}
+    for_each: [a.log, b.log]
+  - name: Remove the temporary files
+    shell: {script: rm -f /srv/app/*.tmp, unless: "! ls /srv/app/*.tmp"}
+  - name: Unpack the data
+    shell: {script: touch /srv/app/1.dat, unless: ls /srv/app/*.dat}
