@@ -288,7 +288,7 @@ async def test_files_outside_git_are_ours_while_the_folder_is_as_we_left_it(
     mine.leave_git()
     await mine.apply("a b", "a b")
     await mine.check(source, dest)
-    assert mine.guard.own_files(mine.ctx) == set(own.split())
+    assert await mine.guard.own_files(mine.ctx) == set(own.split())
 
 
 async def test_versions_that_a_colleague_replaced_or_removed_are_held_back(mine):
