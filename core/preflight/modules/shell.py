@@ -628,7 +628,8 @@ def lint_command(task: TaskSpec, guard: str) -> Iterator[NamedWarning]:
     """Warn about expansions that the params of a command module do not get."""
     if "*" in _untemplated(creates := task.params.get("creates")):
         message = f"creates: {creates!r} is a literal path, so * is not expanded"
-        yield Warn.LITERAL_WILDCARD.saying(f"{message}: write {guard!r} for a pattern")
+        example = ", as in [sh, -c, 'ls PATTERN || exit 1']" if guard == "unless" else ""
+        yield Warn.LITERAL_WILDCARD.saying(f"{message}: write {guard!r} for a pattern{example}")
     env = task.params.get("env")
     if not isinstance(env, dict):
         return
