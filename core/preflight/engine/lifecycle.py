@@ -123,6 +123,7 @@ from preflight.secrets.whole_playbook import (
 )
 from preflight.system.atomic import atomic_write
 from preflight.system.open_files import connections_that_fit
+from preflight.validation.late_templates import late_templates
 from preflight.validation.variables import undefined_on_some
 from preflight.warnings import NamedWarning, Warn, script_warning
 
@@ -281,7 +282,7 @@ class Engine:
             warning.is_advisory |= warning.name in FOR_ONE_MACHINE
         if not request.dry_run:  # a target may get its turn only much later
             self._warnings += undefined_on_some(
-                prepared.playbook, prepared.project, self._plans, prepared.templates
+                prepared.playbook, prepared.project, self._plans, prepared.reads
             )
         if not_masked:
             self._warnings.append(Warn.SECRET_UNREADABLE.saying(not_masked))
@@ -500,6 +501,13 @@ class Engine:
             bases=None if request.bundle else basis_digests(prepared, digests),
             tracked_tasks=recorder.tracked_tasks,
             warning_policy=prepared.warning_policy,
+            template_guards=late_templates(
+                prepared.playbook,
+                prepared.project,
+                prepared.reads,
+                secrets=prepared.vault.names,
+                is_bundle=bool(request.bundle),
+            ),
             other_hosts={}
             if request.cluster
             else second_login_hosts(prepared.project, self._plans),

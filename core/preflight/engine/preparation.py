@@ -35,6 +35,7 @@ from preflight.modules import BUILTINS, builtins_without, is_builtin
 from preflight.parsing.source import pause_collector
 from preflight.plan.planner import TargetPlan, plan
 from preflight.plan.tags import ALL
+from preflight.plan.task_reads import TaskReads
 from preflight.plugins.discovery import Discovery
 from preflight.plugins.pins import pin, pin_problems, read_pins
 from preflight.project.actions import Remotes, find_action
@@ -53,7 +54,6 @@ from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.plugin_sources import is_command_line
 from preflight.project.playbook.roles import with_overrides
 from preflight.project.playbook.targets import PlaybookTargets
-from preflight.project.playbook.used_vars import reads_variable
 from preflight.project.rollout import RolloutOptions
 from preflight.project.root import CONFIG_NAME, project_folder
 from preflight.project.settings import Settings
@@ -91,7 +91,6 @@ from preflight.validation.misused_names import (
 )
 from preflight.validation.silent_mistakes import silent_mistakes
 from preflight.validation.tasks import invalid_params
-from preflight.validation.template_files import TemplateFiles, template_files
 from preflight.validation.unknown_names import unknown_modules, unknown_tags
 from preflight.validation.variables import (
     ansible_vars_in_roles,
@@ -190,14 +189,14 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
             return find_conflicts(self.plans, self.discovery.names)
 
     @cached_property
-    def templates(self) -> TemplateFiles:
-        """The template files that are known before the run."""
-        return template_files(self.playbook, self.plans)
+    def reads(self) -> TaskReads:
+        """The texts and template files that the tasks read, as far as they are known."""
+        return TaskReads(self.playbook, self.plans)
 
     @cached_property
     def bad_inputs(self) -> BadInputs:
         """The values that an action refuses on some machines, as errors and as warnings."""
-        return bad_inputs(self.project, self.plans, self.templates)
+        return bad_inputs(self.project, self.plans, self.reads)
 
     def plan_rollout(self, *, with_history: bool = True) -> RolloutPlan | None:
         """Return the waves in which to apply the plans, if any. Raises :class:`ConfigError`.
@@ -260,29 +259,29 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     def warnings(self) -> list[NamedWarning]:
         """Return the warnings about the project and playbook, before the policy is applied."""
         overrides = _overrides(self.request)
-        warnings = misspelt_vars(self.playbook, self.project, self.plans, overrides)
-        warnings += hidden_vars(self.playbook, self.project, self.plans, overrides)
-        warnings += overridden_import_vars(self.playbook, self.plans, overrides)
-        warnings += guarded_ansible_vars(self.playbook, self.plans, self.templates)
-        warnings += ansible_vars_in_roles(self.playbook, self.plans, self.templates)
+        warnings = misspelt_vars(self.playbook, self.project, self.plans, self.reads, overrides)
+        warnings += hidden_vars(self.playbook, self.project, self.plans, self.reads, overrides)
+        warnings += overridden_import_vars(self.playbook, self.plans, self.reads, overrides)
+        warnings += guarded_ansible_vars(self.playbook, self.plans, self.reads)
+        warnings += ansible_vars_in_roles(self.playbook, self.plans, self.reads)
         warnings += undefined_in_conditions(self.playbook, self.plans, self.project)
         warnings += items_in_conditional_names(self.playbook, self.plans)
-        warnings += misused_versions(self.playbook)
-        warnings += silent_mistakes(self.playbook, self.project, self.plans, self.templates)
-        warnings += false_words(self.plans, self.templates)
-        warnings += miscased_vars(self.playbook, self.project, self.plans, self.templates)
+        warnings += misused_versions(self.playbook, self.plans, self.reads)
+        warnings += silent_mistakes(self.playbook, self.project, self.plans, self.reads)
+        warnings += false_words(self.plans, self.reads)
+        warnings += miscased_vars(self.playbook, self.project, self.plans, self.reads)
         warnings += overridden_host_vars(
-            self.playbook, self.project, self.plans, self.templates, overrides
+            self.playbook, self.project, self.plans, self.reads, overrides
         )
         warnings += lost_overrides(self.playbook, self.project, self.plans, overrides)
         if self.request.overrides:
             from preflight.validation.joined_overrides import joined_overrides  # few runs need it
 
             warnings += joined_overrides(
-                self.playbook, self.project, self.plans, self.templates, self.request.overrides
+                self.playbook, self.project, self.plans, self.reads, self.request.overrides
             )
         if not self.request.bundle:  # a bundle knows only its own host
-            warnings += unknown_groups(self.playbook, self.project, self.plans)
+            warnings += unknown_groups(self.playbook, self.project, self.plans, self.reads)
         warnings += PlaybookTargets(self.playbook, self.project).warnings(self.request.targets)
         if self.vault.names:
             from preflight.validation.readable_secrets import world_readable_warnings
@@ -306,11 +305,15 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         warnings += self.playbook.role_warnings
         warnings += encrypted_variables(self.playbook, self.project, self.plans)
         lint_warnings = lint_playbook(
-            self.playbook, self.plans, own_facts=self.project.facts, secrets=self.vault.names
+            self.playbook,
+            self.plans,
+            own_facts=self.project.facts,
+            secrets=self.vault.names,
+            reads=self.reads,
         )
         variables = self.plans[0].vars if self.plans else self.playbook.vars
         of_project = project_warnings(
-            self.project, lambda column: reads_variable(self.playbook, variables, column)
+            self.project, lambda column: self.reads.reads_variable(column, variables)
         )
         if not (self.request.bundle or self.is_command):
             misread = self._confirmed(suspect_values(self.playbook, self.project))
@@ -331,9 +334,7 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return [warning.with_advisory(only_checks)] if warning else []
 
     def _confirmed(self, warnings: Iterable[NamedWarning]) -> Iterable[NamedWarning]:
-        return confirmed(
-            warnings, self.request, self.project, self.playbook, self.plans, self.templates
-        )
+        return confirmed(warnings, self.request, self.project, self.plans, self.reads)
 
 
 def _explain_shadowed_builtins(problems: list[Problem], plugins: Collection[str]) -> None:

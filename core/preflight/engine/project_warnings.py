@@ -11,13 +11,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from preflight.errors import TargetUnreachable
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.ansible_connection import field_of
 from preflight.project.inventory.hosts import Host, HostEntry
 from preflight.project.inventory.loader import Project, parse_selection, split_selectors
-from preflight.project.playbook.model import Playbook
 from preflight.request import Request
 from preflight.validation.misread_values import hosts_that_read
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 
 
@@ -36,16 +35,15 @@ def confirmed(
     warnings: Iterable[NamedWarning],
     request: Request,
     project: Project,
-    playbook: Playbook,
     plans: Sequence[TargetPlan],
-    templates: TemplateFiles,
+    reads: TaskReads,
 ) -> Iterator[NamedWarning]:
     """Yield ``warnings``, of which the certain mistakes are no longer advisory."""
     for warning in warnings:
         subject = warning.subject
         hosts: list[str] = []
         if warning.name is Warn.MISREAD_VALUE and subject.variable:
-            hosts = hosts_that_read(subject, playbook, plans, templates)
+            hosts = hosts_that_read(subject, plans, reads)
         elif warning.name is Warn.ANSIBLE_SETTING_LOST and subject.variable:
             name = subject.variable[0]
             hosts = [plan.host.name for plan in plans if _loses_login(plan, name)]

@@ -38,7 +38,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.playbook.model import playbook_folders
 from preflight.project.settings import Settings
 from preflight.records.gallery import Gallery
-from preflight.run.context import RunContext, StateStore
+from preflight.run.context import RunContext, StateStore, TemplateGuards
 from preflight.run.inputs.bundled_sources import VerifyFolder
 from preflight.run.inputs.task_basis import BasisDigests
 from preflight.run.inputs.task_inputs import ModuleInputs, TaskInputs
@@ -82,6 +82,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
     estimates_uploads: bool = False
     checkout_folder: Path | None = None  # the project, unless this is a bundle
     warning_policy: WarningPolicy = WarningPolicy()
+    template_guards: TemplateGuards | None = None
     other_hosts: Mapping[str, Host] = {}  # for second logins; a cluster gets none
     stdin: bytes = b""
 
@@ -153,6 +154,7 @@ class RunConfig(msgspec.Struct, frozen=True, kw_only=True):
             notes=self.notes,
             change_settings=self.change_settings,
             module_inputs=self.module_inputs_lookup(),
+            template_guards=self.template_guards,
         )
 
     def module_inputs_lookup(self) -> Callable[[str], ModuleInputs]:

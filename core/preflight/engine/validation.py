@@ -42,7 +42,7 @@ def blocking_errors(prepared: Prepared, *, may_start_plugins: bool = True) -> li
     A run that has not claimed its targets yet must not start a plugin, which can take seconds.
     Without ``may_start_plugins``, this raises :class:`PluginStartNeededError` instead.
     """
-    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.reads
     in_templates = [
         *undefined_vars(
             playbook, plans, on_all=True, reads=reads, use="certain", project=prepared.project
@@ -98,7 +98,7 @@ def _refresh(prepared: Prepared, *plugins: DiscoveredPlugin, may_start: bool) ->
 
 def all_errors(prepared: Prepared) -> list[Problem]:
     """Return the errors that affect at least one target."""
-    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.reads
     in_templates = [
         *undefined_vars(playbook, plans, reads=reads, use="certain", project=prepared.project),
         *items_in_names(playbook, plans),
@@ -130,7 +130,7 @@ def all_warnings(prepared: Prepared) -> list[NamedWarning]:
 
 def _undefined_if_enabled(prepared: Prepared) -> Iterator[NamedWarning]:
     """Yield the undefined variables behind a true condition, which a run's ``-e`` may change."""
-    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.reads
     found = undefined_vars(playbook, plans, conditional=True, reads=reads, project=prepared.project)
     for problem in found:
         yield playbook.as_warning(Warn.UNDEFINED_NAME, problem, is_advisory=True)
@@ -138,7 +138,7 @@ def _undefined_if_enabled(prepared: Prepared) -> Iterator[NamedWarning]:
 
 def _undefined_in_optional_templates(prepared: Prepared) -> Iterator[NamedWarning]:
     """Yield the undefined variables that are no error, because their template may not be needed."""
-    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.templates
+    playbook, plans, reads = prepared.playbook, prepared.plans, prepared.reads
     found = (files for task in playbook.tasks for files in reads.on_any_target(task))
     if paths := {str(f.path) for files in found for f in files.rendered if f.use == "possible"}:
         for problem in undefined_vars(
@@ -205,7 +205,7 @@ def _invalid_params(prepared: Prepared) -> Iterator[NamedWarning]:
     playbook = prepared.playbook
     for problem in conditional_param_problems(playbook, prepared.discovery, prepared.plans):
         yield playbook.as_warning(Warn.INVALID_PARAM, problem)
-    for problem in template_problems(playbook, prepared.plans, prepared.templates, "possible"):
+    for problem in template_problems(playbook, prepared.plans, prepared.reads, "possible"):
         yield playbook.as_warning(Warn.INVALID_PARAM, problem)
 
 

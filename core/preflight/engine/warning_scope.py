@@ -87,7 +87,7 @@ class _Scope:
 
     def _steps_that_read(self, path: Path) -> Sequence[TaskSpec | Action]:
         """Return the steps that render a template, or whose action has a file of variables."""
-        reads = self._prepared.templates
+        reads = self._prepared.reads
         return [
             step
             for step in self._steps

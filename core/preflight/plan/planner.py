@@ -13,7 +13,7 @@ facts that no task reads.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from typing import Protocol
 
@@ -29,6 +29,8 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.targets import PlaybookTargets
+from preflight.project.playbook.task_texts import TEMPLATE_PARAM
+from preflight.project.playbook.used_vars import Text, all_texts
 from preflight.project.variables import parse_override
 from preflight.project.watch import Hours
 from preflight.templating.ansible_names import mentioned_facts
@@ -231,35 +233,27 @@ def _evaluated(tasks: Sequence[TaskSpec], skipped: frozenset[str]) -> list[TaskS
     return [*(task for task in tasks if task.key not in skipped), *conditional_handlers]
 
 
-def _tasks_use_facts(tasks: Sequence[TaskSpec], plugin_configs: object) -> bool:
+def _tasks_use_facts(tasks: Sequence[TaskSpec], configs: Mapping[str, object]) -> bool:
     """Return whether any task may use facts. Template files are assumed to."""
-    texts, conditions = _texts_and_conditions(tasks, plugin_configs)
-    from_files = any("content_template" in task.params for task in tasks)
-    return from_files or any(map(_uses_facts, texts)) or any(map(_FACTS.search, conditions))
+    from_files = any(TEMPLATE_PARAM in task.params for task in tasks)
+    return from_files or any(map(_mentions_facts, _templates(tasks, configs)))
 
 
 def _texts_with_ansible_names(
-    plan: TargetPlan, plugin_configs: object, builtins: Mapping[str, PlannedModule]
+    plan: TargetPlan, configs: Mapping[str, object], builtins: Mapping[str, PlannedModule]
 ) -> str:
     """Return the templates and conditions that may read Ansible's facts, as one text."""
     tasks = _evaluated(plan.all_tasks, plan.skipped_by_tag)
     tasks += _file_owners(tasks, plan.all_tasks, builtins)
-    texts, conditions = _texts_and_conditions(tasks, plugin_configs)
-    templates = (text for text in texts if is_template(text))
-    return "\n".join(text for text in (*templates, *conditions) if "ansible_" in text)
+    return "\n".join(text for text in _templates(tasks, configs) if "ansible_" in text)
 
 
-def _texts_and_conditions(
-    tasks: Sequence[TaskSpec], plugin_configs: object
-) -> tuple[Iterable[str], list[str]]:
-    actions = actions_of(tasks)
-    values: list[object] = [[task.name, task.params, task.become, task.for_each] for task in tasks]
-    values += [[action.name, action.inputs.given, action.inputs.defaults] for action in actions]
-    values += [action.role.layers for action in actions if action.role]
-    texts = texts_in([values, plugin_configs])
-    conditions = [step.when for step in (*tasks, *actions) if isinstance(step.when, str)]
-    conditions += [text for task in tasks for text in task.result_conditions]
-    return texts, conditions
+def _templates(tasks: Sequence[TaskSpec], configs: Mapping[str, object]) -> list[str]:
+    """Return the templates and conditions of tasks and their roles, without template files."""
+    texts = {text: None for task in tasks for text in all_texts(task, configs.get(task.module))}
+    layers = [action.role.layers for action in actions_of(tasks) if action.role]
+    texts |= dict.fromkeys(map(Text, texts_in(layers)))
+    return [text.text for text in texts if text.condition or is_template(text.text)]
 
 
 def _file_owners(

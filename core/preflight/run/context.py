@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Set
 from contextlib import AbstractAsyncContextManager, nullcontext
 from pathlib import Path
 from typing import Protocol
@@ -36,6 +36,7 @@ from preflight.run.state.model import UnfinishedWork
 from preflight.run.sudo.asker import SudoAsker
 from preflight.templating.results import Result
 from preflight.templating.scope import FindSecret, Scope, refuse_secret
+from preflight.warnings import NamedWarning
 
 EmitLines = Callable[[TaskOutput, MoreOutput], tuple[list[Line], list[Line]]]
 """Emits lines, and returns the masked lines that were emitted and those that were held back."""
@@ -64,6 +65,19 @@ class Modules(Protocol):
         ...
 
     def requires(self, name: str) -> Requirements: ...
+
+
+class TemplateGuards(Protocol):
+    """Validation's guards, for the template files whose names only the run knows."""
+
+    @property
+    def tasks(self) -> frozenset[str]:
+        """The keys of the tasks that may render such a file."""
+        ...
+
+    def mistakes(self, task: TaskSpec, file: str, plan: TargetPlan) -> Iterable[NamedWarning]:
+        """Return the certain mistakes in the text of a file."""
+        ...
 
 
 class StateStore(Protocol):
@@ -151,6 +165,7 @@ class RunContext(msgspec.Struct, frozen=True, kw_only=True):
     notes: NoteSettings | None = None
     change_settings: ChangeSettings | None = None
     module_inputs: Callable[[str], ModuleInputs] = lambda _: ModuleInputs()
+    template_guards: TemplateGuards | None = None
     connection_scope: Callable[[TargetPlan], AbstractAsyncContextManager[None]] = lambda _: (
         nullcontext()
     )

@@ -183,7 +183,8 @@ class UsageScanner:
             yield "value", text, scope
         for text in texts_in([task.when, *task.result_conditions]):
             yield "condition", text, scope
-        yield from (("file", text, scope) for text, scope in self._files(task))
+        for text, file_scope in self._files(task):
+            yield "file", text, file_scope
         if params := [text for text in texts_in(task.params) if self._may_reference(task, text)]:
             for item_scope in self._item_scopes(task):
                 for text in params:

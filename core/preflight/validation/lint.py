@@ -15,6 +15,7 @@ from preflight.parsing.nested import as_dict, texts_in
 from preflight.parsing.suggest import did_you_mean, typo_of
 from preflight.parsing.text_file import BACKSLASH_HINT
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.hosts import PROCESSORS, Host
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
 from preflight.project.playbook.used_vars import Text
@@ -42,7 +43,9 @@ _LOWERCASE_SYSTEMS = (
     *("almalinux", "alpine", "arch", "centos", "debian", "fedora"),
     *("linuxmint", "raspbian", "rhel", "rocky", "ubuntu"),
 )
-_COMMENT = lazy_pattern(r"(?im)(?:^|\s)(?:#|//|/\*|<!--).*|^\s*(?:;|::|rem\s).*")
+_COMMENT = lazy_pattern(
+    r"(?im)\{#[\s-](?s:.*?)(?:#\}|\Z)|(?:^|\s)(?:#|//|/\*|<!--).*|^\s*(?:;|::|rem\s).*"
+)
 _TEMPLATE = lazy_pattern(r"\{\{.*?\}\}", re.DOTALL)
 _ACCOUNT_VARIABLE = lazy_pattern(
     r"(?<![\w.])(?:facts\.)?env(?:\.|\[['\"])"
@@ -57,26 +60,30 @@ def lint_playbook(
     *,
     own_facts: Collection[str],
     secrets: Collection[str],
+    reads: TaskReads | None = None,
 ) -> Iterator[NamedWarning]:
     """Yield a playbook's warnings, given the names of the project's custom facts and secrets."""
     modules = {task.key: task.module for task in playbook.tasks}
+    reads = reads or TaskReads(playbook, plans)
     for step in (*playbook.tasks, *actions_of(playbook.tasks)):
+        outside = _outside_texts(step, reads)
         # dict.fromkeys drops a step's repeated warnings, and keeps their order.
         yield from map(step.warning, dict.fromkeys(_expression_warnings(step, modules)))
-        yield from map(step.warning, dict.fromkeys(_step_warnings(step, own_facts)))
+        yield from map(step.warning, dict.fromkeys(_step_warnings(step, outside, own_facts)))
         builtin = BUILTINS.get(step.module) if isinstance(step, TaskSpec) else None
         if secrets and not (builtin and builtin.only_reports):
-            yield from map(step.warning, _literal_secrets(_argument_texts(step), secrets))
+            texts = [*map(Text, _argument_texts(step)), *outside]
+            yield from map(step.warning, secrets_as_text(texts, secrets))
     for name, value in playbook.vars.items():
         if secrets:
-            for warning in _literal_secrets(texts_in(value), secrets):
+            for warning in secrets_as_text(map(Text, texts_in(value)), secrets):
                 yield about_variable(warning, name, playbook, plans, key="vars")
         for warning in _lost_backslashes(value):
             yield about_variable(warning, name, playbook, plans, key=f"vars.{name}")
     for task in playbook.tasks:
         inputs = [action.inputs.given for action in task.actions]
         yield from map(task.warning, _lost_backslashes([task.params, *inputs]))
-        yield from map(task.warning, _login_environment(task))
+        yield from map(task.warning, _login_environment(task, reads))
         yield from map(task.warning, _module_warnings(task, playbook))
 
 
@@ -119,7 +126,7 @@ def _expression_warnings(
         yield from unknown_fields(text, results)
 
 
-def _login_environment(task: TaskSpec) -> Iterator[NamedWarning]:
+def _login_environment(task: TaskSpec, reads: TaskReads) -> Iterator[NamedWarning]:
     """Warn about ``env.HOME`` and its like in a task that runs as another ordinary account."""
     if "share" in (task.become or {}):
         return
@@ -127,6 +134,7 @@ def _login_environment(task: TaskSpec) -> Iterator[NamedWarning]:
     if user == "root":  # a task for root that names a home usually means the login's
         return
     texts = [text for step in (task, *task.actions) for text in _argument_texts(step)]
+    texts += (text.text for text in _outside_texts(task, reads) if text.file)
     templates = " ".join(template for text in texts for template in _TEMPLATE.findall(text))
     for name in dict.fromkeys(_ACCOUNT_VARIABLE.findall(templates)):
         yield (
@@ -144,10 +152,20 @@ def _argument_texts(step: TaskSpec | Action) -> list[str]:
     return texts_in([step.params, step.for_each] if is_task else step.inputs.given)
 
 
-def _step_warnings(step: TaskSpec | Action, own_facts: Collection[str]) -> Iterator[NamedWarning]:
+def _outside_texts(step: TaskSpec | Action, reads: TaskReads) -> list[Text]:
+    """Return the user's texts that a task reads from template files and from a plugin's config."""
+    if isinstance(step, Action) or step.builtin_action:
+        return []
+    files = (Text(file.text, step.item_names, file=True) for file in reads.files(step))
+    return [*map(Text, texts_in(reads.config(step))), *files]
+
+
+def _step_warnings(
+    step: TaskSpec | Action, outside: Sequence[Text], own_facts: Collection[str]
+) -> Iterator[NamedWarning]:
     """Warn about undefined custom facts, single braces and comparisons that never hold."""
     arguments = _argument_texts(step)
-    for text in (step.name, str(step.when), *arguments):
+    for text in (step.name, str(step.when), *arguments, *(each.text for each in outside)):
         for name in _OWN_FACT.findall(text):
             if name not in own_facts:
                 hint = did_you_mean(name, own_facts) or ": add it under 'facts' in preflight.yml"
@@ -170,21 +188,22 @@ def _step_warnings(step: TaskSpec | Action, own_facts: Collection[str]) -> Itera
             )
 
 
-def _literal_secrets(texts: Iterable[str], names: Collection[str]) -> Iterator[NamedWarning]:
+def secrets_as_text(texts: Iterable[Text], names: Collection[str]) -> Iterator[NamedWarning]:
     """Warn about secret references inside longer text, as in ``password=secret:db``.
 
     Comments do not count. Text such as ``client_secret: db`` only resembles a reference.
     """
-    if not (texts := [text for text in texts if REFERENCE in text.lower()]):
+    if not (texts := [text for text in texts if REFERENCE in text.text.lower()]):
         return
     longest_first = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
     pattern = re.compile(rf"{REFERENCE}\s*({longest_first})(?![\w.-])", re.IGNORECASE)
     is_reference: dict[str, bool] = {}
     for text in texts:
-        for match in pattern.finditer(_COMMENT.sub("", text)):
-            if text != (reference := REFERENCE + match[1]):
+        for match in pattern.finditer(_COMMENT.sub("", text.text)):
+            reference = REFERENCE + match[1]
+            if text.file or text.text != reference:
                 is_own_word = not re.search(r"[\w-]\Z", match.string[: match.start()])
-                is_certain = match[0] == text or (match[0] == reference and is_own_word)
+                is_certain = match[0] == text.text or (match[0] == reference and is_own_word)
                 is_reference[match[1]] = is_reference.get(match[1]) or is_certain
     for name, is_certain in is_reference.items():
         hint = f"write {{{{ secret('{name}') }}}}"

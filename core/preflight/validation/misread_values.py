@@ -13,14 +13,14 @@ from preflight.errors import PreflightError
 from preflight.parsing.nested import KeyPath, as_dict, as_list, texts_in
 from preflight.parsing.source import PLAIN, Source, parse_source, read_text
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec, is_builtin_action
 from preflight.project.playbook.raw import split_names
-from preflight.project.playbook.used_vars import Text, task_vars, texts_of
+from preflight.project.playbook.used_vars import task_vars
 from preflight.project.root import CONFIG_NAME
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.tags import is_template
-from preflight.validation.template_files import TemplateFiles
 from preflight.warnings import NamedWarning, Warn
 from preflight.warnings.names import Subject
 
@@ -121,48 +121,38 @@ def _in_ansible_group(path: KeyPath) -> tuple[str, KeyPath] | None:
             return None
 
 
-def hosts_that_read(
-    subject: Subject, playbook: Playbook, plans: Sequence[TargetPlan], files: TemplateFiles
-) -> list[str]:
+def hosts_that_read(subject: Subject, plans: Sequence[TargetPlan], reads: TaskReads) -> list[str]:
     """Return the hosts on which a selected task gets a wrong result from the misread value."""
     hosts: list[str] = []
     answers: dict[object, bool] = {}  # hosts with the same tasks and templates read the same
     for plan in plans:
         if subject.includes(plan.host.name, plan.host.groups):
             templates = tuple(text for text in texts_in(plan.vars) if is_template(text))
-            key = id(plan.tasks), templates, repr(plan.vars.get(subject.variable[0]))
+            key = reads.kind_of(plan), templates, repr(plan.vars.get(subject.variable[0]))
             if key not in answers:
                 tasks = plan.selected_tasks
-                answers[key] = any(
-                    _is_misled(task, subject, playbook, plan, files) for task in tasks
-                )
+                answers[key] = any(_is_misled(task, subject, plan, reads) for task in tasks)
             if answers[key]:
                 hosts.append(plan.host.name)
     return hosts
 
 
-def _is_misled(
-    task: TaskSpec, subject: Subject, playbook: Playbook, plan: TargetPlan, files: TemplateFiles
-) -> bool:
+def _is_misled(task: TaskSpec, subject: Subject, plan: TargetPlan, reads: TaskReads) -> bool:
     """An empty value misleads where it is printed, and a word such as ``nein`` as a condition."""
-    if not _reads(task, subject, playbook, plan, files):
+    if not _reads(task, subject, plan, reads):
         return False
     if _CURLY_QUOTED.fullmatch(str(subject.value)):
         return True
     from preflight.validation.value_uses import Use, ValueUses  # imports Jinja, which is slow
 
-    templates = [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
-    uses = ValueUses(subject, plan.vars).by(task, templates, playbook.plugins.get(task.module))
+    templates = [text for text in reads.texts(task, plan) if text.file]
+    uses = ValueUses(subject, plan.vars).by(task, templates, reads.config(task))
     return (Use.TRUTH if subject.value else Use.PRINTED) in uses
 
 
-def _reads(
-    task: TaskSpec, subject: Subject, playbook: Playbook, plan: TargetPlan, files: TemplateFiles
-) -> bool:
-    texts = [*texts_of(task), *map(Text, texts_in(playbook.plugins.get(task.module)))]
-    texts += [Text(file.text, file.names, file=True) for file in files.get(task.key, ())]
+def _reads(task: TaskSpec, subject: Subject, plan: TargetPlan, reads: TaskReads) -> bool:
     try:
-        used = task_vars(plan.vars, task, texts)
+        used = task_vars(plan.vars, task, reads.texts(task, plan))
     except PreflightError:  # a broken template has its own error
         return False
     name, *steps = subject.variable

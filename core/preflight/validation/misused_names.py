@@ -11,18 +11,18 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from itertools import combinations
 from pathlib import Path
-
-from msgspec.structs import replace
 
 from preflight.builtin_actions import rules_of
 from preflight.errors import PreflightError, Problem
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.parsing.suggest import did_you_mean, nearest, typo_of
 from preflight.plan.planner import TargetPlan
+from preflight.plan.task_reads import TaskReads
 from preflight.project.actions.remote import is_remote
 from preflight.project.inventory.ansible_connection import is_connection_variable
 from preflight.project.inventory.hosts import Host
@@ -35,12 +35,12 @@ from preflight.project.playbook.model import (
     actions_of,
 )
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.task_texts import TaskTexts, read_template
-from preflight.project.playbook.used_vars import Text, mentioned_names, reads_variable, texts_of
+from preflight.project.playbook.used_vars import Text, mentioned_names
 from preflight.project.variables import OVERRIDE_FORMS, value_at
 from preflight.templating.scope import LOOP_NAMES
 from preflight.templating.template import has_template, mentioned_vars
 from preflight.validation.ansible_become import is_become_variable
+from preflight.validation.every_text import in_every_text
 from preflight.warnings import NamedWarning, Warn
 
 _GROUPS = re.compile(r"target\W+groups|group_names")
@@ -48,7 +48,11 @@ _MAP_METHODS = ("get", "items", "keys", "values")
 
 
 def misspelt_vars(
-    playbook: Playbook, project: Project, plans: Iterable[TargetPlan], overrides: Sequence[str]
+    playbook: Playbook,
+    project: Project,
+    plans: Iterable[TargetPlan],
+    reads: TaskReads,
+    overrides: Sequence[str],
 ) -> list[NamedWarning]:
     """Warn about unused ``-e`` variables whose name resembles another one.
 
@@ -70,14 +74,15 @@ def misspelt_vars(
     if project.variables.ansible_hosts:  # these have a warning of their own
         names = {n for n in names if not (is_connection_variable(n) or is_become_variable(n))}
     return [
-        *_misspelt_names(playbook, project, host_vars, names, names - set(defined)),
-        *_misspelt_keys(playbook, project, defined, overrides),
+        *_misspelt_names(playbook, project, reads, host_vars, names, names - set(defined)),
+        *_misspelt_keys(playbook, project, reads, defined, overrides),
     ]
 
 
 def _misspelt_names(
     playbook: Playbook,
     project: Project,
+    reads: TaskReads,
     host_vars: dict[str, object],
     names: set[str],
     unknown: set[str],
@@ -86,27 +91,30 @@ def _misspelt_names(
     if not unknown:
         return []
     defined = every_value(host_vars, playbook.tasks)
-    texts = TaskTexts(playbook)
-    all_text = "\n".join([*map(texts.of, playbook.tasks), *texts_in(defined)])
+    all_text = "\n".join([*map(reads.joined, playbook.tasks), *texts_in(defined)])
     if not (unknown := unknown.difference(re.findall(r"\w+", all_text))):
         return []
     for host in project.hosts:
         unknown.difference_update(*(values for _, values in layers_of(project, host)))
     # A variable that only has a fallback, as in volume | default(80), is defined nowhere.
-    own_texts = (text for task in playbook.tasks if not task.action for text in texts_of(task))
+    own_texts = (text for task in playbook.tasks if not task.action for text in reads.texts(task))
     read = (mentioned_names({}, own_texts) or set()) - {task.register for task in playbook.tasks}
     known = [*defined, *sorted(read)]
     warnings: list[NamedWarning] = []
     for name in sorted(unknown):
         typo = typo_of(name, known)
         if meant := typo or nearest(name, known):
-            is_certain = typo and meant not in names and reads_variable(playbook, host_vars, meant)
-            warnings.append(_unused(name, meant, is_advisory=not is_certain))
+            is_certain = typo and meant not in names and reads.reads_variable(meant, host_vars)
+            warnings.append(_unused(name, meant, reads, is_advisory=not is_certain))
     return warnings
 
 
 def _misspelt_keys(
-    playbook: Playbook, project: Project, defined: dict[str, object], overrides: Sequence[str]
+    playbook: Playbook,
+    project: Project,
+    reads: TaskReads,
+    defined: dict[str, object],
+    overrides: Sequence[str],
 ) -> Iterator[NamedWarning]:
     """Judge each ``-e`` such as ``player.volme=3`` by its first key that nothing defines."""
     given = {tuple(text.partition("=")[0].strip().split(".")) for text in overrides}
@@ -114,7 +122,7 @@ def _misspelt_keys(
         return
     layers: list[object] = [defined, playbook.vars]
     layers += (dict(values) for host in project.hosts for _, values in layers_of(project, host))
-    read = _read_paths(playbook, layers)
+    read = _read_paths(playbook, reads, layers)
     for path in dotted:
         for depth in range(1, len(path)):
             parent, key = path[:depth], path[depth]
@@ -129,17 +137,16 @@ def _misspelt_keys(
                 )
                 is_certain = typo in used and not is_whole and (*parent, meant) not in given
                 wrong, right = (".".join((*parent, each)) for each in (key, meant))
-                yield _unused(wrong, right, is_advisory=not is_certain)
+                yield _unused(wrong, right, reads, is_advisory=not is_certain)
             break
 
 
-def _read_paths(playbook: Playbook, layers: Sequence[object]) -> set[tuple[str, ...]]:
+def _read_paths(
+    playbook: Playbook, reads: TaskReads, layers: Sequence[object]
+) -> set[tuple[str, ...]]:
     """Return the key paths that the tasks, or the variables in ``layers``, may read."""
-    texts = set(map(Text, texts_in([playbook.plugins, *layers])))
-    for task in playbook.tasks:
-        texts.update(texts_of(task))
-        if template := read_template(task, playbook):
-            texts.add(Text(template[1], task.item_names, file=True))
+    texts = set(map(Text, texts_in(list(layers))))
+    texts.update(*map(reads.texts, playbook.tasks))
     paths: set[tuple[str, ...]] = set()
     for text in texts:
         with suppress(PreflightError):  # reported as an error
@@ -152,13 +159,14 @@ def _read_paths(playbook: Playbook, layers: Sequence[object]) -> set[tuple[str, 
     return paths
 
 
-def _unused(name: str, meant: str, *, is_advisory: bool) -> NamedWarning:
+def _unused(name: str, meant: str, reads: TaskReads, *, is_advisory: bool) -> NamedWarning:
+    """A template file that only the run knows may read the name after all."""
     message = f"var {name!r}: not used by this playbook; did you mean {meant!r}?"
-    return Warn.UNUSED_OVERRIDE.saying(message, is_advisory=is_advisory)
+    return Warn.UNUSED_OVERRIDE.saying(message, is_advisory=is_advisory or not reads.is_complete)
 
 
 def overridden_import_vars(
-    playbook: Playbook, plans: Sequence[TargetPlan], overrides: Sequence[str]
+    playbook: Playbook, plans: Sequence[TargetPlan], reads: TaskReads, overrides: Sequence[str]
 ) -> Iterator[NamedWarning]:
     """Warn where two imports each set and use a variable, and the later value reaches both."""
     imports = [file for file in playbook.files[:-1] if file.vars]
@@ -173,12 +181,13 @@ def overridden_import_vars(
             name for path in file.importers for name in (*by_path[path].vars, *from_importers[path])
         }
 
-    texts, reported = TaskTexts(playbook), set[tuple[Path, str]]()
-    for plan in {id(plan.tasks): plan for plan in plans}.values():
+    reported = set[tuple[Path, str]]()
+    for plan in {reads.kind_of(plan): plan for plan in plans}.values():
         # A file counts as using a variable if the name is a word in one of its tasks.
         words: dict[Path, set[str]] = {}
         for task in plan.all_tasks:
-            words.setdefault(task.playbook_file, set()).update(re.findall(r"\w+", texts.of(task)))
+            found = re.findall(r"\w+", reads.joined(task, plan))
+            words.setdefault(task.playbook_file, set()).update(found)
         for first, later in combinations([file for file in imports if file.path in words], 2):
             shared = first.vars.keys() & later.vars.keys() & words[first.path] & words[later.path]
             for name in sorted(shared - from_importers[first.path] - _names_of(overrides)):
@@ -187,18 +196,18 @@ def overridden_import_vars(
                     reported.add((first.path, name))
                     message = f"vars.{name}: the value in {later.path.name} wins here too"
                     hint = "rename one, or set it in the importing playbook"
-                    is_clash = _file_reads(first.path, name, playbook, plan.tasks_of_run, plan)
-                    is_clash &= _file_reads(later.path, name, playbook, plan.all_tasks, plan)
+                    is_clash = _file_reads(first.path, name, reads, plan.tasks_of_run, plan)
+                    is_clash &= _file_reads(later.path, name, reads, plan.all_tasks, plan)
                     problem = Problem(f"{message}: {hint}", file=str(first.path))
                     yield Warn.HIDDEN_VARIABLE.about(problem, is_advisory=not is_clash)
 
 
 def _file_reads(
-    file: Path, name: str, playbook: Playbook, tasks: Sequence[TaskSpec], plan: TargetPlan
+    file: Path, name: str, reads: TaskReads, tasks: Sequence[TaskSpec], plan: TargetPlan
 ) -> bool:
     """Return whether one of ``tasks`` is from ``file`` and reads a variable."""
     own = [task for task in tasks if task.playbook_file == file]
-    return reads_variable(replace(playbook, tasks=own), plan.vars, name)
+    return reads.reads_variable(name, plan.vars, own, plan)
 
 
 def _names_of(overrides: Sequence[str]) -> set[str]:
@@ -206,7 +215,11 @@ def _names_of(overrides: Sequence[str]) -> set[str]:
 
 
 def hidden_vars(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], overrides: Sequence[str]
+    playbook: Playbook,
+    project: Project,
+    plans: Sequence[TargetPlan],
+    reads: TaskReads,
+    overrides: Sequence[str],
 ) -> Iterator[NamedWarning]:
     """Warn where an input's default wins over a variable of the same name and another value.
 
@@ -215,7 +228,7 @@ def hidden_vars(
 
     A variable of the playbook itself counts only if nothing else uses it.
     """
-    yield from _hidden_by_loops(playbook, plans)
+    yield from _hidden_by_loops(playbook, plans, reads)
     from_flags = _names_of(overrides)
     for action in actions_of(playbook.tasks):
         if any(not _is_own_action(outer) for outer in action.actions):
@@ -228,7 +241,7 @@ def hidden_vars(
                 continue
             # The project may have had this variable, for its own tasks, before the input existed.
             rules = rules_of(action.ref)
-            if rules.is_later_input(name) and reads_variable(playbook, affected[0].vars, name):
+            if rules.is_later_input(name) and reads.reads_variable(name, affected[0].vars):
                 continue
 
             if name in from_flags:
@@ -237,7 +250,7 @@ def hidden_vars(
                 if name in rules.recipe_variables:
                     continue  # another playbook may still read the variable
                 hidden = f"the variable {name!r} of {owner.name}"
-            elif _is_unused(name, playbook):
+            elif _is_unused(name, playbook, reads):
                 hidden = f"the playbook's variable {name!r}"
             else:
                 continue
@@ -251,20 +264,20 @@ def hidden_vars(
                     f"the default of the input {name!r} hides {hidden}: to use it, add "
                     f"{passing} under 'with'; to keep the default, {keep}",
                     is_advisory=name not in from_flags
-                    or reads_variable(playbook, affected[0].vars, name),
+                    or reads.reads_variable(name, affected[0].vars),
                 )
             )
 
 
-def _hidden_by_loops(playbook: Playbook, plans: Sequence[TargetPlan]) -> Iterator[NamedWarning]:
+def _hidden_by_loops(
+    playbook: Playbook, plans: Sequence[TargetPlan], reads: TaskReads
+) -> Iterator[NamedWarning]:
     """Warn where a loop reads its own ``item`` or ``index``, and a variable has that name."""
     for name in (name for name in LOOP_NAMES if any(name in plan.vars for plan in plans)):
         for task in playbook.tasks:
             if name not in task.item_names or not all(map(_is_own_action, task.actions)):
                 continue
-            texts = [text for text in texts_of(task) if text.names and text.text != task.name]
-            if template := read_template(task, playbook):
-                texts.append(Text(template[1], task.item_names, file=True))
+            texts = [text for text in reads.texts(task) if text.names and text.text != task.name]
             without_loop = mentioned_names({}, (text._replace(names=()) for text in texts)) or set()
             if name in without_loop.difference(mentioned_names({}, texts) or ()):
                 message = f"the loop's {name} hides your variable: to read yours, write vars.{name}"
@@ -307,8 +320,8 @@ def _hides(action: Action, name: str, plan: TargetPlan) -> bool:
     return value != default and any(task.key.startswith(f"{action.key}/") for task in running)
 
 
-def _is_unused(name: str, playbook: Playbook) -> bool:
-    texts = [text for task in playbook.tasks for text in texts_of(task)]
+def _is_unused(name: str, playbook: Playbook, reads: TaskReads) -> bool:
+    texts = [text for task in playbook.tasks for text in reads.texts(task)]
     names = mentioned_names(every_value(playbook.vars, playbook.tasks), texts)
     return names is not None and name not in names
 
@@ -323,36 +336,45 @@ def _passing(name: str, default: object) -> str:
 
 
 def unknown_groups(
-    playbook: Playbook, project: Project, plans: Sequence[TargetPlan]
+    playbook: Playbook, project: Project, plans: Sequence[TargetPlan], reads: TaskReads
 ) -> Iterator[NamedWarning]:
-    """Warn about tests for a group that does not exist.
-
-    An action may serve several inventories, so there the name must also resemble that of a group.
-    """
+    """Warn about tests for a group that does not exist."""
     is_own = any("group_names" in plan.vars for plan in plans)
-    for task in playbook.tasks:
-        for text in (text for text in texts_of(task) if _GROUPS.search(text.text)):
-            from preflight.validation.conditions import tested_groups
-
-            tested = tested_groups(text, with_group_names=not is_own)
-            for name in (name for name in tested if name not in project.groups):
-                typo = typo_of(name, project.groups)
-                hint = did_you_mean(name, [typo] if typo else sorted(project.groups))
-                is_advisory = not typo or name == "all"
-                if not is_advisory:
-                    hint += f" If {name!r} is right, add it to the inventory's groups"
-                if not hint and name != "all" and task.action is None:
-                    hint = ": correct the name, or add it to the inventory's groups"
-                if hint:
-                    message = f"the inventory has no group {name!r}{hint}"
-                    yield task.warning(Warn.UNKNOWN_GROUP.saying(message, is_advisory=is_advisory))
+    guard = partial(group_mistakes, groups=project.groups, with_group_names=not is_own)
+    return in_every_text(guard, playbook, plans, reads)
 
 
-def misused_versions(playbook: Playbook) -> Iterator[NamedWarning]:
+def group_mistakes(
+    text: Text, task: TaskSpec | None, groups: Collection[str], *, with_group_names: bool
+) -> Iterator[NamedWarning]:
+    """An action may serve several inventories, so there a name must also resemble a group's."""
+    if not _GROUPS.search(text.text):
+        return
+    from preflight.validation.conditions import tested_groups
+
+    tested = tested_groups(text, with_group_names=with_group_names)
+    for name in (name for name in tested if name not in groups):
+        typo = typo_of(name, groups)
+        hint = did_you_mean(name, [typo] if typo else sorted(groups))
+        is_advisory = not typo or name == "all"
+        if not is_advisory:
+            hint += f" If {name!r} is right, add it to the inventory's groups"
+        if not hint and name != "all" and not (task and task.action):
+            hint = ": correct the name, or add it to the inventory's groups"
+        if hint:
+            message = f"the inventory has no group {name!r}{hint}"
+            yield Warn.UNKNOWN_GROUP.saying(message, is_advisory=is_advisory)
+
+
+def misused_versions(
+    playbook: Playbook, plans: Sequence[TargetPlan], reads: TaskReads
+) -> Iterator[NamedWarning]:
     """Warn about ``version`` tests that would fail, or compare with the wrong version."""
-    for task in playbook.tasks:
-        for text in (text for text in texts_of(task) if "version(" in text.text):
-            from preflight.validation.conditions import version_mistakes
+    return in_every_text(version_mistakes, playbook, plans, reads)
 
-            for message in version_mistakes(text):
-                yield task.warning(Warn.WRONG_VERSION_TEST.saying(message))
+
+def version_mistakes(text: Text, _task: TaskSpec | None) -> Iterator[NamedWarning]:
+    if "version(" in text.text:
+        from preflight.validation import conditions
+
+        yield from map(Warn.WRONG_VERSION_TEST.saying, conditions.version_mistakes(text))

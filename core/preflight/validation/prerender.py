@@ -8,7 +8,6 @@ from itertools import islice
 from msgspec.structs import replace
 
 from preflight.plan.offline import OfflineRenderer, Rendered
-from preflight.plan.template_files import failure_counts as failure_counts
 from preflight.project.playbook.model import TaskSpec
 from preflight.run.inputs.loop_items import loop_values
 from preflight.templating.scope import Scope

@@ -42,6 +42,7 @@ from preflight.parsing.source import pause_collector
 from preflight.parsing.text_file import MAX_FILE_BYTES
 from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
+from preflight.plan.template_files import failure_counts
 from preflight.plugins.descriptors import CachedSchemas, become_refusal, may_become
 from preflight.plugins.discovery import Discovery
 from preflight.project.inventory.hosts import Host
@@ -59,7 +60,6 @@ from preflight.templating.template import has_template
 from preflight.validation.named_sources import source_items
 from preflight.validation.prerender import (
     certain_items,
-    failure_counts,
     later_items,
     prerender,
     prerender_item,

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
 
 from preflight.errors import Problem
 from preflight.plan.planner import TargetPlan
@@ -13,20 +12,6 @@ from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.task_texts import has_computed_template
 from preflight.templating.template import check_template_file
 from preflight.validation.builtin_names import shared_names
-
-
-class TemplateFiles(TaskReads):
-    def get(self, key: str, _default: object) -> list[_File]:
-        tasks = (task for task in self._playbook.tasks if task.key == key)
-        return [_File(file.text, task.item_names) for task in tasks for file in self.files(task)]
-
-
-class _File(NamedTuple):
-    text: str
-    names: tuple[str, ...]
-
-
-template_files = TemplateFiles
 
 
 def template_problems(

@@ -157,7 +157,7 @@ def _find_undefined_uses(
         return [file for file in reads.files(step, plan) if use in (None, file.use)]
 
     def needed_on(plan: TargetPlan | None, step: TaskSpec | Action) -> _Paths:
-        config = reads.config(step) if isinstance(step, TaskSpec) else {}
+        config = reads.config(step) if isinstance(step, TaskSpec) else None
         return find_needed(step, files_of(step, plan), config)
 
     needed_by_all = {key: needed_on(None, step) for key, step in steps.items()}

@@ -23,9 +23,14 @@ from preflight.project.playbook.model import (
     Playbook,
     TaskSpec,
     action_chain,
+    resolve_source,
 )
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
-from preflight.project.playbook.task_texts import read_template
+from preflight.project.playbook.task_texts import (
+    TEMPLATE_PARAM,
+    has_computed_template,
+    read_template_file,
+)
 from preflight.project.variables import merge_into
 from preflight.templating.scope import SHARED_NAMES, has_template
 from preflight.templating.template import mentioned_vars
@@ -123,18 +128,6 @@ def mentioned_names(variables: Mapping[str, object], texts: Iterable[Text]) -> s
     return None if () in seen else {chain[0] for chain in seen}
 
 
-def reads_variable(playbook: Playbook, variables: Mapping[str, object], name: str) -> bool:
-    """Return whether a task names a variable, directly or through other ``variables``."""
-    values = every_value(dict(variables), playbook.tasks)
-    for task in playbook.tasks:
-        texts = [*texts_of(task), *map(Text, texts_in(playbook.plugins.get(task.module)))]
-        if template := read_template(task, playbook):
-            texts.append(Text(template[1], task.item_names, _input_names(task.action), file=True))
-        if name not in task.reads.values() and name in (mentioned_names(values, texts) or ()):
-            return True
-    return False
-
-
 def link_results(playbook: Playbook) -> Playbook:
     """Return the playbook with each task's ``reads`` filled in and added to its dependencies.
 
@@ -161,13 +154,16 @@ def link_results(playbook: Playbook) -> Playbook:
 
 def _names_read(task: TaskSpec, playbook: Playbook) -> set[str] | None:
     """Return the variable names that a task may read, or ``None`` if it may read any."""
-    # Inside an action, a result shadows an input of the same name.
-    texts = [text._replace(inputs=frozenset[str]()) for text in texts_of(task)]
-    if "content_template" in task.params:
-        template = read_template(task, playbook)
-        if template is None:
+    files: list[str] = []
+    if TEMPLATE_PARAM in task.params:
+        name = task.params[TEMPLATE_PARAM]
+        if has_computed_template(task) or not isinstance(name, str):  # it differs by target
             return None
-        texts.append(Text(template[1], task.item_names, file=True))
+        if (file := read_template_file(resolve_source(name, task.folders(playbook.path)))) is None:
+            return None
+        files.append(file)
+    # Inside an action, a result shadows an input of the same name.
+    texts = [text._replace(inputs=frozenset[str]()) for text in all_texts(task, None, files)]
     names: set[str] = set()
     # With targets, a definition that another file overrides still counts on some hosts.
     has_targets = any(file.targets for file in playbook.files[:-1])

@@ -439,6 +439,10 @@ class TaskRun:
             from preflight.run.task.script_secrets import guard_scripts
 
             guard_scripts(self._inputs, ctx)
+        if (guards := self._context.template_guards) and spec.key in guards.tasks:
+            from preflight.run.task.late_templates import guard_templates  # few runs need it
+
+            guard_templates(guards, self._context, self._inputs, ctx)
         return Pipeline(
             module=module,
             ctx=ctx,
