@@ -104,9 +104,11 @@ def typos(
     for word in words:
         for variant in _variants(word):
             by_variant.setdefault(variant, []).append(word)
+    numbers = {_numbers(each[0]) for each in by_variant.values()}
     pairs = {
         (word, name)
-        for name in (known if by_variant else ())
+        for name in known
+        if _numbers(name) in numbers
         for variant in _variants(name)
         for word in by_variant.get(variant, ())
     }
@@ -124,10 +126,14 @@ def _parts(name: str) -> list[str]:
     return re.findall(r"\d+|[^\W\d_]+", spaced.lower())
 
 
+def _numbers(name: str) -> str:
+    return " ".join(re.findall(r"\d+", name))
+
+
 def _variants(name: str) -> set[str]:
     """Return a name's letters, each time without one. A typo shares a variant with its name."""
     letters = re.sub(r"[\W\d_]", "", name.lower())
-    numbers = " ".join(re.findall(r"\d+", name))
+    numbers = _numbers(name)
     return {letters[:at] + letters[at + 1 :] + numbers for at in range(len(letters) + 1)}
 
 

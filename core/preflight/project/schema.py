@@ -41,6 +41,7 @@ T = TypeVar("T")
 
 _LONE_TEMPLATE = re.compile(r"\{\{(?:(?!\}\}).)*\}\}", re.DOTALL)
 _COMMAND_LINES = ("args", "unless", "validate")
+_ANY_TEXT = (*_COMMAND_LINES, "msg", "that")  # an entry may be JSON, or begin with a list
 # ["a", "b"] or [a, b], but no pattern such as [abc]*. An action may have split the text at commas.
 _LIST_TEXT = lazy_pattern(
     r"""\s*\[(?:\s*(['"])[^'"]+\1\s*(?:[,\]]|\Z)|[^\[\],]+, [^\[\]]+\]\s*\Z)"""
@@ -189,11 +190,11 @@ def violations(
 
 
 def lists_as_text(params: Mapping[str, object]) -> list[Violation]:
-    """Report the entries of list params that are the text of a list. A command may take JSON."""
+    """Report the entries of list params that are the text of a list."""
     return [
         Violation((name, index), f"is the text of a list, not one entry; {_LIST_EXPRESSION}")
         for name, value in params.items()
-        if name not in _COMMAND_LINES
+        if name not in _ANY_TEXT
         for index, entry in enumerate(as_list(value))
         if isinstance(entry, str) and _LIST_TEXT.match(entry)
     ]

@@ -5,6 +5,7 @@ import pytest
 
 from preflight.errors import ModuleError, PreflightError
 from preflight.module_support.params import Scalar, bind
+from preflight.modules import BUILTINS
 from preflight.plan.offline import OfflineRenderer
 from preflight.templating.inputs import Input, Inputs
 from preflight.templating.template import Scope, render, render_text
@@ -66,6 +67,13 @@ def test_written_list_is_refused_except_in_a_command(entry):
     with pytest.raises(ModuleError, match="exclude/0 is the text of a list"):
         bind({"exclude": [entry]}, Params)
     assert bind({"args": [entry]}, Params).args == [entry]
+
+
+@pytest.mark.parametrize(
+    ("module", "params"), [("assert", {"that": ["['a'] == b"]}), ("debug", {"msg": [AS_JSON]})]
+)
+def test_condition_or_message_may_begin_with_a_list(module, params):
+    assert msgspec.to_builtins(bind(params, BUILTINS[module].params)).items() >= params.items()
 
 
 def test_what_only_looks_like_a_list_is_an_entry():
