@@ -31,6 +31,7 @@ from preflight.parsing.nested import texts_in
 
 if TYPE_CHECKING:
     from preflight.project.playbook.model import TaskSpec
+    from preflight.warnings import Warn
 
 K = TypeVar("K")
 
@@ -83,7 +84,8 @@ class Claim(NamedTuple):
     ``subject`` is the kind of object and what identifies it, with its name first. Modules that
     manage the same objects use the same kind. Two claims that differ are a conflict, for which
     ``fix`` is the advice, and an error if both are ``destructive``. A ``partial`` value is a set of
-    members, which conflicts only with a whole set that lacks one.
+    members, which conflicts only with a whole set that lacks one. ``warning`` names a conflict with
+    this claim, if it has a name of its own.
     """
 
     subject: tuple[object, ...]
@@ -92,6 +94,7 @@ class Claim(NamedTuple):
     fix: str = "keep one"
     destructive: bool = False
     partial: bool = False
+    warning: Warn | None = None
 
 
 class GuardPath(NamedTuple):

@@ -13,6 +13,7 @@ Terms:
 - The *stanza* is the lines that belong to the anchor; see ``_stanza``. A match in the stanza is
   preferred. A match in another stanza is refused, and any other match gets a warning.
 - An *active* line is one that is not commented out.
+- The *place* takes over from section and stanza in the files that ``sections.py`` describes.
 """
 
 from __future__ import annotations
@@ -20,11 +21,20 @@ from __future__ import annotations
 import re
 import time
 from bisect import bisect_left
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Literal, NamedTuple
 
 import msgspec
 
+from preflight.module_support.sections import (
+    Format,
+    Layout,
+    Place,
+    format_of,
+    has_effect,
+    keyword_of,
+    setting_of,
+)
 from preflight.parsing.regexes import (
     REGEX_TIMEOUT_S,
     check_boundaries,
@@ -32,6 +42,7 @@ from preflight.parsing.regexes import (
     explicit_groups,
 )
 from preflight.parsing.text_file import BOMS
+from preflight.system.patterns import lazy_pattern
 from preflight.warnings import NamedWarning, Warn
 
 DEFAULT_MARKER = "# {mark} PREFLIGHT BLOCK"
@@ -44,11 +55,12 @@ _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 _COMMENTED_HEADING = re.compile(r"\s*(\[.*?\])\s*[#;]")
 _COMMENT = re.compile(r"^\s*[#;]")
 _LIGHTDM_SEATS = "[Seat:*]"  # the name of a section, never a pattern for the other seats
-_SSHD_MATCH = re.compile(r"\s*Match\s+(?i:(all|User|Group|Host|Address|Local(?:Address|Port)))\b")
 _FLAT_STANZAS = {"Host", "Match", "interface", "iface"}  # their lines need no indentation
 _NOT_ASCII = re.compile(r"[^\x00-\x7f]")
 _UNDECODED = re.compile("[\udc80-\udcff]")
 _MEANT_MULTILINE = re.compile(r"\n|\\[nrR]|\(\?\w*s|\\s\\S|\\S\\s")
+# A regex that begins and ends with plain text, as `server \{[^}]*\}` does, says where a match ends.
+_DELIMITED = lazy_pattern(r"""(?:[\^(]|\?:|\\s\*)*[\w<].*(?:[^\\][\w>;"']|\\[])}]|[*+]})[)$]*""")
 _REGEX_ANCHOR = re.compile(r"^\^|\$$|\.[*+]|\\[][sdb.]")
 _BLANKS = re.compile(r"[ \t]+")
 _WINDOWS_PATH = re.compile(r"\b[A-Za-z]:\\|\\\\")
@@ -60,6 +72,15 @@ class Edited(NamedTuple):
 
     content: bytes
     warnings: list[NamedWarning]
+
+
+class Preceding(NamedTuple):
+    """What the playbook has added to a file with conditional sections before an edit."""
+
+    heading: str = ""  # the latest one
+    is_in_loop: bool = False  # an earlier item of the edit's own loop has added it
+    is_bare: bool = False  # no line has followed it yet
+    loop_lines: Collection[str] = ()  # the lines that earlier items have added without a pattern
 
 
 class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
@@ -76,6 +97,9 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     ``regex`` selects lines instead of ``like``, or with ``replace`` any text. With ``marker``, the
     lines between two markers become ``block``.
+
+    If the file has a ``format``, by its path or else by its text, the edit stays in the place that
+    ``_place`` chooses.
     """
 
     line: str = ""
@@ -88,6 +112,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     marker: str = ""
     match: Literal["first", "last", "all"] | None = None
     absent: bool = False
+    format: Format | None = None
+    preceding: Callable[[Format], Preceding] = lambda _format: Preceding()
 
     def check(self) -> None:
         """Raise ``ValueError`` if the edit is invalid for every file."""
@@ -114,8 +140,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     def apply(self, data: bytes) -> Edited:
         """Edit the content. Raises ``ValueError`` if that is impossible."""
-        bom = next((bom for bom in BOMS if data.startswith(bom)), b"")
-        encoding = BOMS.get(bom, "utf-8")
+        bom, encoding = _encoding(data)
         try:
             text = data[len(bom) :].decode(encoding, "surrogateescape")
         except UnicodeDecodeError as exc:
@@ -124,6 +149,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError("is not a text file: save it as UTF-8, or as UTF-16 with a BOM")
         if "\r" in text.strip() and "\n" not in text and self.replace is None:
             raise ValueError("has lines that end with CR alone: convert them to LF or CRLF")
+        if self.format is None and (recognised := format_of("", text)):
+            return msgspec.structs.replace(self, format=recognised).apply(data)
         warnings: list[NamedWarning] = []
         try:
             edit = self._edit_lines if self.replace is None else self._substitute
@@ -138,6 +165,23 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError(TOO_LARGE)
         # A loop keeps the results of its items, which must not each hold a copy of the file.
         return Edited(data if content == data else content, warnings)
+
+    def own_lines(self, text: str) -> Sequence[int]:
+        """Return the indexes of the lines that the edit has written, given its result."""
+        lines: list[str] = _LINE.findall(text)
+        if self.marker:
+            positions = self._marker_positions(lines)
+            return range(positions[0] + 1, positions[-1]) if positions else ()
+        place = self._place(lines, self._matching(lines)) if self.line and not self.match else None
+        wanted = (self.replace or self.line).strip()
+        candidates = place.lines if place else range(len(lines))
+        return [index for index in candidates if lines[index].strip() == wanted]
+
+    def block_in(self, text: str) -> str | None:
+        """Return the :func:`normal_block` between the markers, or ``None`` if there are none."""
+        lines: list[str] = _LINE.findall(text)
+        positions = self._marker_positions(lines)
+        return normal_block("".join(lines[positions[0] + 1 : positions[-1]])) if positions else None
 
     def _encoding_warnings(self, text: str, edited: str) -> Iterator[NamedWarning]:
         written = self.line + self.block + (self.replace or "")
@@ -157,7 +201,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return
         is_certain = False
         # An author who also writes \1 knows how to insert a group.
-        if self.replace and not re.search(r"\\[1-9g]", self.replace):
+        knows_groups = re.search(r"\\[1-9g]", self.replace or "")
+        # Parentheses may only enclose alternatives, and `$1` may be meant for a shell or nginx.
+        may_be_text = "|" in self.regex and dollar.start() > 0
+        if self.replace and not (knows_groups or may_be_text):
             pattern, unix = compile_regex(self.regex, re.MULTILINE), text.replace("\r\n", "\n")
             matched = [found[0] for found in pattern.finditer(unix, timeout=_time_limit(len(text)))]
             is_certain = bool(matched) and not any(dollar[0] in each for each in matched)
@@ -173,22 +220,21 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         return edited
 
     def _edit_lines_once(self, text: str, warnings: list[NamedWarning]) -> str:
-        if self._only_appends(text):
+        if self._only_appends():
             return self._append(text)
         lines: list[str] = _LINE.findall(text)
         if self.marker:
-            self._set_block(lines)
+            self._set_block(lines, warnings)
         elif self.absent:
             self._remove_lines(lines, warnings)
         else:
             self._set_line(lines, warnings)
         return "".join(lines)
 
-    def _only_appends(self, text: str) -> bool:
+    def _only_appends(self) -> bool:
         """Return whether the edit adds ``line`` at the end, unless the text has it anywhere."""
         selects = self.like or self.regex or self.after or self.before or self.marker
-        may_be_sshd_config = "Match" in text
-        return bool(self.line.strip()) and not (selects or self.absent or may_be_sshd_config)
+        return bool(self.line.strip()) and not (selects or self.absent or self.format)
 
     def _append(self, text: str) -> str:
         """Do what ``_set_line`` would, without the cost of splitting a long list into lines."""
@@ -201,7 +247,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         # The first line decides the line ending, and the rest may lack its last one.
         first, newline, rest = text.partition("\n")
         pieces = [piece for piece in (first + newline, rest) if piece]
-        self._insert(pieces, [self.line], len(pieces))
+        self._insert(pieces, [self.line], None)
         return "".join(pieces)
 
     def _replacement(self) -> str:
@@ -264,8 +310,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
                 raise ValueError(TOO_LARGE)
             if "\n" in found[0] and (spanning is None or spanning.is_advisory):
                 takes_text = self._takes_later_text(found[0], new)
-                if takes_text or (spanning is None and _joins_lines(unix, start, end, new)):
-                    spanning = _spanning_warning(unix, start, is_advisory=not takes_text)
+                is_certain = takes_text and not _DELIMITED.fullmatch(self.regex)
+                is_doubtful = takes_text or _joins_lines(unix, start, end, new)
+                if is_certain or (spanning is None and is_doubtful):
+                    spanning = _spanning_warning(unix, start, is_advisory=not is_certain)
             pieces.append(text[copied : start + bisect_left(crlf, start)])
             pieces.append(new.replace("\n", ending))
             copied = end + bisect_left(crlf, end)
@@ -281,32 +329,50 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         # A group has kept the line breaks. That is meant, unless the first line alone matches too.
         return bool(self._matching([first]))
 
-    def _set_block(self, lines: list[str]) -> None:
-        begin, end = (self.marker.replace("{mark}", mark) for mark in ("BEGIN", "END"))
+    @property
+    def _markers(self) -> list[str]:
+        return [self.marker.replace("{mark}", mark) for mark in ("BEGIN", "END")]
+
+    def _marker_positions(self, lines: list[str]) -> list[int]:
+        markers = [marker.strip() for marker in self._markers]
+        return [index for index, line in enumerate(lines) if line.strip() in markers]
+
+    def _set_block(self, lines: list[str], warnings: list[NamedWarning]) -> None:
+        begin, end = self._markers
         markers = [begin.strip(), end.strip()]
         body = self.block.replace("\r\n", "\n").removesuffix("\n").split("\n")
         if any(line.strip() in markers for line in body):
             raise ValueError("cannot hold a block that contains its own marker: change marker")
         block = [] if self.absent or not self.block else [begin, *body, end]
-        positions = [index for index, line in enumerate(lines) if line.strip() in markers]
-        conditional = self._conditional_lines(lines) if block else range(0)
+        positions = self._marker_positions(lines)
+        is_anchored = self.after or self.before
+        place = self._place(lines) if block and not (positions and is_anchored) else None
+        warnings += self._place_warnings(lines, (), place)
         if not positions:
             if block:
-                self._insert(lines, block, _default_position(lines, conditional))
+                self._insert(lines, block, place)
         elif [lines[index].strip() for index in positions] != markers:
             raise ValueError(f"must have one {begin!r}, then one {end!r}: repair the markers")
-        elif positions[0] in conditional:
+        elif place and place.is_general and self._is_misplaced(lines, positions[0], body):
             del lines[positions[0] : positions[1] + 1]
-            self._insert(lines, block, _default_position(lines, conditional))
+            self._insert(lines, block, self._place(lines))
         elif block:
             first, last = positions
             lines[first + 1 : last] = [line + _line_ending(lines[first]) for line in body]
         else:
             del lines[positions[0] : positions[1] + 1]
 
+    def _is_misplaced(self, lines: list[str], begin: int, body: list[str]) -> bool:
+        """Return whether a general block is in a conditional section, and can be moved."""
+        if self.format is None or self._first_line[:1].isspace():
+            return False
+        heads_later_lines = any(map(self.format.heading.match, body))
+        return not (heads_later_lines or Layout(self.format, lines).around(begin).is_general)
+
     def _remove_lines(self, lines: list[str], warnings: list[NamedWarning]) -> None:
         try:
-            section = self._section(lines)
+            place = self._place(lines) if self.after else None
+            section = place.lines if place else self._section(lines)
         except ValueError:  # a missing section has no lines to remove
             return
         selected = self._matching(lines)
@@ -319,27 +385,33 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             problem = f"match: {self.match} would remove another one on every run"
             hint = "narrow the pattern, or write match: all"
             raise ValueError(f"has {len(removed)} matching lines, so {problem}: {hint}")
-        warnings += self._anchor_warnings(lines, removed)
+        if place is None:
+            warnings += self._anchor_warnings(lines, removed)
         is_removed = set(removed)
         lines[:] = [line for index, line in enumerate(lines) if index not in is_removed]
 
     def _set_line(self, lines: list[str], warnings: list[NamedWarning]) -> None:
         """Replace the chosen lines with ``line``, or insert it if there are none."""
-        selected = self._matching(lines)
-        conditional = self._conditional_lines(lines)
+        selected = self._matching(lines) | self._respelled_matches(lines)
+        place = self._place(lines, selected)
+        warnings += self._place_warnings(lines, selected, place)
 
         found: list[int] = []
         chosen: list[int] = []
-        for place in self._places_to_search(lines, selected, conditional):
-            found = [index for index in place if lines[index] in selected]
-            chosen = self._choose(lines, place, found)
+        for part in self._parts_to_search(lines, selected, place):
+            found = [index for index in part if lines[index] in selected]
+            chosen = self._choose(lines, part, found)
             if chosen:
                 break
-        warnings += self._anchor_warnings(lines, chosen)
+        if place is None:
+            warnings += self._anchor_warnings(lines, chosen)
+        elif self.match is None and (rivals := self._same_setting(lines, place)):
+            warnings += self._loop_warnings(lines, rivals)
+            chosen = [*rivals, *(index for index in chosen if _is_active(lines[index]))]
         for index in chosen:
             lines[index] = self._rewritten(lines[index])
         if not chosen:
-            self._insert(lines, [self.line], _default_position(lines, conditional))
+            self._insert(lines, [self.line], place)
 
         if self.match is not None:  # the task says which match it means, so nothing is ambiguous
             return
@@ -353,28 +425,51 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             message = f"line {other} matches too, but only the last match is set: {hint}"
             warnings.append(NamedWarning(Warn.AMBIGUOUS_LINE, message, is_advisory=True))
 
-    def _places_to_search(
-        self, lines: list[str], selected: set[str], conditional: range
-    ) -> list[range]:
-        """Return the ranges in which to look for the line to replace, the best one first."""
-        places: list[range] = []
+    def _respelled_matches(self, lines: list[str]) -> set[str]:
+        """Return the lines that match ``like`` as OpenSSH reads them, as ``port=22`` does."""
+        keyword = setting_of(self.like)[0]
+        if not (keyword and self.format and self.format.keeps_first_value):
+            return set()
+        same = (line for line in lines if keyword_of(line) == keyword.lower())
+        return {line for line in same if matches(self.like, f"{keyword} {setting_of(line)[1]}")}
+
+    def _same_setting(self, lines: list[str], place: Place) -> list[int]:
+        """Return the lines that compete with ``line``, of which only one takes effect."""
+        if self.format is None or self.format.heading.match(self.line):
+            return []
+        keyword = self.format.single_keyword(self.line)
+        return [index for index in place.lines if keyword and keyword_of(lines[index]) == keyword]
+
+    def _loop_warnings(self, lines: list[str], rivals: list[int]) -> Iterator[NamedWarning]:
+        """Refuse to replace an earlier item's line, in a loop that takes the lines to add up."""
+        replaced = {lines[index].strip() for index in rivals} - {self.line.strip()}
+        if self.format and not replaced.isdisjoint(self.preceding(self.format).loop_lines):
+            yield Warn.SETTING_WITHOUT_EFFECT.saying(
+                f"an earlier item sets {setting_of(self.line)[0]} too, and only one such line "
+                "takes effect: put all values into one line"
+            )
+
+    def _parts_to_search(
+        self, lines: list[str], selected: set[str], place: Place | None
+    ) -> list[Sequence[int]]:
+        """Return the lines in which to look for the line to replace, the best ones first."""
+        whole = range(len(lines))
+        if self.format and place:
+            is_meant_for_all = place.is_general and not (self.after or self.before)
+            if is_meant_for_all and self.match:
+                return [whole]
+            if is_meant_for_all and self.format.last_heading and not has_effect(self.line):
+                return [place.lines, whole]  # a line is commented out wherever it is
+            return [place.lines]
         stanza = self._stanza(lines)
-        stanza_has_match = any(
-            self._equals(line) or (line in selected and _is_active(line))
-            for line in lines[stanza.start : stanza.stop]
-        )
+        stanza_has_match = any(self._is_old_line(lines[index], selected) for index in stanza)
         # An edit of the anchor itself would move the stanza for the next run.
         edits_anchor = any(matches(self.after or self.before, line) for line in selected)
         if stanza_has_match and not edits_anchor and self.match != "all":
-            places.append(stanza)
-        if conditional and not self.match:  # a setting of sshd is meant globally
-            places.append(range(conditional.start))
-            if not self.before:
-                return [*places, range(conditional.stop, len(lines))]
-        places.append(self._section(lines))
-        return places
+            return [stanza, self._section(lines)]
+        return [self._section(lines)]
 
-    def _choose(self, lines: list[str], section: range, found: list[int]) -> list[int]:
+    def _choose(self, lines: list[str], section: Sequence[int], found: list[int]) -> list[int]:
         """Return the lines that become ``line``, given the matches of the pattern."""
         active = [index for index in found if _is_active(lines[index])]
         wanted = self.line.strip()
@@ -391,7 +486,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return self._pick(defaults)
         if self.match == "all":
             return found
-        chosen = self._pick(found)
+        prefers_active = self.like and self.match is None and _is_active(self.line)
+        chosen = self._pick(active if prefers_active and active else found)
         if self._matching([self._rewritten(lines[chosen[0]])]):
             return chosen
         # The new line does not match the pattern, so each later run would find another line to
@@ -426,24 +522,81 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             if search(line.rstrip("\r\n"), timeout=max(0, deadline - time.process_time()))
         }
 
-    def _conditional_lines(self, lines: list[str]) -> range:
-        """Return the Match blocks of an sshd_config, unless the task aims at them."""
-        text = (self.line or self.block).lstrip("\r\n")
-        has_heading = any(
-            _SSHD_MATCH.match(line) or (self.block and _first_word(line) == "Host")  # ssh_config
-            for line in text.splitlines()
-        )
-        if self.after or (self.before and self.block) or text[:1].isspace() or has_heading:
-            return range(0)
-        blocks = [
-            (index, found[1])
-            for index, line in enumerate(lines)
-            if "Match" in line and (found := _SSHD_MATCH.match(line))
-        ]
-        if not blocks:
-            return range(0)
-        last, criterion = blocks[-1]
-        return range(blocks[0][0], last if criterion.lower() == "all" else len(lines))
+    def _place(self, lines: list[str], selected: Collection[str] = ()) -> Place | None:
+        """Return where the text belongs, or ``None`` if the file's sections do not decide that.
+
+        An anchor wins. A line that is indented, or follows a heading in its loop, belongs to the
+        playbook's preceding heading. Any other line is general.
+        """
+        if self.format is None:
+            return None
+        layout, first = Layout(self.format, lines), self._first_line
+        if self.format.heading.match(first) or (self.block and _first_word(first) == "Host"):
+            if self.after or self.before:
+                return None
+            return Place(range(len(lines)), layout.for_heading(first))
+        if self.after or self.before:
+            return self._anchored_place(lines, layout)
+        is_indented = first[:1].isspace()
+        preceding = self.preceding(self.format)
+        if preceding.heading and (is_indented or preceding.is_in_loop):
+            return layout.under(preceding.heading)
+        if is_indented:
+            old = [i for i, line in enumerate(lines) if self._is_old_line(line, selected)]
+            return layout.for_indented(old)
+        return layout.general()
+
+    @property
+    def _first_line(self) -> str:
+        """The first line of the new text that has an effect, or else its first line."""
+        lines = (self.line or self.block).strip("\r\n").splitlines() or [""]
+        return next(filter(has_effect, lines), lines[0])
+
+    def _is_old_line(self, line: str, selected: Collection[str]) -> bool:
+        return (line in selected and _is_active(line)) or self._equals(line)
+
+    def _anchored_place(self, lines: list[str], layout: Layout) -> Place:
+        try:
+            anchor = self._anchor(lines)
+        except ValueError:
+            if layout.format.heading.match((self.after or self.before).replace("*", " *")):
+                raise
+            return layout.general()._replace(position=-1)  # the line may have replaced its anchor
+        if self.after:
+            return layout.below(anchor)
+        top = layout.sections[0].lines
+        # `before: Match *` names all headings, and so stands for the general lines above them.
+        is_above_all = anchor >= top.stop and matches(self.before, lines[top.stop])
+        if is_above_all and not (layout.format.last_heading or self._first_line[:1].isspace()):
+            return layout.general()
+        searched = layout.around(anchor - 1)
+        if layout.format.single_keyword(self.line):  # a line at the anchor overrides those below
+            searched = searched._replace(lines=[i for i in searched.lines if i <= anchor])
+        return searched._replace(position=anchor, heading="")
+
+    def _place_warnings(
+        self, lines: list[str], selected: Collection[str], place: Place | None
+    ) -> Iterator[NamedWarning]:
+        """Refuse a general line that was very likely meant for one section."""
+        first = self._first_line
+        is_explicit = self.after or self.before or first[:1].isspace() or not has_effect(first)
+        if not (self.format and place and place.is_general) or is_explicit:
+            return
+        if (preceding := self.preceding(self.format)).is_bare:
+            heading = preceding.heading
+            yield Warn.AMBIGUOUS_LINE.saying(
+                f"the previous task adds {heading!r}, but this text would not be limited to it: "
+                f"write after: {heading!r}, or move this task above that one if it is meant for all"
+            )
+        elif keyword_of(first) in self.format.locks_out and not self.match:
+            old = [i for i, line in enumerate(lines) if self._is_old_line(line, selected)]
+            if old and set(old).isdisjoint(place.lines):
+                sections = Layout(self.format, lines).sections
+                heading = next(each.heading.strip() for each in sections if old[-1] in each.lines)
+                yield Warn.AMBIGUOUS_LINE.saying(
+                    f"only line {old[-1] + 1} under {heading!r} matches, but the new line would "
+                    f"apply to every login: write after: {heading!r}"
+                )
 
     def _section(self, lines: list[str]) -> range:
         """Return the lines from an INI heading in ``after`` to the next heading, or else all."""
@@ -526,19 +679,21 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         anchor, candidates = self._anchor(lines), set(outside)
         keyword = _first_word(lines[anchor])
         heading: int | None = None
+        is_flat = False  # whether the lines of the heading's stanza need no indentation
         for index, line in enumerate(lines):
             if not (line.strip() and _is_active(line)):
                 continue
             if _first_word(line) == keyword:
                 heading = None if self.after and index == anchor else index
+                is_flat = keyword in _FLAT_STANZAS
             elif heading is None:
                 continue
-            elif keyword not in _FLAT_STANZAS and _indentation(line) <= _indentation(
-                lines[heading]
-            ):
+            elif _indentation(line) <= _indentation(lines[heading]) and not is_flat:
                 heading = None
             elif index in candidates:
                 return index
+            elif keyword == "iface" and _indentation(line):  # `auto eth1` may end its stanza
+                is_flat = False
         return None
 
     def _anchor(self, lines: list[str]) -> int:
@@ -549,9 +704,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         """
         anchor = (self.after or self.before).strip()
         tests: list[Callable[[str], bool]] = []
-        if anchor.startswith("["):
+        if anchor.startswith("[") or (self.format and self.format.heading.match(anchor)):
             tests.append(lambda text: text.strip() == anchor)
-        if anchor != _LIGHTDM_SEATS:
+        means_all_hosts = self.after and self.format and anchor == self.format.last_heading
+        if anchor != _LIGHTDM_SEATS and not means_all_hosts:
             tests.append(lambda text: matches(anchor, text))
         for test in tests:
             found = [
@@ -578,12 +734,16 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             f"the {which} matching line is used"
         )
 
-    def _insert(self, lines: list[str], new_lines: list[str], index: int) -> None:
-        """Insert lines at the anchor, or at ``index`` if the edit has no anchor."""
-        if self.after:
-            index = self._anchor(lines) + 1
-        elif self.before:
-            index = self._anchor(lines)
+    def _insert(self, lines: list[str], new_lines: list[str], place: Place | None) -> None:
+        """Insert lines in their place, or else at the anchor, or else at the end."""
+        if place and place.position >= 0:
+            index = place.position
+            if place.heading:
+                new_lines = [place.heading, *new_lines]
+        elif self.after or self.before:
+            index = self._anchor(lines) + bool(self.after)
+        else:
+            index = len(lines)
         ending = "\r\n" if lines and lines[0].endswith("\r\n") else "\n"
         if index and not _line_ending(lines[index - 1]):
             lines[index - 1] += ending
@@ -608,23 +768,25 @@ def matches(pattern: str, line: str) -> bool:
     return text.endswith(tail) and len(text) - len(tail) >= index
 
 
+def text_of(data: bytes) -> str:
+    """Return the text of a file for reading. Unlike an edit, this may lose bytes."""
+    bom, encoding = _encoding(data)
+    return data[len(bom) :].decode(encoding, "replace")
+
+
+def normal_block(block: str) -> str:
+    """Return the text by which two blocks are compared."""
+    return block.replace("\r\n", "\n").strip()
+
+
+def _encoding(data: bytes) -> tuple[bytes, str]:
+    bom = next((bom for bom in BOMS if data.startswith(bom)), b"")
+    return bom, BOMS.get(bom, "utf-8")
+
+
 def _longest_word(pattern: str) -> str:
     """Return text that is in every line which matches. Testing for it rules out most lines fast."""
     return max(pattern.replace("*", " ").split(), key=len, default="")
-
-
-def _default_position(lines: list[str], conditional: range) -> int:
-    """Return where new text goes without an anchor: above sshd's Match blocks, or at the end.
-
-    If another task's markers enclose the first Match, that task would delete text between them.
-    """
-    if not conditional:
-        return len(lines)
-    below = {line.strip() for line in lines[conditional.start :]}
-    for index, line in enumerate(lines[: conditional.start]):
-        if "BEGIN" in line and line.strip().replace("BEGIN", "END") in below:
-            return index
-    return conditional.start
 
 
 def _joins_lines(text: str, start: int, end: int, new: str) -> bool:

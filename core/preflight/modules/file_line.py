@@ -16,21 +16,21 @@ r"""Adds, replaces or removes a line or a block in a file, and keeps the rest.
 
 `line` is the line that you want in the file. `like` or `regex` finds the old line to replace. If
 nothing matches, the new line is added at the end of the file, or at the position that you give with
-`after` or `before`. Comparisons ignore the whitespace around a line, and a replaced line keeps its
-indentation.
+`after` or `before`. SSH's configuration and a Raspberry Pi's `config.txt` have
+[their own rule](#edit-one-section-of-an-ini-file-or-sshd_config). Comparisons ignore the whitespace
+around a line, and a replaced line keeps its indentation.
 
 ## Which line is replaced if several match
 
-If several lines match, the last one is replaced, unless you set `match`.
-If `like` finds only a line that is commented out with `#` or `;`, that
-line is replaced.
+If several lines match, the last one is replaced, unless you set `match`. `like` replaces a line
+that is commented out with `#` or `;` only if it finds no other line.
 
 Sometimes the new line does not match the pattern, as with `like: port=*` and `line: listen=80`. In
 that case the task replaces all `port=` lines at once, except those that are commented out. If it
 replaced only one line, each later run would find another line to replace.
 
-If you set `after` or `before`, the task first looks for the old line
-near that position. With `before`, that means anywhere above the position. With
+If you set `after` or `before` in a file that the next section does not list, the task first looks
+for the old line near that position. With `before`, that means anywhere above the position. With
 `after: interface eth0`, it means from that line down to the next line that begins with the same
 word, `interface`, or to the end of the block indented below it. If the only match is under
 another such heading, as in `interface wlan0`, the task fails. If the match is elsewhere in the
@@ -41,20 +41,49 @@ file, the task changes that line and warns you. With `after`, the same applies t
 To edit only one section of an INI file, give its heading, as in `after: "[all]"`. The `*` in
 LightDM's heading `[Seat:*]` is never treated as a wildcard.
 
-In sshd's configuration, the lines in a `Match` block apply only to some logins. The task therefore
-looks for the old line outside these blocks, and adds a new line above the first `Match`. To edit a
-block, give its heading, as in `after: Match User kiosk`, or indent your `line`. If you set the
-param `match`, the task looks for the old line in the whole file.
+In the following files, the lines under a heading apply only to some logins, hosts or models:
 
-The text of the param `block` goes above the first `Match` too, and is moved there if it is inside a
-`Match` block. That does not apply if the text has its own `Match` or `Host` line, if it is
-indented, or if you set `after` or `before`.
+| file | heading | where a new line for all goes |
+| --- | --- | --- |
+| `sshd_config`, `sshd_config.d/*` | `Match User kiosk` | above the first `Match` |
+| `ssh_config`, `ssh_config.d/*`, `.ssh/config` | `Host lobby`, `Match …` | under a final `Host *` |
+| a Raspberry Pi's `config.txt` under `boot/` | `[pi4]` | under a final `[all]` |
+
+A file with another name and a line such as `Match User kiosk` is divided like `sshd_config`.
+The task adds a missing final heading, and puts a new `Host` above a final `Host *`, so that hosts
+keep their own values. One rule decides where it looks for the old line, and adds new text:
+
+1. With `after` or `before`, in the section at that position, as in `after: Match User kiosk`.
+2. If the text is indented, or follows a heading in the same loop, under the playbook's preceding
+   heading. Without such a heading, indented text goes to the last section that has a match, or else
+   to the end of the file.
+3. Otherwise, among the lines for all. A `block` is moved there. With the param `match`, the task
+   looks for the old line in the whole file.
+
+```yaml
+- name: Only keys for the kiosk's account
+  file_line: {path: /etc/ssh/sshd_config, line: "{{ item }}"}
+  for_each: [Match User kiosk, PasswordAuthentication no]
+```
+
+Instead of following rule 3, the task fails directly after a task that adds only a heading, or if a
+`ForceCommand` or `ChrootDirectory` matches only under a `Match`.
+
+OpenSSH uses the first value of a keyword, in any letter case. Unless you set `match`, a `line`
+therefore replaces every line with its keyword in that section, even without a pattern. If sshd
+would still use another value, for example from an included file, the task
+[fails](../warnings.md#setting_without_effect). Lines that add up are replaced only by a pattern:
+
+- sshd: `Port`, `ListenAddress`, `HostKey`, `HostCertificate`, `Include`, `AcceptEnv`, `Subsystem`,
+  `AllowUsers`, `AllowGroups`, `DenyUsers` and `DenyGroups`.
+- The client: `IdentityFile`, `CertificateFile`, `Include`, `SendEnv` and the port forwardings.
 
 ## Insert a block of several lines
 
 The task writes a `block` between two marker lines. `{mark}` becomes `BEGIN` in the first marker
 line, and `END` in the second. Give each block in a file its own `marker`. The task fails if markers
-are unpaired or repeated.
+are unpaired or repeated, or if it would
+[erase another task's block](../warnings.md#shared_block_marker) that has the default marker too.
 
 ## Search and replace with a regular expression
 
@@ -67,7 +96,8 @@ a backslash. `\1` is the first group, even if a digit follows it. Groups work on
 
 - `&` is plain text, and `\g<0>` is the whole match.
 - A match can span lines, because `\s` and `[^…]` match a line break. The task fails if that would
-  replace text on a later line. To allow it, write `\n` or `(?s)` in the pattern.
+  replace text on a later line, unless the pattern begins and ends with plain text. To allow it,
+  write `\n` or `(?s)` in the pattern.
 - A replacement is refused if every run would change the file again, as with `regex: a` and
   `replace: aa`.
 
@@ -83,11 +113,12 @@ whose lines end with CR alone can be edited only with `replace`.
 
 from __future__ import annotations
 
+import posixpath
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
-from functools import cached_property
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cache, cached_property, partial
 from itertools import compress, count
 from operator import ne
 from typing import TYPE_CHECKING, Annotated, Literal, cast
@@ -109,6 +140,7 @@ from preflight.interfaces.module import (
 )
 from preflight.interfaces.resources import Resource, path_resource
 from preflight.interfaces.target import ExecResult
+from preflight.module_support import sshd_overrides
 from preflight.module_support.base import Applied, Diff, StateModule
 from preflight.module_support.builtin import Builtin, NewPath
 from preflight.module_support.by_runtime import EVERYWHERE, ByRuntime, is_windows
@@ -120,6 +152,15 @@ from preflight.module_support.line_edit import (
     TOO_LARGE,
     Edited,
     LineEdit,
+    normal_block,
+    text_of,
+)
+from preflight.module_support.other_edits import (
+    OWN_MARKER,
+    erased_block,
+    has_default_marker,
+    may_be_cured_later,
+    preceding,
 )
 from preflight.module_support.params import (
     Path_,
@@ -140,6 +181,7 @@ from preflight.module_support.paths.inspection import (
     unless_prepared,
 )
 from preflight.module_support.paths.permissions import Permissions
+from preflight.module_support.sections import SSHD, format_of
 from preflight.module_support.trial import Machine, Trial
 from preflight.redaction import has_secret, redact_content, without_context
 from preflight.transfers.content import (
@@ -254,7 +296,9 @@ class TextFile:
     path: str
     file: PathState
     params: FileLineParams
+    edit: LineEdit
     is_skipped: bool = False  # the file has moved, and the playbook edits the new file too
+    sshd_files: Mapping[str, str] = field(default_factory=dict[str, str])  # read with this one
 
     @cached_property
     def edited(self) -> Edited:
@@ -268,7 +312,7 @@ class TextFile:
         if self.file.content is None and self.file.kind != "missing":
             raise ModuleError(f"{self.path} {TOO_LARGE}", obstacle=self.path)
         try:
-            return self.params.edit.apply(self.file.content or b"")
+            return self.edit.apply(self.file.content or b"")
         except ValueError as exc:
             raise ModuleError(f"{self.params.path} {exc}") from exc
 
@@ -302,13 +346,31 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         state = cast("TextFile", result.state)
         for warning in state.edited.warnings:
             ctx.warn(warning.with_text(f"{state.path}: {warning.text}"))
+        is_own_block = state.edit.block and not state.edit.absent and ctx.builtin_inputs is None
+        if is_own_block and has_default_marker(args):
+            in_file = state.edit.block_in(text_of(state.file.content or b""))
+            for warning in await erased_block(state.params.path, args, in_file, ctx):
+                ctx.warn(warning)
         return result
 
     async def inspect(self, params: FileLineParams, ctx: TaskContext) -> TextFile:
         refuse_windows_path("path", params.path)
-        script = _inspection(params.path, ctx, private_folder=bool(ctx.used_secrets))
-        file = parse_path(params.path, await ctx.exec(script, short=True))
-        return await text_file(params.path, file, params, ctx)
+        path, is_sshd = params.path, format_of(params.path) is SSHD and params.ensure == "present"
+        patterns = sshd_overrides.usual_patterns(posixpath.normpath(path))
+        first = sshd_overrides.read_script(patterns) if is_sshd else ""
+        script = _inspection(path, ctx, private_folder=bool(ctx.used_secrets), first=first)
+        result = await ctx.exec(script, short=True)
+        if not is_sshd:
+            return await text_file(path, parse_path(path, result), params, ctx)
+        files, rest = sshd_overrides.split_output(result.stdout)
+        file = parse_path(path, msgspec.structs.replace(result, stdout=rest))
+        state = await text_file(path, file, params, ctx)
+        # Only an unusual Include costs another round trip.
+        while unread := sorted(sshd_overrides.included_patterns(path, files).difference(patterns)):
+            result = await ctx.exec(sshd_overrides.read_script(unread), short=True)
+            files |= sshd_overrides.split_output(result.stdout)[0]
+            patterns += unread
+        return replace(state, sshd_files=files)
 
     def diff(self, params: FileLineParams, state: TextFile) -> Diff:
         path, file, missing = state.path, state.file, state.file.kind == "missing"
@@ -340,6 +402,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
             message = f"{path} says that it has moved to {new_path}: edit that file"
             return [Warn.FILE_HAS_MOVED.saying(message)]
         warnings = Permissions().write_warnings(path, file, ctx) if diff.changes else []
+        warnings += _overridden(state, ctx)
         if _exposes_secret(params, file, ctx):
             problem = f"{path} is to hold a secret, but its mode lets every account read it"
             fix = 'first add a file task with mode: "0600" and create_only: true'
@@ -359,7 +422,7 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
                 content=content.data,
                 private=file.private or content.is_private,
             )
-            other = TextFile(state.path, other_file, params, state.is_skipped)
+            other = replace(state, file=other_file)
             return self.check_result(params, other, self.diff(params, other), ctx)
 
         leaves = state.edited.content if diff.changes else file.content
@@ -408,9 +471,16 @@ class FileLineModule(StateModule[FileLineParams, TextFile]):
         return Applied(state=await text_file(path, after, params, ctx), message=message)
 
 
-def _inspection(path: str, ctx: TaskContext, *, private_folder: bool = False) -> str:
+def _inspection(
+    path: str, ctx: TaskContext, *, private_folder: bool = False, first: str = ""
+) -> str:
     return path_script(
-        path, ctx, sha256=ANY, private_folder=private_folder, max_hashed_bytes=MAX_BYTES
+        path,
+        ctx,
+        sha256=ANY,
+        guard=first,
+        private_folder=private_folder,
+        max_hashed_bytes=MAX_BYTES,
     )
 
 
@@ -433,7 +503,40 @@ async def text_file(
         for effects in ctx.run.planned_effects()
         for change in effects.changes
     )
-    return TextFile(path, file, params, is_skipped)
+    edit = msgspec.structs.replace(
+        params.edit,
+        format=format_of(params.path) or format_of(file.real_path),
+        preceding=cache(partial(preceding, params.path, ctx)),
+    )
+    return TextFile(path, file, params, edit, is_skipped)
+
+
+def _overridden(state: TextFile, ctx: TaskContext) -> list[NamedWarning]:
+    """Refuse a setting for which sshd would use the value of another line."""
+    edit, path = state.edit, posixpath.normpath(state.path)
+    if edit.format is not SSHD or edit.absent:
+        return []
+    text = text_of(state.edited.content)
+    files = {**state.sshd_files, path: text}
+    warnings: list[NamedWarning] = []
+    for own, used in sshd_overrides.overrides(path, edit.own_lines(text), files):
+        is_elsewhere = used.path != path
+        place = (
+            f"line {used.index + 1} of {used.path}"
+            if is_elsewhere
+            else f"its line {used.index + 1}"
+        )
+        fix = f"set the value there, with a line and like: '{used.keyword} *'"
+        warning = Warn.SETTING_WITHOUT_EFFECT.saying(
+            f"{state.path}: sshd would ignore this {own.keyword}, and use {place}: {fix}",
+            is_advisory=(edit.match is not None and not is_elsewhere)
+            or may_be_cured_later(state.params.path, used.keyword, used.path, ctx),
+        )
+        # In a dry run, an earlier task may have yet to change that line, or to add a drop-in.
+        is_uncertain = any("sshd_config.d" in touch.path for touch in ctx.unapplied)
+        warning = warning.with_advisory(warning.is_advisory or is_uncertain)
+        warnings += unless_prepared(warning, used.path, ctx)
+    return warnings
 
 
 def _moved_to(file: PathState) -> str:
@@ -474,6 +577,9 @@ def _claims(args: Args) -> Iterator[Claim]:
     path, line, ensure = args.get("path"), args.get("line"), args.get("ensure", "present")
     if ensure == "absent" and line is not None:
         yield Claim(("line", f"a line of {path}", line), EXISTENCE, False)
+    block_subject = ("block", path, args.get("marker") or DEFAULT_MARKER)
+    if ensure == "absent" and ("block" in args or "marker" in args):
+        yield Claim(block_subject, EXISTENCE, False)
     if ensure != "present":
         return
     fix = "put the line into the file's source, or set create_only there"
@@ -485,8 +591,8 @@ def _claims(args: Args) -> Iterator[Claim]:
             fix = "give each line its own like or regex"
             yield Claim(("lines", path, *selector), "same line", line, fix)
     elif block := args.get("block"):
-        subject = ("block", path, args.get("marker") or DEFAULT_MARKER)
-        yield Claim(subject, "same block", block, "give each block its own marker")
+        name = None if args.get("marker") else Warn.SHARED_BLOCK_MARKER
+        yield Claim(block_subject, "same block", normal_block(str(block)), OWN_MARKER, warning=name)
 
 
 def _trial(machine: Machine) -> Trial:

@@ -14,7 +14,7 @@ Two cases are taken as intended:
 Only the variables that all targets share are used, and only the first 1,000 items of a loop.
 
 ``engine/preparation.py`` calls :func:`find_conflicts`. A conflict is an error if both claims are
-destructive, and otherwise a warning.
+destructive, and otherwise a warning, whose name a claim may choose.
 """
 
 from __future__ import annotations
@@ -56,6 +56,7 @@ class _Conflict(NamedTuple):
     task: TaskSpec
     is_error: bool
     message: str
+    name: Warn = Warn.CONFLICTING_TASKS
 
 
 def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Conflicts:
@@ -67,13 +68,13 @@ def find_conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Con
         groups.setdefault(id(plan.tasks), []).append(plan)
     reported: set[str] = set()
     for group in groups.values():
-        for task, is_error, message in (*_rival_apps(group), *_conflicts(group, plugins)):
+        for task, is_error, message, name in (*_rival_apps(group), *_conflicts(group, plugins)):
             if task.key not in reported:
                 reported.add(task.key)
                 if is_error:
                     conflicts.errors.append(task.problem(message))
                 else:
-                    conflicts.warnings.append(task.warning(Warn.CONFLICTING_TASKS.saying(message)))
+                    conflicts.warnings.append(task.warning(name.saying(message)))
     return conflicts
 
 
@@ -94,10 +95,13 @@ def _conflicts(plans: Sequence[TargetPlan], plugins: Collection[str]) -> Iterato
             earlier = aspects.get(claim.aspect)
             if earlier and _contradicts(claim, earlier.claim, same_block=earlier.block == block):
                 is_error = claim.destructive and earlier.claim.destructive
-                found.append(_Conflict(task, is_error, _describe(claim, task, earlier.task)))
+                conflict = _Conflict(task, is_error, _describe(claim, task, earlier.task))
+                name = claim.warning or earlier.claim.warning
+                is_users = not (task.builtin_action or earlier.task.builtin_action)
+                found.append(conflict._replace(name=name) if name and is_users else conflict)
             _remember(aspects, claim, task, block)
         if found:
-            yield max(found, key=lambda conflict: conflict.is_error)
+            yield max(found, key=lambda each: (each.is_error, each.name != Warn.CONFLICTING_TASKS))
 
 
 def _rival_apps(plans: Sequence[TargetPlan]) -> Iterator[_Conflict]:

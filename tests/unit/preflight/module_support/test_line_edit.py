@@ -278,7 +278,7 @@ def test_appending_without_splitting_gives_the_same_result(monkeypatch):
         for _ in range(2000)
     ]
     results = [edit.apply(text) for edit, text in cases]
-    monkeypatch.setattr(LineEdit, "_only_appends", lambda _self, _text: False)
+    monkeypatch.setattr(LineEdit, "_only_appends", lambda _self: False)
     assert results == [edit.apply(text) for edit, text in cases]
 
 

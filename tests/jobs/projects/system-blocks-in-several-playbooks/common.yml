@@ -1,0 +1,3 @@
+tasks:
+  - name: Shared
+    file_line: {path: /etc/shared.conf, block: "{{ room }}"}
