@@ -371,7 +371,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
 
     def _remove_lines(self, lines: list[str], warnings: list[NamedWarning]) -> None:
         try:
-            place = self._place(lines) if self.after else None
+            place = self._place(lines) if self.after or self._playbook_heading() else None
             section = place.lines if place else self._section(lines)
         except ValueError:  # a missing section has no lines to remove
             return
@@ -537,14 +537,19 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return Place(range(len(lines)), layout.for_heading(first))
         if self.after or self.before:
             return self._anchored_place(lines, layout)
-        is_indented = first[:1].isspace()
-        preceding = self.preceding(self.format)
-        if preceding.heading and (is_indented or preceding.is_in_loop):
-            return layout.under(preceding.heading)
-        if is_indented:
+        if heading := self._playbook_heading():
+            return layout.under(heading)
+        if first[:1].isspace():
             old = [i for i, line in enumerate(lines) if self._is_old_line(line, selected)]
             return layout.for_indented(old)
         return layout.general()
+
+    def _playbook_heading(self) -> str:
+        """Return the playbook's preceding heading, if the text belongs to it."""
+        if self.format is None or self.before:
+            return ""
+        preceding = self.preceding(self.format)
+        return preceding.heading if preceding.is_in_loop or self._first_line[:1].isspace() else ""
 
     @property
     def _first_line(self) -> str:

@@ -29,7 +29,7 @@ class Setting(NamedTuple):
     """A line of a file. ``condition`` has the headings under which it is read."""
 
     path: str
-    index: int
+    line_index: int
     keyword: str  # as written; a Subsystem's includes its name
     value: tuple[str, ...]
     condition: tuple[str, ...]
@@ -90,7 +90,7 @@ def overrides(
     for number, each in enumerate(settings):
         first.setdefault((each.name, each.condition), number)
     for own in settings:
-        if own.path == path and own.index in indexes:
+        if own.path == path and own.line_index in indexes:
             alike = first[own.name, own.condition]
             for_all = first.get((own.name, _ALL), alike)
             used = settings[min(alike, for_all) if own.condition else for_all]

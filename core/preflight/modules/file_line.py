@@ -66,6 +66,7 @@ keep their own values. One rule decides where it looks for the old line, and add
   for_each: [Match User kiosk, PasswordAuthentication no]
 ```
 
+With `ensure: absent`, only `after` or the playbook's heading limits the removal to one section.
 Instead of following rule 3, the task fails directly after a task that adds only a heading, or if a
 `ForceCommand` or `ChrootDirectory` matches only under a `Match`.
 
@@ -521,11 +522,8 @@ def _overridden(state: TextFile, ctx: TaskContext) -> list[NamedWarning]:
     warnings: list[NamedWarning] = []
     for own, used in sshd_overrides.overrides(path, edit.own_lines(text), files):
         is_elsewhere = used.path != path
-        place = (
-            f"line {used.index + 1} of {used.path}"
-            if is_elsewhere
-            else f"its line {used.index + 1}"
-        )
+        number = used.line_index + 1
+        place = f"line {number} of {used.path}" if is_elsewhere else f"its line {number}"
         fix = f"set the value there, with a line and like: '{used.keyword} *'"
         warning = Warn.SETTING_WITHOUT_EFFECT.saying(
             f"{state.path}: sshd would ignore this {own.keyword}, and use {place}: {fix}",

@@ -60,6 +60,11 @@ def test_format_is_recognised_by_its_path(path, expected):
         (f"A 1|{KIOSK}|", {"line": " A 2", "like": "A *"}, f"A 1|{KIOSK}| A 2|"),
         (f"A 2|{KIOSK}|A 2|", {"after": KIOSK, "absent": True}, f"A 2|{KIOSK}|"),
         ("A 2|", {"after": KIOSK, "absent": True}, "A 2|"),
+        (
+            f"A 2|{KIOSK}| A 2|",
+            {"line": " A 2", "absent": True, "preceding": EARLIER_TASK},
+            f"A 2|{KIOSK}|",
+        ),
         (f"A 1|{KIOSK}||Match all|", {"preceding": IN_LOOP}, f"A 1|{KIOSK}|A 2||Match all|"),
         ("A 1|", {"preceding": IN_LOOP}, f"A 1|{KIOSK}|A 2|"),
         (f"{KIOSK}|", {"preceding": EARLIER_TASK}, f"A 2|{KIOSK}|"),
