@@ -127,14 +127,14 @@ def test_mistake_in_a_system_task_is_refused_before_the_run(tmp_path, name, wron
 
 
 def test_advice_for_a_line_of_another_stanza_sets_it_below_the_anchor(tmp_path):
-    (file := tmp_path / "file").write_text("Match User a\n\tB no\nMatch User b\n\tA no\n")
-    edit = {"path": str(file), "after": "Match User a"}
+    (file := tmp_path / "file").write_text("interface a\n\tB no\ninterface b\n\tA no\n")
+    edit = {"path": str(file), "after": "interface a"}
     code, output = run(tmp_path, {"file_line": {**edit, "like": "A *", "line": "A no"}})
     assert code == 1
     assert "rename line to block and remove like" in output
     assert run(tmp_path, {"file_line": {**edit, "block": "A no"}})[0] == 0
     settings = [line for line in file.read_text().splitlines() if not line.startswith("#")]
-    assert settings == ["Match User a", "A no", "\tB no", "Match User b", "\tA no"]
+    assert settings == ["interface a", "A no", "\tB no", "interface b", "\tA no"]
 
 
 def test_warning_that_later_tasks_share_is_listed_with_those_tasks(tmp_path):
