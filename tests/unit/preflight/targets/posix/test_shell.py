@@ -63,7 +63,7 @@ def run(
         stderr, _, err = err.partition(mark + b"\n")
         body, count = re.subn(mark + rb" P [0-9]+ [0-9.]+\n", b"", body)
         assert count == 1
-        results.append((int(code.removesuffix(b" K")), body, stderr))
+        results.append((int(code.removesuffix(b" -")), body, stderr))
     assert (out, err) == (b"", b"")
     return results
 
@@ -128,7 +128,7 @@ def test_short_script_leaves_no_state(shell: list[str]) -> None:
 
 @pytest.mark.tier("full", "bash")
 @pytest.mark.parametrize("shell", SHELLS)
-def test_rest_of_the_group_is_killed(shell: list[str]) -> None:
+def test_leftover_sleep_is_killed_without_a_loss(shell: list[str]) -> None:
     assert run(shell, "sleep 30 & sleep 30 & echo on", repeat=2) == [(0, b"on\n", b"")] * 2
 
 
