@@ -46,7 +46,8 @@ from preflight.project.playbook.plugin_sources import (
     may_be_path,
 )
 from preflight.project.playbook.source_hints import missing_source_hint
-from preflight.project.playbook.used_vars import Text, referenced_strings
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import referenced_strings
 from preflight.run.inputs.plugin_logins import PluginLogins
 from preflight.sources.digests import ListFolder
 from preflight.sources.finder import is_finder_file

@@ -48,7 +48,8 @@ from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.roles import visible_in, with_only
 from preflight.project.playbook.task_keys import slug
-from preflight.project.playbook.used_vars import Text, texts_of, used_vars
+from preflight.project.playbook.task_texts import Text, texts_of
+from preflight.project.playbook.used_vars import used_vars
 from preflight.project.root import CONFIG_NAME, project_of
 from preflight.secrets.hosts import without_credentials
 from preflight.secrets.usage import secret_files

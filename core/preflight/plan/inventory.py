@@ -20,7 +20,8 @@ from preflight.project.inventory.group_order import hosts_by_group
 from preflight.project.inventory.hosts import LOCALHOST, Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.ad_hoc import PASSWORD_VARIABLE
-from preflight.project.playbook.used_vars import Text, mentioned_names
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.project.variables import parse_override
 from preflight.templating import ansible_names
 from preflight.templating.inventory import (

@@ -24,7 +24,7 @@ from preflight.errors import PreflightError
 from preflight.parsing.nested import as_list, texts_in
 from preflight.plan.offline import OfflineRenderer, Rendered
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.playbook.used_vars import Text, texts_of
+from preflight.project.playbook.task_texts import Text, texts_of
 from preflight.templating.inventory import (
     GROUPS,
     HOSTVARS,

@@ -29,8 +29,7 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec, actions_of
 from preflight.project.playbook.targets import PlaybookTargets
-from preflight.project.playbook.task_texts import TEMPLATE_PARAM
-from preflight.project.playbook.used_vars import Text, all_texts
+from preflight.project.playbook.task_texts import TEMPLATE_PARAM, Text, all_texts
 from preflight.project.variables import parse_override
 from preflight.project.watch import Hours
 from preflight.templating.ansible_names import mentioned_facts

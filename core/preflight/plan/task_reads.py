@@ -14,8 +14,8 @@ from preflight.plan.planner import TargetPlan
 from preflight.plan.template_files import TaskFiles, TemplateFile, TemplateFinder, distinct
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.task_texts import has_computed_template
-from preflight.project.playbook.used_vars import Text, all_texts, mentioned_names
+from preflight.project.playbook.task_texts import Text, all_texts, has_computed_template
+from preflight.project.playbook.used_vars import mentioned_names
 
 
 class TaskReads:

@@ -18,10 +18,12 @@ from preflight.project.playbook.model import TaskSpec, is_builtin_action, resolv
 from preflight.project.playbook.roles import every_value
 from preflight.project.playbook.task_texts import (
     TEMPLATE_PARAM,
+    Text,
     has_computed_template,
     read_template_file,
+    texts_of,
 )
-from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.templating.scope import Scope, has_template
 
 Use = Literal["certain", "possible", "never"]

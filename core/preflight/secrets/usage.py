@@ -25,7 +25,7 @@ from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.secrets.hosts import names_in_host, resolve_credentials
 from preflight.secrets.vault import Vault
 from preflight.templating.scope import REFERENCE, SECRET_NAME, Scope

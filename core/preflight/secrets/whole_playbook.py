@@ -24,7 +24,8 @@ from preflight.plan.offline import UNKNOWN, OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.playbook.model import Playbook
-from preflight.project.playbook.used_vars import Text, all_texts, used_vars
+from preflight.project.playbook.task_texts import Text, all_texts
+from preflight.project.playbook.used_vars import used_vars
 from preflight.secrets import former
 from preflight.secrets.usage import UsageScanner, secret_vars_pattern, used_names
 from preflight.secrets.vault import Vault

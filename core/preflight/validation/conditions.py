@@ -21,7 +21,7 @@ from preflight.errors import PreflightError
 from preflight.module_support.builtin import PathResult
 from preflight.modules import BUILTINS
 from preflight.parsing.suggest import did_you_mean, typo_of
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.templating.filters import VERSION_OPERATORS
 from preflight.templating.parser import parse, parse_file
 from preflight.templating.references import (

@@ -16,8 +16,8 @@ from preflight.modules import BUILTINS
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Playbook, TaskSpec, resolve_source
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.task_texts import read_template_file
-from preflight.project.playbook.used_vars import Text, mentioned_names
+from preflight.project.playbook.task_texts import Text, read_template_file
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.system.patterns import lazy_pattern
 from preflight.validation.named_sources import source_names
 from preflight.warnings import NamedWarning, Warn

@@ -12,7 +12,7 @@ from preflight.plan.offline import OfflineRenderer
 from preflight.plan.planner import TargetPlan
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.project.playbook.roles import visible_in
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.project.variables import value_at
 from preflight.templating.template import required_vars
 

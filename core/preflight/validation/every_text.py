@@ -8,7 +8,7 @@ from preflight.parsing.nested import texts_in
 from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.validation.selected import about_variable
 from preflight.warnings import NamedWarning
 

@@ -12,7 +12,8 @@ from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook
-from preflight.project.playbook.used_vars import Text, task_vars
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import task_vars
 from preflight.project.variables import merge_into
 from preflight.system.listing import first_few
 from preflight.templating.scope import REFERENCE

@@ -13,7 +13,7 @@ from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project, layers_of
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.template import mentioned_vars
 from preflight.warnings import NamedWarning, Warn

@@ -10,7 +10,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec
-from preflight.project.playbook.used_vars import all_texts
+from preflight.project.playbook.task_texts import all_texts
 from preflight.validation.lint import secrets_as_text
 from preflight.validation.misused_names import group_mistakes, version_mistakes
 from preflight.validation.silent_mistakes import MistakeFinder, quoted_numbers

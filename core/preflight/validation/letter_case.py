@@ -11,7 +11,8 @@ from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.used_vars import Text, mentioned_names
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.warnings import NamedWarning, Warn
 
 

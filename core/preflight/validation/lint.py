@@ -18,7 +18,7 @@ from preflight.plan.planner import TargetPlan
 from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.hosts import PROCESSORS, Host
 from preflight.project.playbook.model import Action, Playbook, TaskSpec, actions_of
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.system.patterns import lazy_pattern
 from preflight.templating.scope import REFERENCE
 from preflight.templating.tags import is_template

@@ -35,7 +35,8 @@ from preflight.project.playbook.model import (
     actions_of,
 )
 from preflight.project.playbook.roles import every_value
-from preflight.project.playbook.used_vars import Text, mentioned_names
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.project.variables import OVERRIDE_FORMS, value_at
 from preflight.templating.scope import LOOP_NAMES
 from preflight.templating.template import has_template, mentioned_vars

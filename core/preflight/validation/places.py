@@ -11,7 +11,8 @@ from preflight.parsing.source import read_source
 from preflight.plan.planner import TargetPlan
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Action, action_chain
-from preflight.project.playbook.used_vars import Text, mentioned_names
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.project.root import CONFIG_NAME
 from preflight.project.variables import value_at
 from preflight.system.listing import first_few

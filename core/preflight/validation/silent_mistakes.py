@@ -18,7 +18,7 @@ from preflight.plan.task_reads import TaskReads
 from preflight.project.inventory.loader import Project
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.roles import visible_in
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.project.root import CONFIG_NAME
 from preflight.project.variables import value_at
 from preflight.validation.selected import about_variable

@@ -20,7 +20,7 @@ from jinja2 import nodes
 from preflight.parsing.nested import as_dict, as_list
 from preflight.project.playbook.model import Action, TaskSpec
 from preflight.project.playbook.roles import visible_in
-from preflight.project.playbook.used_vars import Text
+from preflight.project.playbook.task_texts import Text
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.tags import is_template
 from preflight.validation.conditions import tree_of

@@ -52,8 +52,8 @@ from preflight.project.playbook.model import (
 )
 from preflight.project.playbook.roles import every_value, roles_around, visible_in
 from preflight.project.playbook.task_name import item_in_name_message, item_paths_in_name
-from preflight.project.playbook.task_texts import has_computed_template
-from preflight.project.playbook.used_vars import Text, mentioned_names, texts_of
+from preflight.project.playbook.task_texts import Text, has_computed_template, texts_of
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.project.variables import value_at
 from preflight.system.listing import first_few
 from preflight.templating import ansible_names

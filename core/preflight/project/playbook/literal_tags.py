@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from preflight.errors import Problem
 from preflight.project.playbook.model import Action, Playbook, TaskSpec
-from preflight.project.playbook.used_vars import texts_of
+from preflight.project.playbook.task_texts import texts_of
 from preflight.templating.tags import has_tags, with_literal_tags
 from preflight.templating.template import check_template
 from preflight.warnings import WarningPolicy

@@ -33,13 +33,8 @@ from preflight.interfaces.effects import CONTENT, Effects, Touch
 from preflight.parsing.nested import as_dict, as_list, texts_in
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.project.inventory.hosts import Host
-from preflight.project.playbook.used_vars import (
-    Text,
-    mentioned_names,
-    reading_vars,
-    task_vars,
-    texts_of,
-)
+from preflight.project.playbook.task_texts import Text, texts_of
+from preflight.project.playbook.used_vars import mentioned_names, reading_vars, task_vars
 from preflight.run.inputs.path_marks import (
     Mark,
     marks_left,

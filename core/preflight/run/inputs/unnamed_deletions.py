@@ -16,7 +16,8 @@ from preflight.interfaces.effects import Touch, follow_links, on_path
 from preflight.interfaces.resources import Resource
 from preflight.parsing.nested import texts_in
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.playbook.used_vars import Text, mentioned_names
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import mentioned_names
 from preflight.run.inputs.loop_items import is_guarded
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.templating.scope import Scope

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 
 from preflight.plan.review_formats import EXEMPT_IN_TASK
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.playbook.used_vars import Text, reading_vars, texts_of
+from preflight.project.playbook.task_texts import Text, texts_of
+from preflight.project.playbook.used_vars import reading_vars
 from preflight.run.state.digests import significant_fields
 
 

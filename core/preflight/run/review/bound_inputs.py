@@ -19,7 +19,8 @@ from preflight.plan import review_formats as formats
 from preflight.plan.inventory_reads import InventoryReads, may_read_inventory
 from preflight.plan.review import Fingerprint
 from preflight.plan.review_formats import CURRENT, Format, not_covered, version_2_definition
-from preflight.project.playbook.used_vars import Text, task_vars
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import task_vars
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.inputs.written_tasks import become_as_written, bound_texts

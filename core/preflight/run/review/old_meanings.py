@@ -13,7 +13,8 @@ from preflight.errors import PreflightError
 from preflight.parsing.nested import texts_in
 from preflight.plan.tags import NEVER
 from preflight.project.playbook.literal_tags import LITERAL_TAGS
-from preflight.project.playbook.used_vars import task_vars, texts_of
+from preflight.project.playbook.task_texts import texts_of
+from preflight.project.playbook.used_vars import task_vars
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.templating.scope import WITH_TAGS
 from preflight.templating.tags import has_tags

@@ -18,7 +18,8 @@ from preflight.interfaces.module import ItemResult
 from preflight.parsing.nested import as_dict, texts_in
 from preflight.plan.inventory_reads import may_read_inventory
 from preflight.plan.planner import TargetPlan
-from preflight.project.playbook.used_vars import Text, task_vars, texts_of
+from preflight.project.playbook.task_texts import Text, texts_of
+from preflight.project.playbook.used_vars import task_vars
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.run.rollout.gate import Sources, TaskChange, source_key
 from preflight.run.state.digests import canonical_json

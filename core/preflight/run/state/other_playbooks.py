@@ -31,7 +31,8 @@ from preflight.project.inventory.hosts import Host
 from preflight.project.inventory.loader import Project, merge_vars
 from preflight.project.playbook.model import Playbook, TaskSpec
 from preflight.project.playbook.targets import PlaybookTargets
-from preflight.project.playbook.used_vars import task_vars, texts_of
+from preflight.project.playbook.task_texts import texts_of
+from preflight.project.playbook.used_vars import task_vars
 from preflight.run.state.digests import Digests, canonical_json
 from preflight.run.state.files import StatePaths, read_state, write_state
 from preflight.run.state.model import PartialApply, PlaybookState, TaskState, Trigger

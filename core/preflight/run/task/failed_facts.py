@@ -11,7 +11,8 @@ from preflight.errors import PreflightError
 from preflight.events.warning_gate import WarningError
 from preflight.parsing.nested import texts_in
 from preflight.project.playbook.model import TaskSpec
-from preflight.project.playbook.used_vars import Text, all_texts, task_vars
+from preflight.project.playbook.task_texts import Text, all_texts
+from preflight.project.playbook.used_vars import task_vars
 from preflight.run.context import TargetContext
 from preflight.run.inputs.task_inputs import TaskInputs
 from preflight.templating.scope import Scope

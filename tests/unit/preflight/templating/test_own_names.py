@@ -7,7 +7,8 @@ import pytest
 from preflight.engine.preparation import try_prepare
 from preflight.project.playbook.model import Action
 from preflight.project.playbook.scopes import Scopes
-from preflight.project.playbook.used_vars import Text, used_vars
+from preflight.project.playbook.task_texts import Text
+from preflight.project.playbook.used_vars import used_vars
 from preflight.request import Request
 from preflight.templating.template import Scope, render, render_text
 from tests.support.command import preflight
