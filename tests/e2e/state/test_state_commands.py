@@ -191,9 +191,9 @@ def test_a_due_task_that_never_ran_is_unfinished_and_has_an_age(tmp_path):
     site.write("preflight.yml", "inventory: {hosts: [{name: here, transport: local}]}\n")
     site.playbook(
         {"name": "config", "tags": "config", "file": {"dest": "config"}},
-        {"name": "restart", "on_change": "config", "shell": {"cmd": "true"}},
+        {"name": "restart", "on_change": "config", "tags": "late", "shell": {"cmd": "true"}},
     )
-    site.apply("--tags", "config")
+    site.apply("--skip-tags", "late")
     assert site.state_diff() == {"restart": ("unfinished", [])}
     row = site.run("status").splitlines()[1]
     assert " to apply " in row

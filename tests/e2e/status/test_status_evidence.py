@@ -112,9 +112,9 @@ def test_overrides_are_no_evidence_for_the_plain_playbook(site):
     assert verdict(site) == (None, {"variables": ["config"]})
 
 
-def test_tags_add_up_but_leave_a_handler_due(site):
+def test_tags_add_up(site):
     site.apply("--tags", "config")
-    assert verdict(site) == (1, {"unchecked": ["page"]})
+    assert verdict(site) == (None, {"unchecked": ["page"]})
     site.apply("--skip-tags", "config")
     assert verdict(site) == (0, {})
 

@@ -322,9 +322,9 @@ class Rollout:
         if is_running and self._plan.soak_ms and members.count(State.SOAKING):
             if self._plan.soaks_last or self._do_others_wait():
                 self._emit_wave(wave, "soaking", members.having(State.SOAKING))
-                await self._soak(self._plan.soak_ms / 1000)
-            else:  # the last check still has to end the soak in each target's note
-                await self._soak(0)
+                await self._soak()
+            else:
+                await self._end_soak()
         if not self._is_over:
             self._pass_round()
 
@@ -349,9 +349,9 @@ class Rollout:
             self._members.move(member, State.PASSED)
             self._proof.passed(member)
 
-    async def _soak(self, soak_s: float) -> None:
+    async def _soak(self) -> None:
         """Check the round about ten times, then all changed targets. A pause prolongs the soak."""
-        members = self._members
+        members, soak_s = self._members, self._plan.soak_ms / 1000
         interval_s = max(soak_s / _CHECKS_PER_SOAK, _MIN_SOAK_INTERVAL_S)
         deadline = time.monotonic() + soak_s
         while (remaining_s := deadline - time.monotonic()) > 0:
@@ -361,8 +361,12 @@ class Rollout:
                     return
             if remaining_s > interval_s:
                 self._watcher.start_checks(members.having(*ON_TRIAL))
+        await self._end_soak()
+
+    async def _end_soak(self) -> None:
+        """Check all changed targets, which also ends the soak in their notes."""
         while await self._until(lambda: not self._is_blocked()):
-            await self._watcher.check_all(members.having(*WATCHED), ends_soak=True)
+            await self._watcher.check_all(self._members.having(*WATCHED), ends_soak=True)
             if not self._is_blocked():
                 self._is_health_current = True
                 return

@@ -310,8 +310,8 @@ async def test_checks_do_not_push_out_the_last_apply(site, monkeypatch):
 
 @pytest.mark.tier("quick")
 async def test_a_handler_that_was_left_out_is_pending(site):
-    site.playbook(NOTE | {"tags": ["note"]}, RELOAD)
-    await site.apply(tags=["note"])
+    site.playbook(NOTE, RELOAD | {"tags": ["late"]})
+    await site.apply(skip_tags=["late"])
     assert await site.verdict() == ("pending", ["reload"], {})
 
 
