@@ -144,7 +144,6 @@ from preflight.parsing.text_file import decode, encode_as, encoding_message, rea
 from preflight.project.playbook.model import OtherModule, TaskSpec
 from preflight.redaction import has_secret, is_private_mode, readable_secret_warning, redact_content
 from preflight.sources.lfs import pull_advice, read_pointer
-from preflight.sources.private_keys import is_private_key
 from preflight.system import packed
 from preflight.system.threads import run_in_thread
 from preflight.transfers.content import (
@@ -318,7 +317,12 @@ class DesiredFile(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def is_private_key(self) -> bool:
-        return is_private_key((self.content or EMPTY).data or b"")
+        data = (self.content or EMPTY).data or b""
+        if b"KEY" not in data and b"Key" not in data:  # most runs can do without the import
+            return False
+        from preflight.sources.private_keys import is_private_key
+
+        return is_private_key(data)
 
     @property
     def has_private_source(self) -> bool:
