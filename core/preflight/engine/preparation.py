@@ -73,7 +73,6 @@ from preflight.validation.action_inputs import BadInputs, bad_inputs, mistake_wa
 from preflight.validation.ansible_become import lost_become
 from preflight.validation.ansible_overrides import lost_overrides, other_endpoints
 from preflight.validation.ansible_vault import encrypted_variables
-from preflight.validation.blank_commands import blank_command_warnings
 from preflight.validation.builtin_names import reserved_names, without_own_keys
 from preflight.validation.conflicts import Conflicts, find_conflicts
 from preflight.validation.copied_templates import copied_templates
@@ -300,7 +299,10 @@ class Prepared(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         if not self.playbook_name.startswith(".preflight/"):  # a command has no playbook to edit
             warnings += lost_become(self.playbook, self.project, self.plans)
         warnings += mistake_warnings(self.project, self.plans)
-        warnings += blank_command_warnings(self.playbook, self.plans)
+        if any(task.is_command for task in self.playbook.tasks):
+            from preflight.validation.blank_commands import blank_command_warnings
+
+            warnings += blank_command_warnings(self.playbook, self.plans)
         warnings += self.conflicts.warnings
         warnings += self.playbook.role_warnings
         warnings += encrypted_variables(self.playbook, self.project, self.plans)

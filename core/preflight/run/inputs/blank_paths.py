@@ -22,8 +22,7 @@ _FIX = "give it a value, or end the placeholder in | default('') if it is option
 
 def is_templated_command(spec: TaskSpec) -> bool:
     """Return whether a task is a user's command with placeholders."""
-    is_command = spec.module in ("shell", "powershell")
-    return is_command and has_template(spec.params) and not is_builtin_action(spec.file.parent)
+    return spec.is_command and has_template(spec.params) and not is_builtin_action(spec.file.parent)
 
 
 def _marked(template: object, value: object, scope: Scope) -> object:

@@ -12,15 +12,17 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import cached_property
-from typing import NamedTuple, cast
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 from preflight.errors import PreflightError, Reason
 from preflight.project.playbook.model import TaskSpec
-from preflight.run.inputs.blank_paths import BlankPaths, is_templated_command
 from preflight.run.inputs.loop_items import LoopItems
 from preflight.templating.scope import Scope
 from preflight.templating.template import render, render_text
 from preflight.warnings import NamedWarning
+
+if TYPE_CHECKING:
+    from preflight.run.inputs.blank_paths import BlankPaths
 
 _MAX_KEPT_CHARS = 8 * 1024 * 1024
 _ENTRY_CHARS = 200  # roughly the memory that an entry takes besides its values
@@ -87,12 +89,18 @@ class TaskItems:
         self, index: int, args: dict[str, object], *, is_windows: bool
     ) -> NamedWarning | None:
         """Return the warning if a user's command would delete at a path with a blank part."""
+        if not self._spec.is_command:
+            return None
+        from preflight.run.inputs.blank_paths import is_templated_command
+
         if not is_templated_command(self._spec):
             return None
         return self._blank_paths.in_command(index, args, is_windows=is_windows)
 
     @cached_property
     def _blank_paths(self) -> BlankPaths:
+        from preflight.run.inputs.blank_paths import BlankPaths
+
         return BlankPaths(self._spec, self._task_scope)
 
     def first_args(self) -> dict[str, object]:
