@@ -115,10 +115,10 @@ def test_folder_note_holds_back_a_replaced_version(clone):
 
 
 def test_folder_note_protects_a_folder_that_git_ignores_as_a_whole(clone):
-    clone.write("dist/index.html", "new")
+    clone.write("dist/page.html", "new")  # without an index.html, the source is no build
     write_tree(clone.website, {"player.log": b""})
-    assert "delete leaves old.js" in clone.sync("website")
-    assert read_tree(clone.website) == WEBSITE | {"index.html": b"new"}
+    assert "delete leaves index.html, old.js" in clone.sync("website")
+    assert read_tree(clone.website) == WEBSITE | {"page.html": b"new"}
 
 
 def test_memory_lets_a_checkout_delete_the_film_that_it_has_applied(clone):
