@@ -1,6 +1,6 @@
 inventory:
   hosts:
-    - name: lobby
+    - name: server
       address: 127.0.0.1
       port: 2201
       username: deploy
