@@ -17,7 +17,7 @@ from preflight.project.inventory.hosts import PROCESSORS
 
 MANIFEST_NAME = "manifest.json"
 SIGNATURE_NAME = "manifest.json.sig"
-FORMAT_VERSION = 9
+FORMAT_VERSION = 10
 """What ``stage`` writes. Older engines refuse it, since they give its tasks other meanings."""
 OLDEST_OWN_VERSION = 3
 """Formats 1 and 2 belong to Preflight 1.0; see :mod:`preflight.bundles.legacy`."""
@@ -92,9 +92,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     committed_at: int = 0  # in Unix time; stored since 0.17.0, like the next two fields
     folder: str = ""  # of the project, inside its repository
     roots: list[str] = []  # the repository's first commits
-    variant: str = (
-        ""  # without a commit, a digest of the flags that chose the content; since 0.18.0
-    )
+    variant: str = ""  # without a commit, a digest of the flags that chose the content
     modules: list[BundledModule] = []
     secrets: dict[str, str] = {}
     secrets_in_clear: bool = False

@@ -72,9 +72,8 @@ def describe_violations(
     args: Mapping[str, object], kind: type[msgspec.Struct], *, templates: bool
 ) -> str:
     """Describe how the params violate ``kind``; ``templates`` allows unrendered values."""
-    errors = violations(omit_none(dict(args), kind), kind, templates=templates) + lists_as_text(
-        args
-    )
+    errors = violations(omit_none(dict(args), kind), kind, templates=templates)
+    errors += lists_as_text(args)
     return "; ".join(
         f"{json_pointer(error.path)[1:]} {error.message}".strip()
         + (_JSON_HINT if error.needs_text else "")

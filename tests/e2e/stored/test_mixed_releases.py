@@ -26,6 +26,7 @@ pytestmark = pytest.mark.tier("full")
 TODAY = "today"
 VERSIONS = (*COMMITS, TODAY)
 SINCE_0_10 = VERSIONS[VERSIONS.index("0.10.0") :]
+SINCE_0_17 = VERSIONS[VERSIONS.index("0.17.0") :]
 PLUGIN = Path(__file__).with_name("roles_0c8820c") / "project/plugins"
 LAST_COPY = {"old.mp4": b"no checkout has this film"}
 
@@ -177,6 +178,9 @@ def test_halt_spares_the_other_machines_until_the_fix(computer, player, version)
 def stage_slides(office, playbook, dest):
     """Stage a plugin that opens one source beside the playbook, and one in the project."""
     shutil.copytree(PLUGIN, office.folder / "plugins")
+    if office.version in SINCE_0_17:  # these releases refuse a path that is not declared
+        declared = 'source: str = field(default="", metadata={"format": "controller-path"})'
+        office.edit("plugins/preflight-plugin-slide", 'source: str = ""', declared)
     office.playbook(
         *(
             {"name": name, "module": "slide", "params": {"source": path, "dest": f"{dest}/{name}"}}
