@@ -117,7 +117,7 @@ def run(args: Namespace) -> int:
         _print_overview(facts)
     elif facts:
         # PyYAML's type stubs are incomplete.
-        dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
+        dump = cast("Callable[..., str]", yaml.safe_dump)
         for line in dump(facts, sort_keys=False, allow_unicode=True).rstrip().split("\n"):
             print_line(line)
     for name, exc in failed:

@@ -19,7 +19,7 @@ from preflight.templating.values import plain
 
 _MAX_INDENT = 1000
 _HTML_ESCAPES = {ord(sign): f"\\u{ord(sign):04x}" for sign in "<>&'"}
-_dump = cast("Callable[..., str]", yaml.dump)  # pyright: ignore[reportUnknownMemberType]
+_dump = cast("Callable[..., str]", yaml.dump)
 
 
 def _json(

@@ -77,7 +77,7 @@ def run(args: Namespace) -> int:
         "plugins": {name: {"config": load_object("--config", args.config) or {}}},
         "tasks": [task, _SHOW_DATA],
     }
-    dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
+    dump = cast("Callable[..., str]", yaml.safe_dump)
     request = Request(
         playbook=save_playbook(project.folder, dump(document, sort_keys=False)),
         dry_run=not args.apply,

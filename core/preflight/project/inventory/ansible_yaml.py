@@ -23,7 +23,7 @@ VAULT_HEADER = "$ANSIBLE_VAULT;"
 _CONVERTED = ("null", "bool", "int", "float")  # dates stay text
 _OCTAL = re.compile(r"0[0-9_]+")
 _BASE_60 = re.compile(r"[1-9][0-9]*(?::[0-5]?[0-9])+")
-_resolve = cast("Callable[[type, str, tuple[bool, bool]], str]", Resolver().resolve)  # pyright: ignore[reportUnknownMemberType]  # incomplete stubs
+_resolve = cast("Callable[[type, str, tuple[bool, bool]], str]", Resolver().resolve)
 
 
 class VaultBuilder(Builder):

@@ -78,7 +78,7 @@ def ad_hoc_playbook(
     tasks: list[object] = [windows if is_windows == {True} else posix]
     if is_windows not in ({True}, {False}):
         tasks = [{**posix, "when": f"not ({_IS_WINDOWS})"}, {**windows, "when": _IS_WINDOWS}]
-    dump = cast("Callable[..., str]", yaml.safe_dump)  # pyright: ignore[reportUnknownMemberType]
+    dump = cast("Callable[..., str]", yaml.safe_dump)
     return dump({"name": f"! {name}", "tasks": tasks}, sort_keys=False)
 
 

@@ -302,7 +302,7 @@ class Channel(asyncssh.SSHClientSession[bytes]):
         """Write to the program's stdin. Data is dropped once the channel is closed."""
         if self._channel is not None and not self.closed.is_set():
             try:
-                self._channel.write(data)  # pyright: ignore[reportUnknownMemberType]
+                self._channel.write(data)
             except BrokenPipeError:
                 self._on_exit()
 

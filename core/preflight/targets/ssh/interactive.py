@@ -105,7 +105,7 @@ async def _relay(connection: Connection, keyboard: Keyboard) -> None:
 
     def send(data: bytes) -> None:
         with suppress(BrokenPipeError):
-            channel.write(data)  # pyright: ignore[reportUnknownMemberType]
+            channel.write(data)
 
     def read_keys() -> None:
         recent = b"\r"
