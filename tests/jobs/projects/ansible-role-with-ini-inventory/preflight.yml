@@ -1,0 +1,3 @@
+inventory:
+  hosts_file: inventory/hosts.ini
+  vars_dir: inventory

@@ -1,0 +1,2 @@
+sign_fullscreen: no
+sign_pages: [welcome, shop]

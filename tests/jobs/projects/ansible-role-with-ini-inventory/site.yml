@@ -1,0 +1,5 @@
+targets: museum
+become: true
+tasks:
+  - name: Sign
+    uses: sign

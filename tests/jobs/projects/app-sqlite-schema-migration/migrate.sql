@@ -1,0 +1,2 @@
+ALTER TABLE visits ADD COLUMN room TEXT;
+PRAGMA user_version = 2;

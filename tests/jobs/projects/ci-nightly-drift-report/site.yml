@@ -1,0 +1,6 @@
+become: true
+tasks:
+  - name: Settings
+    file:
+      dest: /etc/player.conf
+      content: "volume=70\n"

@@ -1,0 +1,6 @@
+become: true
+tasks:
+  - name: Message
+    file:
+      src: motd
+      dest: /etc/motd

@@ -1,0 +1,4 @@
+inventory:
+  hosts_file: machines.csv
+  groups:
+    screens: {}

@@ -1,0 +1,3 @@
+player:
+  volume: 70
+  debug: false
