@@ -46,7 +46,10 @@ _ANY_TEXT = (*_COMMAND_LINES, "msg", "that")  # an entry may be JSON, or begin w
 _LIST_TEXT = lazy_pattern(
     r"""\s*\[(?:\s*(['"])[^'"]+\1\s*(?:[,\]]|\Z)|[^\[\],]+, [^\[\]]+\]\s*\Z)"""
 )
-_LIST_EXPRESSION = 'write the whole value as one expression, such as "{{ a if test else b }}"'
+_LIST_EXPRESSION = (
+    "write the whole value as one expression, "
+    """such as "{{ ['a', 'b'] }}" or "{{ a if test else b }}\""""
+)
 _PLAIN_ITEM = re.compile(r"-*[A-Za-z/][\w ./=-]*")
 _YAML_BOOLEANS = {"yes", "no", "on", "off", "y", "n", "true", "false"}
 # Without one of these params a task does more, or checks less. An empty variable must not do that.

@@ -8,9 +8,12 @@ from typing import cast
 import msgspec
 
 from preflight.errors import ConfigError
+from preflight.parsing.booleans import parse_boolean
 from preflight.parsing.nested import as_dict
+from preflight.parsing.source import parse_source
 
 OVERRIDE_FORMS = """write -e NAME=VALUE for each variable, and a list as 'NAME={{ ["a", "b"] }}'"""
+_SWITCHES = {"yes": True, "on": True, "no": False, "off": False}
 
 
 class Origin(msgspec.Struct, frozen=True, kw_only=True):
@@ -63,7 +66,7 @@ def _leaves(
 def parse_override(text: str, current: Mapping[str, object] | None = None) -> dict[str, object]:
     """Parse ``-e a.b=c`` as ``{"a": {"b": "c"}}``.
 
-    The value is a string, unless it overrides a number or boolean in ``current``.
+    The value is a string, unless it overrides a number, boolean or list in ``current``.
     """
     key, equals, value = text.partition("=")
     steps = key.strip().split(".")
@@ -95,18 +98,33 @@ def value_at(tree: object, steps: Sequence[str]) -> object:
 
 
 def _coerce_like(old: object, text: str) -> object:
-    """Parse ``text`` as a number or boolean if ``old`` is one.
+    """Parse ``text`` as a number, boolean or list if ``old`` is one.
 
     Text that would not round-trip, such as the version 1.10, stays a string.
     """
+    if isinstance(old, list):
+        return _list_in_brackets(text)
     if not isinstance(old, bool | int | float):
         return text
-    kind = bool if isinstance(old, bool) else int | float
+    if isinstance(old, bool):
+        switch = _SWITCHES.get(text.lower(), parse_boolean(text))
+        if switch is not None:
+            return switch
     try:
-        value: object = msgspec.json.decode(text, type=kind)
+        value: object = msgspec.json.decode(text, type=int | float)
     except msgspec.DecodeError:
         return text
     return value if msgspec.json.encode(value).decode() == text else text
+
+
+def _list_in_brackets(text: str) -> object:
+    """Parse ``[a, b]`` as YAML. Any other text stays a string."""
+    if not (text.strip().startswith("[") and text.strip().endswith("]")):
+        return text
+    try:
+        return parse_source("-e", text).data
+    except ConfigError:
+        return text
 
 
 def merge_into(into: dict[str, object], layer: Mapping[str, object]) -> None:

@@ -91,7 +91,7 @@ def test_a_false_word_that_acts_as_true_is_named(tmp_path, command, family):
     code, text = run(tmp_path, command, "-e", "flag=no")
     assert code == 0, text
     assert set(re.findall(r"(\S+) is the text", text)) == {
-        *("play", "call", "group", "Mine", "flag"),
+        *("play", "call", "group", "Mine"),
         *("rows[0].on", "sites[1].tls", "behind_fact", "both"),
     }
 
