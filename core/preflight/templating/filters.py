@@ -137,8 +137,9 @@ def _without_number(name: str, value: object) -> int:
     """Refuse text that is no number. Roles rely on 0 for an empty or null value."""
     if isinstance(value, str) and value.strip() and UNKNOWN not in value:
         raise TemplateError(
-            f"{name}: '{excerpt(value, 60)}' is not a number: write it like 3 or 1.5, "
-            f"or give the filter a default, as in {name}(0)"
+            f"{name}: '{excerpt(value, 60)}' is not a number: "
+            "correct the value where it is set, and write it like 3 or 1.5. "
+            f"Only if any such text should count as 0, write {name}(0)"
         )
     return 0
 

@@ -282,16 +282,31 @@ def multiplied_vars(text: Text) -> set[tuple[str, ...]]:
     return _variables(text, (side for node in products for side in (node.left, node.right)))
 
 
-def joined_vars(text: Text) -> set[tuple[str, ...]]:
-    """Return the variables that ``join`` takes for a list, with or without a default."""
-    values: list[nodes.Node | None] = []
-    for node in tree_of(text).find_all(nodes.Filter):
-        if node.name == "join" and (node.args or node.kwargs):
-            value = node.node
-            while isinstance(value, nodes.Filter) and value.name in ("default", "d"):
-                value = value.node
-            values.append(value)
-    return _variables(text, (v for v in values if not isinstance(v, nodes.List | nodes.Dict)))
+def iterated_vars(text: Text, list_filters: Collection[str]) -> set[tuple[str, ...]]:
+    """Return the variables that ``for`` or one of ``list_filters`` takes for a list.
+
+    A ``join`` without a separator makes a string again, so the filters before it mean characters.
+    """
+    values: list[nodes.Node | None] = [loop.iter for loop in tree_of(text).find_all(nodes.For)]
+    on_characters: set[int] = set()
+    for node in tree_of(text).find_all(nodes.Filter):  # the last filter of a chain comes first
+        if id(node) in on_characters or _joins_without_separator(node):
+            on_characters.add(id(node.node))
+        elif node.name in list_filters:
+            values.append(node.node)
+    sources = map(_before_neutral_filters, values)
+    return _variables(text, (v for v in sources if not isinstance(v, nodes.List | nodes.Dict)))
+
+
+def _joins_without_separator(node: nodes.Filter) -> bool:
+    return node.name == "join" and not node.kwargs and node.args in ([], [nodes.Const("")])
+
+
+def _before_neutral_filters(value: nodes.Node | None) -> nodes.Node | None:
+    """Skip the filters that give a string for a string, and a list for a list."""
+    while isinstance(value, nodes.Filter) and value.name in ("default", "d", "reverse"):
+        value = value.node
+    return value
 
 
 def _optional_values(text: Text) -> Iterator[nodes.Node]:

@@ -24,8 +24,13 @@ from preflight.project.variables import value_at
 from preflight.validation.selected import about_variable
 from preflight.warnings import NamedWarning, Warn
 
-_SUSPECT = re.compile(r"\|\s*(default|d|join)\b|defined\b|\*")
-_NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
+# Not first, last, length, batch or slice, which are just as useful for a string.
+_LIST_FILTERS = (
+    *("join", "map", "select", "reject", "selectattr", "rejectattr", "sort", "unique"),
+    *("min", "max", "union", "intersect", "difference", "symmetric_difference", "zip", "product"),
+)
+_SUSPECT = re.compile(rf"\|\s*(default|d|{'|'.join(_LIST_FILTERS)})\b|\bfor\b|defined\b|\*")
+_NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?(,[0-9][0-9.,]*)?")
 
 
 class _Mistake(NamedTuple):
@@ -105,7 +110,8 @@ class MistakeFinder:
 
         yield from map(_Mistake, set(conditions.misspelt_optional_facts(text, self._own_facts)))
         found = [each for path in conditions.multiplied_vars(text) for each in self._repeated(path)]
-        found += (each for path in conditions.joined_vars(text) for each in self._spelt_out(path))
+        for path in conditions.iterated_vars(text, _LIST_FILTERS):
+            found += self._spelt_out(path)
         for mistake in found:
             mistake.warning.is_advisory |= mistake.path[-1] in conditions.names_of_any_type(text)
             yield mistake
@@ -120,7 +126,10 @@ class MistakeFinder:
             for keys, value in texts_with_paths(path, value_at(plans[0].vars, path)):
                 if number := _NUMBER.fullmatch(value):
                     name, kind = ".".join(map(str, keys)), "float" if number[1] else "int"
-                    message = f"{name} is a string, so * repeats it: write {name} | {kind}"
+                    fix = f"write {name} | {kind}"
+                    if number[2]:
+                        fix = "write its value without a comma, like 1.5 or 1500"
+                    message = f"{name} is a string, so * repeats it: {fix}"
                     is_quoted = (keys[-1], value) in self._quoted_numbers()
                     found.setdefault((message, is_quoted), []).extend(plans)
         for (message, is_quoted), plans in found.items():
@@ -129,8 +138,14 @@ class MistakeFinder:
                 yield _Mistake(warning, path, plans)
 
     def _spelt_out(self, path: tuple[str, ...]) -> Iterator[_Mistake]:
-        """Find the targets on which a variable that ``join`` takes for a list is a string."""
+        """Find the targets on which a variable that is taken for a list is a string."""
         values = ((plan, value_at(plan.vars, path)) for plan in self._plans)
         if plans := [p for p, v in values if isinstance(v, str) and len(v) > 1 and "{{" not in v]:
-            message = f"{'.'.join(path)} is a string, so join separates its letters: make it a list"
+            name = ".".join(path)
+            message = (
+                f"{name} is a string, so a loop or a list filter gets its single letters: "
+                'make it a list, which is [a, b] in YAML, and {{ ["a", "b"] }} in a '
+                f"spreadsheet's cell or after -e {name}=. If you mean the letters, "
+                f"write {name} | list"
+            )
             yield _Mistake(Warn.VALUE_IS_TEXT.saying(message), path, plans)
