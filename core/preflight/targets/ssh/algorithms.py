@@ -21,6 +21,13 @@ _OPTIONS = {"kexalgorithms": "kex_algs", "ciphers": "encryption_algs", "macs": "
 # asyncssh prefers ChaCha20, which costs it several times as much CPU time for each packet.
 _DEFAULT_SPECS = {"ciphers": "^aes256-gcm@openssh.com,aes128-gcm@openssh.com"}
 _HOST_KEYS = "server_host_key_algs"
+# For each list, its keyword in ssh_config and a supported algorithm that most servers offer.
+_SUGGESTIONS = {
+    "kex_algs": ("KexAlgorithms", "curve25519-sha256"),
+    "encryption_algs": ("Ciphers", "aes256-gcm@openssh.com"),
+    "mac_algs": ("MACs", "hmac-sha2-256-etm@openssh.com"),
+    _HOST_KEYS: ("HostKeyAlgorithms", "ssh-ed25519"),
+}
 _RSA = ("rsa-sha2-512", "rsa-sha2-256", "ssh-rsa")
 # How the operator's key may sign. As in OpenSSH, RSA tries SHA-512 first, because some servers list
 # SHA-256 but reject it. Whether an old algorithm is good enough is the server's decision.
@@ -48,11 +55,11 @@ def algorithm_options(endpoint: Endpoint, *, certificates: bool) -> dict[str, An
             # asyncssh understands the same syntax, but rejects names that only OpenSSH knows.
             prefix, names = _split(spec)
             if prefix == "-" and "*" in names:
-                raise _none_supported(spec)
+                raise _none_supported(spec, option)
             if supported := [name for name in names if _is_supported(option, name)]:
                 options[option] = prefix + ",".join(supported)
             elif not prefix:
-                raise _none_supported(spec)
+                raise _none_supported(spec, option)
     return options
 
 
@@ -67,7 +74,7 @@ def apply_spec(
         result = [*defaults, *names] if prefix == "+" else [*names, *(defaults if prefix else ())]
     if result := list(dict.fromkeys(filter(is_supported, result))):
         return result
-    raise _none_supported(spec)
+    raise _none_supported(spec, _HOST_KEYS)
 
 
 def _host_key_algorithms(endpoint: Endpoint, certificates: bool) -> list[str]:
@@ -108,5 +115,10 @@ def _is_supported(option: str, name: str) -> bool:
     return True
 
 
-def _none_supported(spec: str) -> TargetUnreachable:
-    return TargetUnreachable(f"the list {spec} in ssh_config leaves no supported algorithm")
+def _none_supported(spec: str, option: str) -> TargetUnreachable:
+    keyword, algorithm = _SUGGESTIONS[option]
+    allowed = algorithm if spec.startswith("-") else f"{spec},{algorithm}"
+    return TargetUnreachable(
+        f"the list {spec} in ssh_config leaves no supported algorithm: "
+        f"allow one that the server also offers, as in '{keyword} {allowed}'"
+    )

@@ -46,8 +46,13 @@ def test_a_list_is_changed_as_ssh_changes_it(spec: str) -> None:
 @pytest.mark.parametrize("spec", ["-*", "of-tomorrow"])
 @pytest.mark.parametrize("option", ["kexalgorithms", "ciphers", "macs", "hostkeyalgorithms"])
 def test_empty_list_is_an_error(tmp_path, option, spec):
-    with pytest.raises(TargetUnreachable, match="in ssh_config leaves no supported algorithm"):
+    with pytest.raises(
+        TargetUnreachable, match="in ssh_config leaves no supported algorithm"
+    ) as error:
         options_for(tmp_path, {option: spec})
+    keyword, advised = str(error.value).split("'")[-2].split()
+    assert keyword.lower() == option
+    assert advised.split(",")[-1] in str(options_for(tmp_path, {option: advised}))
 
 
 def test_names_that_only_openssh_knows_are_skipped(tmp_path):
