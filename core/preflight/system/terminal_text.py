@@ -52,6 +52,11 @@ def without_decoration(text: str) -> str:
     return _DECORATION.sub("", text)
 
 
+def without_sequences(text: str) -> str:
+    """Remove all control sequences and invisible controls, without applying them."""
+    return _COLOUR_OR_IGNORED.sub("", text)
+
+
 def simplified(text: str) -> str:
     """Remove the controls, other than colours and those that overwrite, erase or end a line."""
     text = text.replace(_ERASE, "")

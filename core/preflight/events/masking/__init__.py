@@ -17,6 +17,8 @@ The terms of this file:
 - *Unwrapped* and *squeezed* text has its padding removed, so that a secret is also found if a
   program has wrapped it over several lines (``wrapping.py``).
 
+Text with escape sequences is searched twice: without them, and as it is (``_mask_around_escapes``).
+
 Most text has no anchor and only takes the fast path, ``Secrets.is_clean``. For other text, begin
 reading at ``Secrets.mask_chunk``. ``_spans_to_mask`` decides which partial matches are masked.
 """
@@ -25,7 +27,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise
 from operator import itemgetter
 
@@ -38,6 +40,7 @@ from preflight.events.masking.anchors import (
 )
 from preflight.events.masking.forms import MIN_SECRET_CHARS, secret_forms
 from preflight.events.masking.wrapping import PADDING, squeeze, unwrap
+from preflight.system.terminal_text import without_sequences
 
 MASK = "******"
 
@@ -49,6 +52,7 @@ _MAX_TRUNCATED_CHARS = 200  # how far before an ellipsis a truncated secret is s
 _WINDOW_CHARS = 64 * 1024  # searched at a time, since every position may match
 
 _Spans = list[tuple[int, int]]
+_Mask = Callable[[Sequence[str]], Sequence[str]]
 _Tail = tuple[str, str]  # the end of a stream so far: as it was, and unwrapped
 
 
@@ -80,7 +84,11 @@ class Secrets:
         if len(secret) < MIN_SECRET_CHARS or secret in self._known:
             return
         self._known.add(secret)
-        for form in sorted(secret_forms(secret) - self._forms):
+        forms = secret_forms(secret)
+        if _has_escapes([secret]):
+            plain = map(without_sequences, forms)
+            forms = forms | {form for form in plain if len(form) >= MIN_SECRET_CHARS}
+        for form in sorted(forms - self._forms):
             self._forms.add(form)
             insort(self._sorted_forms, form)
             if "\n" in secret and ("\n" in form or "\\n" in form):
@@ -100,6 +108,11 @@ class Secrets:
 
     def mask_lines(self, texts: Sequence[str]) -> Sequence[str]:
         """Mask secrets that may span lines. Return ``texts`` itself if nothing matches."""
+        if _has_escapes(texts):
+            return _mask_around_escapes(texts, self._mask_literally, self._mask_literally)
+        return self._mask_literally(texts)
+
+    def _mask_literally(self, texts: Sequence[str]) -> Sequence[str]:
         if not self._forms or self.is_clean("".join(texts), unwrap(texts)):
             return texts
         return self.mask_chunk(("", ""), texts, (), True)[0]
@@ -293,6 +306,24 @@ class Secrets:
             end = text.find(_ELLIPSIS, end + 1)
 
 
+def _has_escapes(texts: Sequence[str]) -> bool:
+    text = "".join(texts)
+    return "\x1b" in text or "\x9b" in text
+
+
+def _mask_around_escapes(texts: Sequence[str], mask_plain: _Mask, mask_raw: _Mask) -> Sequence[str]:
+    """Mask a secret that has escape sequences inside it, or that is inside one, as in a link.
+
+    A line that shows a secret loses its sequences. Return ``texts`` itself if nothing matches.
+    """
+    plain = list(map(without_sequences, texts))
+    if (masked := mask_plain(plain)) is not plain:
+        texts = [
+            text if new == old else new for text, old, new in zip(texts, plain, masked, strict=True)
+        ]
+    return mask_raw(texts)
+
+
 def _most_of(form: str) -> int:
     """Return the length from which a form's start or end is masked wherever it occurs."""
     return min(FRAGMENT_CHARS, max(_MIN_UNMARKED_CHARS, len(form) * 2 // 3))
@@ -413,6 +444,23 @@ class StreamMasker:
         A trailing prefix of a secret is masked too, unless the stream has ``ended`` or the
         lookahead ``after`` rules it out.
         """
+        if not (_has_escapes(texts) or (after and _has_escapes(after))):
+            return self._mask_literally(texts, source, stream, after, ended)
+        plain_after = list(map(without_sequences, after))
+        return _mask_around_escapes(
+            texts,
+            lambda plain: self._mask_literally(plain, source, stream, plain_after, ended),
+            lambda raw: self._mask_literally(raw, source, (stream, "raw"), after, ended),
+        )
+
+    def _mask_literally(
+        self,
+        texts: Sequence[str],
+        source: Hashable,
+        stream: Hashable,
+        after: Sequence[str],
+        ended: bool,
+    ) -> Sequence[str]:
         tails = self._tails.setdefault(source, {})
         tail = tails.get(stream, ("", ""))
         whole, unwrapped = tail[0] + "".join(texts), tail[1] + unwrap(texts)
