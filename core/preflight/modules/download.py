@@ -117,7 +117,7 @@ from preflight.module_support.paths.permissions import Permissions
 from preflight.module_support.script_output import expect
 from preflight.module_support.web.urls import display_url, parse_url
 from preflight.notes.paths import UrlNote
-from preflight.parsing.modes import parse_mode
+from preflight.parsing.modes import fixed_bits, parse_mode
 from preflight.project.settings import Duration, parse_duration
 from preflight.redaction import is_private_mode
 from preflight.system.patterns import lazy_pattern
@@ -150,7 +150,8 @@ from preflight.transfers.target_files import (
 from preflight.warnings import NamedWarning, Warn
 
 _COMPRESSED_NAME = re.compile(r"\.(gz|tgz|svgz|br|zst|z)$", re.IGNORECASE)
-_OTHER_EXTENSION = re.compile(r"\.(?!\w?html?$|php$|aspx?$)\w+$", re.IGNORECASE)
+_EXTENSION = re.compile(r"\.\w+$")
+_PAGE_EXTENSION = re.compile(r"\.(\w?html?|php|aspx?)$", re.IGNORECASE)
 # A file in one of these formats is never a web page. With any other extension, it may be one.
 _NEVER_A_PAGE = lazy_pattern(
     r"(?i)\.(zip|tar|t?[gx]z|t?bz2?|zst|7z|rar|cab|iso|img|bin|deb|rpm|apk|snap|appimage|run"
@@ -162,9 +163,10 @@ _NEVER_A_PAGE = lazy_pattern(
 )
 _PAGE_START = lazy_pattern(
     r"(?is)\s*(?><\?xml.*?>\s*)?(?><!--.*?-->\s*)*"
-    r"<(!doctype\s+html|html|head|body|meta|script|title|form|div|h1|p|a|br?)[\s>]"
+    r"<(?:(?P<root>!doctype\s+html|html)|head|body|meta|script|title|form|div|h1|p|a|br?)[\s>]"
 )
 _MAX_PAGE_BYTES = 4 * 1024 * 1024
+_MAX_UNLABELLED_PAGE_BYTES = 256 * 1024  # any file up to this size is read back from the target
 _EARLIER_URL = "0" * 64  # in place of the digest of a URL that is only known to differ
 _EMPTY_SHA256 = hashlib.sha256().hexdigest()
 _Checksum = Annotated[
@@ -448,24 +450,31 @@ async def _fetch(params: DownloadParams, spool: Spool, ctx: TaskContext) -> str:
     timeout_s = max(1, math.ceil(parse_duration(params.timeout)))
     actual, response = await params.download.run(spool, timeout_s, ctx)
     is_html = response.header("content-type").lower().startswith("text/html")
-    if is_html and _expects_no_page(params) and await _is_page(spool):
+    is_program = bool(fixed_bits(params.mode).granted & 0o111)
+    is_certain = is_program or bool(_NEVER_A_PAGE.search(params.dest))
+    if is_html:
+        is_suspect = is_certain or bool(_EXTENSION.search(params.dest))
+    else:
+        is_suspect = is_certain and not params.dest.lower().endswith(".xml")  # it may be XHTML
+    if is_suspect and _expects_no_page(params) and await _is_page(spool, is_labelled=is_html):
         problem = f"the server sent a web page for {params.dest}, perhaps for a login"
-        text, is_guess = f"{problem}: check url and headers", not _NEVER_A_PAGE.search(params.dest)
-        ctx.warn(Warn.DOWNLOAD_IS_WEB_PAGE.saying(text, is_advisory=is_guess))
+        text = f"{problem}: check url and headers"
+        ctx.warn(Warn.DOWNLOAD_IS_WEB_PAGE.saying(text, is_advisory=not is_certain))
         ctx.raise_if_refused()
     return actual
 
 
 def _expects_no_page(params: DownloadParams) -> bool:
     asks_for_page = parse_url(params.url).path.lower().endswith((".html", ".htm"))
-    return bool(_OTHER_EXTENSION.search(params.dest)) and not (params.sha256 or asks_for_page)
+    return not (params.sha256 or asks_for_page or _PAGE_EXTENSION.search(params.dest))
 
 
-async def _is_page(spool: Spool) -> bool:
-    """Some servers call everything ``text/html``, so the content must look like a page too."""
-    if spool.size > _MAX_PAGE_BYTES:
+async def _is_page(spool: Spool, *, is_labelled: bool) -> bool:
+    """Judge by the content. Without the label ``text/html``, only a whole document counts."""
+    if not 0 < spool.size <= (_MAX_PAGE_BYTES if is_labelled else _MAX_UNLABELLED_PAGE_BYTES):
         return False
-    return bool(_PAGE_START.match((await spool.read()).decode("utf-8-sig", "replace")))
+    found = _PAGE_START.match((await spool.read()).decode("utf-8-sig", "replace"))
+    return bool(found and (is_labelled or found["root"]))
 
 
 def _expect_checksum(params: DownloadParams, actual: str, state: PathState) -> None:

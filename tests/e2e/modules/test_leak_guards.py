@@ -221,15 +221,16 @@ def test_advised_mode_keeps_a_script_executable(tmp_path, out, module):
 
 @pytest.fixture
 def server():
-    """Calls everything a web page. Only ``/login`` is one."""
+    """Calls everything a web page, except under ``/bare``. Only ``/login`` is one."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
             self.send_response(200)
-            self.send_header("Content-Type", "text/html")
+            if not self.path.startswith("/bare"):
+                self.send_header("Content-Type", "text/html")
             self.end_headers()
             bodies = {"/login": b"\n<!DOCTYPE html>Log in", "/empty": b""}
-            self.wfile.write(bodies.get(self.path, b"{}"))
+            self.wfile.write(bodies.get(self.path.removeprefix("/bare"), b"{}"))
 
     with HTTPServer(("127.0.0.1", 0), Handler) as web:
         threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
@@ -249,8 +250,18 @@ def test_web_page_is_not_kept_as_a_download(tmp_path, out, server, via):
     assert (out / "a.json").read_text() == "{}"
 
 
+@pytest.mark.parametrize(
+    ("path", "name", "mode"), [("/login", "kubectl", "0755"), ("/bare/login", "tool.zip", "0644")]
+)
+def test_web_page_does_not_replace_a_program_or_an_archive(tmp_path, out, server, path, name, mode):
+    (out / name).write_text("good")
+    params = {"url": server + path, "dest": f"{out}/{name}", "mode": mode}
+    assert is_refused(run(tmp_path, [{"download": params}]), "download_is_web_page")
+    assert (out / name).read_text() == "good"
+
+
 def test_web_page_is_kept_under_a_name_that_a_page_may_have(tmp_path, out, server):
-    names = ["index.html.new", "header.inc", "example.org"]
+    names = ["index.html.new", "header.inc", "example.org", "welcome"]
     task = {"download": {"url": f"{server}/login", "dest": f"{out}/{{{{ item }}}}"}}
     done = run(tmp_path, [task | {"for_each": names}])
     assert (done.code, "[download_is_web_page]" in done.out + done.err) == (0, True)
