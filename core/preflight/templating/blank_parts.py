@@ -66,8 +66,8 @@ def blank_names(marked: str) -> list[str]:
 
 
 def blank_parts(marked: str) -> list[str]:
-    """Return the names of the blank values that are whole parts of a path."""
-    return _BLANK_PART.findall(marked)
+    """Return the names of the blank values that are whole parts of a path, but for ``*``."""
+    return _BLANK_PART.findall(marked.replace("*", ""))
 
 
 def without_marks(marked: str) -> str:

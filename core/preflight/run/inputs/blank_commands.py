@@ -31,6 +31,8 @@ _TESTS = ("[", "[[", "test", "case")
 _DECLARATIONS = ("export", "local", "readonly", "declare")
 _VARIABLE = re.compile(r"\$(?:env:)?(\w+)|\$\{(\w+)\}")
 _REQUIRED_VARIABLE = re.compile(r"\$\{(\w+):\?")
+# Without quotes, a blank value leaves `[ -n ]`, which is true.
+_UNQUOTED_TEST = re.compile(r"""((?:(?<!\[)\[|\btest) +(?:! +)?-n) +[^\s"'`;&|()]+(?![^\s;&|)])""")
 _MAX_VALUE_CHARS = 4096  # a script that doubles a variable must not fill the memory
 
 
@@ -69,7 +71,7 @@ class _Walk:
     def script(self, script: str, args: Sequence[str]) -> Iterator[BlankPath]:
         self._variables |= {str(number): arg for number, arg in enumerate(args)}
         previous = [""]
-        for written in commands_in(script, powershell=self._powershell):
+        for written in commands_in(_UNQUOTED_TEST.sub(r"\1", script), powershell=self._powershell):
             for name in _REQUIRED_VARIABLE.findall(" ".join(written.words)):
                 self._tested.update(blank_names(self._variables.get(name, "")))
             if self._assign(written):
@@ -87,6 +89,9 @@ class _Walk:
             yield from self.script(inner[0], inner[1:])
         elif program == "cmd" and args:
             yield from self.call(Command(" ".join(args[1:]).split()).call)
+        elif program == "for" and args:
+            paths = map(self._resolve, filter(without_marks, args[2:]))
+            self._variables[args[0]] = next(filter(blank_parts, paths), "$")[:_MAX_VALUE_CHARS]
         elif program in ("cd", "pushd", "set-location"):
             self._folder = self._resolve(args[-1]) if args else ""
         elif self._is_harmful(program, args):
@@ -100,7 +105,7 @@ class _Walk:
     def note_tests(self, call: Sequence[str]) -> None:
         """Note the values that a command tests. ``[ -d /media/BLANK ]`` is no test of the value."""
         if inner := inner_script(call):
-            for command in commands_in(inner[0]):
+            for command in commands_in(_UNQUOTED_TEST.sub(r"\1", inner[0])):
                 self.note_tests(command.call)
         # In PowerShell, a condition in parentheses begins with an operator or with the value.
         is_condition = self._powershell and not re.match("[A-Za-z]", call[0])

@@ -17,7 +17,10 @@ from preflight.run.inputs.loop_items import loop_values
 from preflight.templating.scope import Scope, has_template
 from preflight.warnings import NamedWarning, Warn
 
-_FIX = "give it a value, or end the placeholder in | default('') if it is optional"
+_FIX = (
+    "give it a value, or skip the task with 'when'. Add | default('') only if a blank value"
+    " is meant to affect the whole parent folder"
+)
 
 
 def is_templated_command(spec: TaskSpec) -> bool:
