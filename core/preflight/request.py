@@ -199,7 +199,7 @@ def retry_request(run: PastRun, paths: Sequence[str]) -> Request:
         problem = "its command contained a secret, and was not kept: enter it again"
         raise ConfigError(f"run {run.run_id} can't be retried: {problem}")
     if request.stdin is not None:
-        problem = "its standard input was not kept: pipe it into exec --stdin again"
+        problem = "its standard input was not kept: run the exec command again with that input"
         raise ConfigError(f"run {run.run_id} can't be retried: {problem}")
     selected: Sequence[str] = list(paths) or [""]
     with run.record.open("rb") as lines:

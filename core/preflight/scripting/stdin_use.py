@@ -5,6 +5,12 @@ from __future__ import annotations
 from preflight.scripting.commands import SHELLS, Command, commands_in, inner_script
 
 _PARTS_OF_GROUPS = {"{", "}", "while", "until", "for", "done", "if", "fi"}
+# Without a file to read, these read their input.
+_FILTERS = {
+    *("cat", "tac", "sort", "uniq", "head", "tail", "cut", "base64", "envsubst"),
+    *("gzip", "gunzip", "zcat", "bzip2", "bunzip2", "bzcat", "xz", "unxz", "xzcat"),
+}
+_DATABASE_CLIENTS = {"sqlite3", "psql", "mysql", "mariadb"}
 
 
 def stdin_reader(script: str) -> str:
@@ -29,9 +35,11 @@ def _reader(command: Command) -> str:
         return stdin_reader(inner[0])
     if {"--help", "--version"} & {*args}:
         return ""
-    has_operand = any(not arg.startswith("-") for arg in args)
-    if program == "cat":
+    has_operand = any(not arg.startswith("-") or arg.startswith("--files") for arg in args)
+    if program in _FILTERS:
         reads = command.has_output_file and not has_operand
+    elif program in _DATABASE_CLIENTS:  # with a database, but without a statement
+        reads = has_operand and len(args) == 1
     elif program == "dd":
         reads = not any(arg.startswith("if=") for arg in args)
     elif program in SHELLS:

@@ -93,7 +93,7 @@ def test_input_reaches_the_command_and_is_not_kept(project):
     for path in filter(Path.is_file, (project / ".preflight").rglob("*")):
         assert not re.search(rb"Sommer2027x|U29tbWVyMjAyN3g", path.read_bytes())
     retry = preflight(project, "retry", "first")
-    assert (retry.code, "exec --stdin again" in retry.err) == (2, True)
+    assert (retry.code, "again with that input" in retry.err) == (2, True)
     assert (project / "file").read_text() == "Sommer2027x"
 
 

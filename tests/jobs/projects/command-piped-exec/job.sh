@@ -3,6 +3,9 @@
 machine lobby 2201
 apply site.yml -t here
 echo new | refused stdin_not_read preflight exec -t here -- 'cat >/etc/app.conf'
+# A function shares its input with preflight, as a loop does.
+everywhere() { preflight exec -t here -- "$@"; }
+echo new | refused stdin_not_read everywhere 'sort >/etc/app.conf'
 prints old cat /etc/app.conf
 
 head -c 5000000 /dev/urandom >/tmp/video
