@@ -81,6 +81,7 @@ class Preceding(NamedTuple):
     is_in_loop: bool = False  # an earlier item of the edit's own loop has added it
     is_bare: bool = False  # no line has followed it yet
     loop_lines: Collection[str] = ()  # the lines that earlier items have added without a pattern
+    removed_heading: str = ""  # the one that the edit's own loop removes together with its line
 
 
 class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
@@ -114,6 +115,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     absent: bool = False
     format: Format | None = None
     preceding: Callable[[Format], Preceding] = lambda _format: Preceding()
+    others: Callable[[], Sequence[LineEdit]] = tuple  # the playbook's other edits of the file
 
     def check(self) -> None:
         """Raise ``ValueError`` if the edit is invalid for every file."""
@@ -157,6 +159,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             edited = edit(text, warnings)
             warnings += self._encoding_warnings(text, edited)
             warnings += self._group_warnings(text)
+            warnings += self._stranding_warnings(text, edited)
         except TimeoutError as exc:
             message = f"takes more than {_time_limit(len(text)):.0f} s to search: simplify regex"
             raise ValueError(message) from exc
@@ -211,6 +214,35 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         hint = rf"write \{dollar[1]} in replace for the group, or (?:…) in regex"
         message = f"${dollar[1]} is plain text here: {hint}"
         yield NamedWarning(Warn.GROUP_WRITTEN_AS_TEXT, message, is_advisory=not is_certain)
+
+    def _stranding_warnings(self, text: str, edited: str) -> Iterator[NamedWarning]:
+        """Refuse to remove a heading whose settings would then join the section above it."""
+        if self.format is None or edited == text or (self.block and not self.absent):
+            return
+        old, new = (Layout(self.format, _LINE.findall(each)) for each in (text, edited))
+        for heading, line in old.stranded_in(new):
+            if not any(other._disables(line, text) for other in self.others()):
+                yield Warn.AMBIGUOUS_LINE.saying(
+                    f"without {heading!r}, its settings would join the section above it: "
+                    "remove them too, by listing the heading and each of its lines in the "
+                    "for_each of a task with ensure: absent"
+                )
+                return
+
+    def _removes(self, line: str, heading: str = "") -> bool:
+        """Return whether the edit removes a line that is under ``heading``."""
+        is_in_reach = not self.before and (not self.after or matches(self.after, heading))
+        return self.absent and is_in_reach and bool(self._equals(line) or self._matching([line]))
+
+    def _disables(self, line: str, text: str) -> bool:
+        """Return whether the edit removes or comments out a line of ``text`` without a heading."""
+        if self.marker:
+            return (self.absent or not self.block) and line.strip() in (self.block_in(text) or "")
+        if self.replace is not None:
+            return not has_effect(self._substitute_once(line)[0])
+        if self.absent:
+            return self._removes(line)
+        return not has_effect(self.line) and bool(self._matching([line]))
 
     def _edit_lines(self, text: str, warnings: list[NamedWarning]) -> str:
         edited = self._edit_lines_once(text, warnings)
@@ -388,7 +420,22 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         if place is None:
             warnings += self._anchor_warnings(lines, removed)
         is_removed = set(removed)
+        is_removed.update(self._leaving_with_headings(lines, is_removed))
         lines[:] = [line for index, line in enumerate(lines) if index not in is_removed]
+
+    def _leaving_with_headings(self, lines: list[str], removed: Collection[int]) -> list[int]:
+        """Return the lines under removed headings that other edits remove.
+
+        They go at once, since nothing would tell them from the lines of the section above later.
+        """
+        sections = Layout(self.format, lines).sections[1:] if self.format else []
+        return [
+            index
+            for section in sections
+            if section.lines.start in removed
+            for index in section.lines[1:]
+            if any(other._removes(lines[index], section.heading) for other in self.others())
+        ]
 
     def _set_line(self, lines: list[str], warnings: list[NamedWarning]) -> None:
         """Replace the chosen lines with ``line``, or insert it if there are none."""
@@ -419,10 +466,10 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         if unchanged:
             other = unchanged[0] + 1
             hint = (
-                "write match: last for Ansible's behaviour, or narrow the pattern; "
-                "match: all overwrites every match"
+                "write match: all to replace every match; to keep that line, "
+                "narrow the pattern, or write match: last"
             )
-            message = f"line {other} matches too, but only the last match is set: {hint}"
+            message = f"line {other} matches too, but stays as it is: {hint}"
             warnings.append(NamedWarning(Warn.AMBIGUOUS_LINE, message, is_advisory=True))
 
     def _respelled_matches(self, lines: list[str]) -> set[str]:
@@ -526,7 +573,8 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
         """Return where the text belongs, or ``None`` if the file's sections do not decide that.
 
         An anchor wins. A line that is indented, or follows a heading in its loop, belongs to the
-        playbook's preceding heading. Any other line is general.
+        playbook's preceding heading. Any other line is general, unless its pattern names an old
+        value that only other sections have.
         """
         if self.format is None:
             return None
@@ -539,16 +587,28 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             return self._anchored_place(lines, layout)
         if heading := self._playbook_heading():
             return layout.under(heading)
-        if first[:1].isspace():
-            old = [i for i, line in enumerate(lines) if self._is_old_line(line, selected)]
-            return layout.for_indented(old)
-        return layout.general()
+        old = [i for i, line in enumerate(lines) if self._is_old_line(line, selected)]
+        place = layout.for_indented(old) if first[:1].isspace() else layout.general()
+        if place.is_general and old and self._names_old_value([lines[index] for index in old]):
+            found = [index for index in place.lines if lines[index] in selected]
+            if not self._choose(lines, place.lines, found):
+                return Place(old, old[-1] + 1)
+        return place
+
+    def _names_old_value(self, old_lines: list[str]) -> bool:
+        """Return whether the pattern is for one value, and not for a default or for any value."""
+        pattern = self.like or self.regex
+        if not (pattern and self.line) or "#" in pattern or self.match:
+            return False
+        return not self._matching([self.line.strip(), *map(self._rewritten, old_lines)])
 
     def _playbook_heading(self) -> str:
         """Return the playbook's preceding heading, if the text belongs to it."""
         if self.format is None or self.before:
             return ""
         preceding = self.preceding(self.format)
+        if self.absent and preceding.removed_heading:
+            return preceding.removed_heading
         return preceding.heading if preceding.is_in_loop or self._first_line[:1].isspace() else ""
 
     @property
@@ -584,7 +644,7 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
     ) -> Iterator[NamedWarning]:
         """Refuse a general line that was very likely meant for one section."""
         first = self._first_line
-        is_explicit = self.after or self.before or first[:1].isspace() or not has_effect(first)
+        is_explicit = self.after or self.before or self._playbook_heading() or not has_effect(first)
         if not (self.format and place and place.is_general) or is_explicit:
             return
         if (preceding := self.preceding(self.format)).is_bare:
@@ -595,12 +655,14 @@ class LineEdit(msgspec.Struct, frozen=True, kw_only=True):
             )
         elif keyword_of(first) in self.format.locks_out and not self.match:
             old = [i for i, line in enumerate(lines) if self._is_old_line(line, selected)]
+            if not old and (self.like or self.regex):
+                old = [i for i, line in enumerate(lines) if keyword_of(line) == keyword_of(first)]
             if old and set(old).isdisjoint(place.lines):
                 sections = Layout(self.format, lines).sections
                 heading = next(each.heading.strip() for each in sections if old[-1] in each.lines)
                 yield Warn.AMBIGUOUS_LINE.saying(
-                    f"only line {old[-1] + 1} under {heading!r} matches, but the new line would "
-                    f"apply to every login: write after: {heading!r}"
+                    f"line {old[-1] + 1} is only for {heading!r}, but the new line would apply "
+                    f"to every login: to change that line, write after: {heading!r}"
                 )
 
     def _section(self, lines: list[str]) -> range:

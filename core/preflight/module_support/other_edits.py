@@ -40,6 +40,32 @@ def preceding(path: str, ctx: TaskContext, file_format: Format) -> Preceding:
     return found._replace(loop_lines=plain_lines)
 
 
+def preceding_removal(path: str, own: Args, ctx: TaskContext, file_format: Format) -> Preceding:
+    """Add the heading that a removal's loop removes before it, or else as its last item."""
+
+    def heading_of(args: Args) -> str:
+        text = str(args.get("line") or args.get("like") or args.get("regex") or "")
+        text = text.removeprefix("^").strip()
+        is_character_class = args.get("regex") and text.startswith("[")  # as in [ \t]*
+        is_heading = is_absent(args) and file_format.heading.match(text) and not is_character_class
+        return text if is_heading else ""
+
+    earlier, later = (
+        [heading_of(args) for spec, args in items if spec.key == ctx.task]
+        for items in ctx.run.neighbours.around(_MODULE, path, ctx.item_index)
+    )
+    if heading_of(own):
+        return Preceding()
+    heading = next(filter(None, [*reversed(earlier), *later[-1:]]), "")
+    return preceding(path, ctx, file_format)._replace(removed_heading=heading)
+
+
+def other_args(path: str, ctx: TaskContext) -> list[Args]:
+    """Return the params of the playbook's other edits of a file."""
+    earlier, later = ctx.run.neighbours.around(_MODULE, path, ctx.item_index)
+    return [item.args for item in (*earlier, *later)]
+
+
 def may_be_cured_later(path: str, keyword: str, rival_path: str, ctx: TaskContext) -> bool:
     """Return whether a later task or item may undo the override of a setting in ``path``.
 

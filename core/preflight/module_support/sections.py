@@ -9,7 +9,8 @@ same rule to all of them.
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from preflight.system.patterns import lazy_pattern
@@ -60,6 +61,7 @@ SSH_CLIENT = Format(
             *("localforward", "remoteforward", "dynamicforward"),
         }
     ),
+    locks_out=frozenset({"hostname"}),
 )
 RASPBERRY_PI = Format(
     path=lazy_pattern(r"(^|/)boot/(.+/)?config\.txt$"),
@@ -114,6 +116,11 @@ class Section(NamedTuple):
     heading: str
     lines: range
     is_general: bool
+
+    @property
+    def scope(self) -> str:
+        """A text that is equal for sections which apply to the same users, hosts or models."""
+        return "" if self.is_general else normal_heading(self.heading)
 
 
 class Place(NamedTuple):
@@ -202,6 +209,29 @@ class Layout:
         first = next(filter(has_effect, self._lines[position:]))
         keeps_meaning = self.format.heading.match(first) and not self.format.general.match(heading)
         return position if keeps_meaning else end
+
+    def stranded_in(self, edited: Layout) -> list[tuple[str, str]]:
+        """Return each heading and setting that an edit parts, by removing only the heading."""
+        if len(edited.sections) >= len(self.sections):
+            return []
+        old, new = Counter(self._settings()), Counter(edited._settings())
+        scopes = {each.scope for each in self.sections}
+        gained = {line for scope, line in new - old if scope in scopes}
+        lost = Counter(each.heading.strip() for each in self.sections)
+        lost -= Counter(each.heading.strip() for each in edited.sections)
+        return [
+            (each.heading.strip(), self._lines[index])
+            for each in self.sections
+            if each.heading.strip() in lost
+            for index in each.lines[1:]
+            if self._lines[index].strip() in gained
+        ]
+
+    def _settings(self) -> Iterator[tuple[str, str]]:
+        for section in self.sections:
+            scope = section.scope
+            body = (self._lines[index] for index in section.lines[bool(section.heading) :])
+            yield from ((scope, line.strip()) for line in body if has_effect(line))
 
     def _end_of(self, section: Section) -> int:
         if section is self.sections[-1]:

@@ -164,3 +164,56 @@ def test_correct_edit_that_resembles_a_mistake_is_no_error(text, params, after):
 def test_open_ended_match_that_takes_another_line_is_an_error(regex):
     warnings = LineEdit(regex=regex, replace="c=2").apply(b"a=\nb=1\n").warnings
     assert [(each.name, each.is_advisory) for each in warnings] == [("match_spans_lines", False)]
+
+
+@pytest.mark.parametrize(
+    ("file_format", "text", "old", "new"),
+    [
+        (SSH_CLIENT, "Host a| HostName x|Host b| HostName y|", "HostName x", "HostName z"),
+        (SSH_CLIENT, "Host a| User x|Host *| User y|", "User x", " User z"),
+        (SSHD, f"A 0|{KIOSK}| A 1|", "A 1", "A 2"),
+        (RASPBERRY_PI, "[pi4]|a=1|[all]|", "a=1", "a=2"),
+    ],
+)
+def test_pattern_for_an_old_value_finds_it_under_a_heading(file_format, text, old, new):
+    assert edited(file_format, text, like=old, line=new) == (text.replace(old, new.strip()), [])
+
+
+def test_old_value_for_all_is_preferred():
+    assert edited(SSHD, f"#A 1|{KIOSK}|A 1|", like="A 1", line="A 2") == (f"A 2|{KIOSK}|A 1|", [])
+
+
+@pytest.mark.parametrize("like", ["HostName *", "HostName gone"])
+@pytest.mark.parametrize("line", ["HostName z", " HostName z"])
+def test_host_name_is_not_given_to_all_hosts(like, line):
+    text = "Host a| HostName x|Host *|"
+    (error,) = edited(SSH_CLIENT, text, like=like, line=line)[1]
+    assert "write after: 'Host a'" in error
+    fixed = edited(SSH_CLIENT, text, like=like, line=line, after="Host a")
+    assert fixed == ("Host a| HostName z|Host *|", [])
+
+
+@pytest.mark.parametrize(
+    ("file_format", "heading"), [(SSHD, KIOSK), (SSH_CLIENT, "Host a"), (RASPBERRY_PI, "[pi4]")]
+)
+def test_heading_is_not_removed_without_its_settings(file_format, heading):
+    text = f"A 1|{heading}|A 1|"
+    comment = {"regex": "^(?=[MH[])", "replace": "#"}
+    removal = {"line": heading, "absent": True}
+    for params in (removal, comment, {"like": heading, "line": f"#{heading}"}):
+        (error,) = edited(file_format, text, **params)[1]
+        assert "would join the section above" in error
+        assert edited(file_format, f"A 1|{heading}|# note|", **params)[1] == []
+    others = [LineEdit(line="A 1", absent=True, after=heading)]
+    assert edited(file_format, text, others=lambda: others, **removal) == ("A 1|", [])
+    others = [LineEdit(regex="^A", replace="#A")]
+    assert edited(file_format, text, others=lambda: others, **comment)[1] == []
+    renamed = heading.replace("4", "5").replace(" ", " b", 1).replace("bUser", "Group")
+    assert edited(file_format, text, like=heading, line=renamed) == (f"A 1|{renamed}|A 1|", [])
+
+
+def test_settings_of_a_removed_heading_may_leave_as_a_block():
+    block = LineEdit(marker="#{mark}", absent=True)
+    text = f"{KIOSK}|#BEGIN| A 1|#END|"
+    assert edited(SSHD, text, line=KIOSK, absent=True, others=lambda: [block])[1] == []
+    assert edited(SSHD, f"#BEGIN|{KIOSK}| A 1|#END|", marker="#{mark}", absent=True) == ("", [])
