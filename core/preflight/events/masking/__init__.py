@@ -46,6 +46,7 @@ MASK = "******"
 
 _ELLIPSIS = "…"  # marks truncated text
 _CUT_MARK = re.compile(r" ?(?:…|\.{3,}) ?")  # other programs' marks, which count as line boundaries
+_SPELLED_CONTROL = re.compile(r"\\{1,4}(?:u00|x)(1b|07|0f)")
 _MIN_UNMARKED_CHARS = 16  # of a secret that was cut without a mark; fewer may be a mere word
 _CONTEXT_CHARS = 200  # context kept while a secret continues into the next chunk
 _MAX_TRUNCATED_CHARS = 200  # how far before an ellipsis a truncated secret is searched for
@@ -86,7 +87,7 @@ class Secrets:
         self._known.add(secret)
         forms = secret_forms(secret)
         if _has_escapes([secret]):
-            plain = map(without_sequences, forms)
+            plain = map(_without_escapes, forms)
             forms = forms | {form for form in plain if len(form) >= MIN_SECRET_CHARS}
         for form in sorted(forms - self._forms):
             self._forms.add(form)
@@ -308,7 +309,12 @@ class Secrets:
 
 def _has_escapes(texts: Sequence[str]) -> bool:
     text = "".join(texts)
-    return "\x1b" in text or "\x9b" in text
+    return "\x1b" in text or "\x9b" in text or ("\\" in text and ("u001b" in text or "x1b" in text))
+
+
+def _without_escapes(text: str) -> str:
+    """Remove escape sequences, even those that JSON or Python has spelled out."""
+    return without_sequences(_SPELLED_CONTROL.sub(lambda found: chr(int(found[1], 16)), text))
 
 
 def _mask_around_escapes(texts: Sequence[str], mask_plain: _Mask, mask_raw: _Mask) -> Sequence[str]:
@@ -316,7 +322,7 @@ def _mask_around_escapes(texts: Sequence[str], mask_plain: _Mask, mask_raw: _Mas
 
     A line that shows a secret loses its sequences. Return ``texts`` itself if nothing matches.
     """
-    plain = list(map(without_sequences, texts))
+    plain = list(map(_without_escapes, texts))
     if (masked := mask_plain(plain)) is not plain:
         texts = [
             text if new == old else new for text, old, new in zip(texts, plain, masked, strict=True)
@@ -446,7 +452,7 @@ class StreamMasker:
         """
         if not (_has_escapes(texts) or (after and _has_escapes(after))):
             return self._mask_literally(texts, source, stream, after, ended)
-        plain_after = list(map(without_sequences, after))
+        plain_after = list(map(_without_escapes, after))
         return _mask_around_escapes(
             texts,
             lambda plain: self._mask_literally(plain, source, stream, plain_after, ended),

@@ -1,5 +1,7 @@
 """Escape sequences inside a secret do not hide it from masking."""
 
+import json
+
 import pytest
 
 from preflight.events.masking import MASK, Secrets, StreamMasker
@@ -30,3 +32,9 @@ def test_coloured_secret_is_followed_into_the_next_chunk():
 def test_secret_in_a_link_is_masked_and_other_lines_keep_their_colours():
     lines = ["\x1b[31mred\x1b[m", f"\x1b]8;;http://a/{SECRET}\x07link"]
     assert Secrets([SECRET]).mask_lines(lines) == [lines[0], lines[1].replace(SECRET, MASK)]
+
+
+@pytest.mark.parametrize("spell", [json.dumps, repr])
+def test_secret_is_masked_after_its_sequences_were_spelled_out(spell):
+    text = spell("\x1b[01;31m\x1b[Ktok_\x1b[m\x1b[KABCDEF123456789")
+    assert Secrets([SECRET]).mask(text) == spell(MASK)
