@@ -134,6 +134,7 @@ async def change_settings(prepared: Prepared, run_id: str, user: str) -> ChangeS
         roots=checkout.roots,
         files_at=checkout.files_at,
         variant=checkout.variant,
+        may_have_extra_vars=bool(request.overrides or request.secret_vars or request.bundle),
     )
     changing = [task for task in prepared.playbook.main_tasks if not task.read_only]
     return ChangeSettings(

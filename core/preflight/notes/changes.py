@@ -57,8 +57,15 @@ class ChangeNote(msgspec.Struct, frozen=True, kw_only=True):
     authorship: str = ""
     folder: str = ""
     roots: frozenset[str] = frozenset()
-    files_at: int = 0  # since 0.18.0, like the next field; see Checkout
+    files_at: int = 0  # since 0.18.0, like the next fields; see Checkout
     variant: str = ""
+    may_have_extra_vars: bool = True  # from `-e`, which earlier releases did not note
+
+    def is_repeat_of(self, other: ChangeNote) -> bool:
+        """Return whether both runs apply the same: one commit, without edits and without ``-e``."""
+        if any(note.has_edits or note.may_have_extra_vars for note in (self, other)):
+            return False
+        return bool(self.commit) and self.commit == other.commit
 
     def summary(self) -> LastChange:
         return LastChange(
@@ -191,7 +198,7 @@ class ChangeTracker:
         async with self._writing:
             if self._has_tried and not again:
                 return
-            name = f"{file_prefix(target.name)}{_digest([note.project, note.playbook])}.json"
+            name = file_name(target.name, note)
             line = json.dumps(msgspec.to_builtins(note), separators=(",", ":")) + "\n"  # in ASCII
             is_overtaken = is_late and self._is_newer(await read_file(target, name))
             identity = self._identity.files_to_write() if self._identity else {}
@@ -226,6 +233,20 @@ class ChangeTracker:
 def file_prefix(target: str) -> str:
     """Return how the files of a target's change notes begin. Targets may share an account."""
     return f"change-{_digest([target])}-"
+
+
+def file_name(target: str, note: ChangeNote) -> str:
+    """Return the name of a target's last-change file for the playbook of ``note``."""
+    return f"{file_prefix(target)}{_digest([note.project, note.playbook])}.json"
+
+
+def decode_change_note(line: str) -> ChangeNote | None:
+    """Return ``None`` for a note that is damaged, or has a later format."""
+    with suppress(msgspec.DecodeError, UnicodeError):
+        note = msgspec.json.decode(line, type=ChangeNote)
+        if _EARLIEST < note.at < _LATEST:  # else it cannot be shown in every time zone
+            return note
+    return None
 
 
 def last_change(account: Account) -> LastChange | None:
@@ -375,12 +396,7 @@ def _comparable_notes(account: Account, project: str, checkout: Checkout) -> lis
 
 
 def _notes(account: Account) -> Iterator[ChangeNote]:
-    """Leave out the notes that are damaged, or have a later format."""
-    for line in account.change_notes:
-        with suppress(msgspec.DecodeError, UnicodeError):
-            note = msgspec.json.decode(line, type=ChangeNote)
-            if _EARLIEST < note.at < _LATEST:  # else it cannot be shown in every time zone
-                yield note
+    return filter(None, map(decode_change_note, account.change_notes))
 
 
 def _is_comparable(note: ChangeNote, project: str, checkout: Checkout) -> bool:

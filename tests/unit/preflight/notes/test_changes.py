@@ -386,3 +386,23 @@ def test_damaged_notes_are_left_out(office):
     bad = ("", "{", *(msgspec.json.encode(fields | edit).decode() for edit in edits))
     assert last_change(Account(change_notes=bad)) is None
     assert last_change(Account(change_notes=(*bad, good))).user == "ana"
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_repeat"),
+    [
+        ({}, True),
+        ({"commit": "b" * 40}, False),
+        ({"has_edits": True}, False),
+        ({"may_have_extra_vars": True}, False),
+    ],
+)
+def test_a_repeat_has_the_same_commit_and_neither_edits_nor_extra_variables(fields, is_repeat):
+    stored = '{"project":"p","playbook":"site.yml","run":"1","user":"","at":"2027-01-01T00:00:00Z"}'
+    old = msgspec.json.decode(stored, type=ChangeNote)
+    ours = msgspec.structs.replace(old, commit="a" * 40, may_have_extra_vars=False)
+    theirs = msgspec.structs.replace(ours, run="2", **fields)
+    assert ours.is_repeat_of(theirs) == theirs.is_repeat_of(ours) == is_repeat
+    assert not ours.is_repeat_of(msgspec.structs.replace(old, commit=ours.commit))
+    outside_git = msgspec.structs.replace(ours, commit="")
+    assert not outside_git.is_repeat_of(outside_git)
